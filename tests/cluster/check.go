@@ -115,8 +115,12 @@ func (c *Cluster) elected(r *raft) {
 	c.leaders[o] = r.n.name
 }
 
-// deposed checks that a leader keeps its office if all is well with it, and its successor has neither lost it nor hung a moment ago.
+// deposed checks that a leader keeps its office if all is well with it, and its successor has neither lost it nor hung a moment ago. A link
+// that flaps may keep every heartbeat of the log from a node that stays a member.
 func (c *Cluster) deposed(r *raft, by *node) {
+	if c.now().Sub(c.rewired) < raftBeat {
+		return
+	}
 	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && c.now().Sub(by.crm.woke) >= token {
 		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
 	}

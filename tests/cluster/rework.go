@@ -59,7 +59,7 @@ func (a *admin) multiply(r *resource) {
 		return
 	}
 	old := r.top()
-	r.clone, r.singleFrom = !r.clone, a.c.now().Add(time.Hour)
+	known := a.reshape(r, !r.clone)
 	top, clone := r.top(), r.clone
 	a.writeAll(r.id, r.agent, map[string]string{"l-" + old: ""}, func() cib.Command {
 		conf := rewrite(a.c.leader().machine.Document().Child("configuration"), func(e *cibxml.Element) *cibxml.Element {
@@ -74,7 +74,19 @@ func (a *admin) multiply(r *resource) {
 			return e
 		})
 		return cib.Command{Op: cib.OpReplace, Section: "configuration", Input: conf}
-	}).then = func() { r.singleFrom = a.c.now().Add(planTime) }
+	}).then = known
+}
+
+// reshape notes that a write makes a resource a clone, or ends that. It may run several times until the last such write is known.
+func (a *admin) reshape(r *resource, clone bool) (known func()) {
+	r.clone, r.singleFrom = clone, a.c.now().Add(time.Hour)
+	r.reshaped++
+	mine := r.reshaped
+	return func() {
+		if mine == r.reshaped {
+			r.singleFrom = a.c.now().Add(planTime)
+		}
+	}
 }
 
 // planTime is how long a plan from before a write may still give orders.
@@ -138,23 +150,28 @@ func (a *admin) putBack(saved *cibxml.Element) {
 	for _, place := range a.places {
 		values[place] = valueAt(saved, place)
 	}
+	for _, w := range a.writes { // which come before this one
+		values[w.place] = valueAt(saved, w.place)
+		for place := range w.others {
+			values[place] = valueAt(saved, place)
+		}
+	}
+	var reshaped []func()
 	for _, r := range a.c.site.resources {
 		agent := valueAt(saved, r.id)
 		if r.removed = agent == ""; agent != "" {
 			r.agent = agent
 		}
 		if clone := saved.Child("resources").Find("clone", r.id+"-clone") != nil; clone != r.clone {
-			r.clone, r.singleFrom = clone, a.c.now().Add(time.Hour)
+			reshaped = append(reshaped, a.reshape(r, clone))
 		}
 	}
 	a.c.note("administrator: an old configuration comes back")
 	a.writeAll("mark", valueAt(saved, "mark"), values, func() cib.Command {
 		return cib.Command{Op: cib.OpReplace, Section: "configuration", Input: saved}
 	}).then = func() {
-		for _, r := range a.c.site.resources {
-			if r.singleFrom.After(a.c.now()) {
-				r.singleFrom = a.c.now().Add(planTime)
-			}
+		for _, known := range reshaped {
+			known()
 		}
 	}
 }

@@ -33,6 +33,7 @@ type resource struct {
 	agent      string    // its type
 	removed    bool      // from the configuration
 	singleFrom time.Time // when it was a clone before
+	reshaped   int       // how many writes have made it a clone, or ended that
 }
 
 // fenceDevice is the name of the power switch in the configuration.
