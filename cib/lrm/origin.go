@@ -10,3 +10,7 @@ const OriginUnderWay = "under_way"
 
 // OriginPromoted marks a reload, which history has as a start, of an instance that was promoted and stays so.
 const OriginPromoted = "promoted"
+
+// OriginMigration marks a part of a live migration that Holdfast has carried out. The other part is looked for under the name that the
+// history has for the resource, which for an instance of an anonymous clone is not its id.
+const OriginMigration = "migration"

@@ -37,7 +37,11 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	m, r := plan(doc)
 	waiting := withheld(r)
 	if len(waiting) > 0 {
-		m, r = plan(disabled(doc, waiting))
+		doc = disabled(doc, waiting)
+		m, r = plan(doc)
+	}
+	if ids := replacedButSent(r); len(ids) > 0 {
+		m, r = plan(overridden(doc, ids, "allow-migrate", "false"))
 	}
 	p = Plan{Graph: executable(r), Notes: append(account.Changes(r), waiting...), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
 	for _, log := range []*report.Log{m.World.Log, r.Log} {

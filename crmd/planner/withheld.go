@@ -19,14 +19,24 @@ func withheld(r *sched.Result) (notes []api.Note) {
 
 // disabled returns a document in which the subjects of these notes are disabled.
 func disabled(doc *cibxml.Element, notes []api.Note) *cibxml.Element {
+	var ids []string
+	for _, n := range notes {
+		ids = append(ids, n.Subject)
+	}
+	return overridden(doc, ids, "target-role", "Stopped")
+}
+
+// overridden returns a document in which these primitives have a meta attribute, whatever is configured.
+func overridden(doc *cibxml.Element, ids []string, name, value string) *cibxml.Element {
 	var in func(e *cibxml.Element) *cibxml.Element
 	in = func(e *cibxml.Element) *cibxml.Element {
 		if e.IsTag("primitive") {
-			if !slices.ContainsFunc(notes, func(n api.Note) bool { return n.Subject == e.ID() }) {
+			if !slices.Contains(ids, e.ID()) {
 				return e
 			}
-			return e.WithChild(nil, cibxml.New("meta_attributes", "id", e.ID()+"-withheld", "score", "INFINITY").Append(
-				cibxml.New("nvpair", "id", e.ID()+"-withheld-role", "name", "target-role", "value", "Stopped")))
+			id := e.ID() + "-withheld-" + name
+			return e.WithChild(nil, cibxml.New("meta_attributes", "id", id, "score", "INFINITY").Append(
+				cibxml.New("nvpair", "id", id+"-value", "name", name, "value", value)))
 		}
 		for _, c := range e.Children {
 			if next := in(c); next != c {

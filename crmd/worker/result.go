@@ -23,11 +23,15 @@ func (w *Worker) result(r Result) history.Result {
 	for n, v := range o.Meta {
 		params["CRM_meta_"+n] = v
 	}
+	origin := "do_update_resource"
+	if o.Task == "migrate_to" || o.Task == "migrate_from" {
+		origin = lrm.OriginMigration
+	}
 	return history.Result{
 		Resource: history.Resource{ID: o.Rsc, Class: o.Class, Provider: o.Provider, Type: o.Type, Container: o.Meta["container"]},
 		Params:   params, Agent: r.Agent, Lock: o.ShutdownLock,
 		Op: lrm.Op{Key: lrm.OpKey(o.Rsc, o.Task, o.Interval), Task: o.Task, IntervalMs: o.Interval, FeatureSet: o.FeatureSet,
-			Origin: "do_update_resource", Transition: key, Status: r.Status, RC: r.RC, ExitReason: r.ExitReason, CallID: r.CallID,
+			Origin: origin, Transition: key, Status: r.Status, RC: r.RC, ExitReason: r.ExitReason, CallID: r.CallID,
 			LastRCChange: r.LastChange, ExecMs: r.ExecMs, QueueMs: r.QueueMs + waited(r),
 			MigrateSource: o.Meta["migrate_source"], MigrateTarget: o.Meta["migrate_target"]},
 	}

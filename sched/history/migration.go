@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
-// recordsOf returns the operations of the resource that a node has recorded under its present id. ok is false unless there
-// is exactly one such history.
+// recordsOf returns the operations that a node has recorded of a migrated resource. ok is false unless there is exactly one such
+// history.
 func (p *progress) recordsOf(node string) (ops []*model.Op, ok bool) {
 	count := 0
 	for _, s := range p.states {
@@ -16,7 +16,7 @@ func (p *progress) recordsOf(node string) (ops []*model.Op, ok bool) {
 			continue
 		}
 		for _, h := range s.records {
-			if h.ID == p.x.ID {
+			if h.ID == p.recordedAs {
 				ops = append(ops, h.Ops...)
 				count++
 			}
@@ -104,7 +104,7 @@ func (p *progress) unknownOn(node string) bool {
 	return true
 }
 
-// partners returns the names of the nodes of a migration. The result is not ok when a name is missing or the record is on
+// partners returns the names of the nodes of a migration, and sets recordedAs. The result is not ok when a name is missing or the record is on
 // the wrong node.
 func (p *progress) partners(o *model.Op, here string) (source, target string, ok bool) {
 	source, okS := o.XML.Lookup("migrate_source")
@@ -116,6 +116,10 @@ func (p *progress) partners(o *model.Op, here string) (source, target string, ok
 	if at := o.XML.Get(here); !strings.EqualFold(at, p.node.Name) {
 		p.log.Error("Ignoring resource history entry %s because %s='%s' does not match %s", o.ID, here, at, p.node.Name)
 		return "", "", false
+	}
+	// Pacemaker finds nothing for an instance of an anonymous clone, and takes it for active on the node that it has left.
+	if p.recordedAs = p.x.ID; p.x.HistoryName != "" && o.XML.Get("crm-debug-origin") == lrm.OriginMigration {
+		p.recordedAs = p.x.HistoryName
 	}
 	return source, target, true
 }

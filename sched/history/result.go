@@ -16,6 +16,8 @@ type progress struct {
 	node        *model.Node
 	onFail      model.OnFail
 	lastFailure *model.Op
+	// recordedAs is the name under which the histories of a migration's nodes are looked up.
+	recordedAs string
 }
 
 // outcome is one operation's result as the scheduler sees it, which may differ from what was recorded.
