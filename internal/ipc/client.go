@@ -121,6 +121,9 @@ func (c *Client) send(ctx context.Context, method, path string, in any) (*http.R
 	pass(ctx, req)
 	resp, err := c.http.Do(req)
 	if err != nil {
+		if e := (*Error)(nil); errors.As(err, &e) && e.Code == codeTimeout && ctx.Err() == nil {
+			return nil, e
+		}
 		var op *net.OpError
 		if errors.As(err, &op) && op.Op == "dial" && errors.Is(err, fs.ErrPermission) {
 			e := Errorf(codeDenied, "Permission denied: %s does not answer this user; %v", c.who, ErrClosed)
