@@ -328,6 +328,9 @@ func (m *Machine) mirrored(in Mirrored) {
 	}
 	m.role.wasLed = true
 	m.heardOf(!in.Acting)
+	if !in.Acting {
+		m.role.shown = in.DC
+	}
 	if in.Committed.compare(m.role.heard.committed) > 0 {
 		m.role.heard.committed = in.Committed
 	}

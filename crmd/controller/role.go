@@ -27,6 +27,9 @@ type role struct {
 	// follows is set once raft has named another node as leader since this one is with a majority of the voters. Before that, and when this node has
 	// lost the lead itself, another one may lead that it has not heard of.
 	follows bool
+	// followed is the last other node that raft has named as leader, shown the last elected DC that has sent its status. While one of them is
+	// a member it may lead, and only this node does not hear its log.
+	followed, shown string
 	// progress is how much of the log each member has. It decides who becomes acting DC, and is asked for once per view.
 	progress map[string]Progress
 	askedAt  time.Time // zero until then
@@ -107,7 +110,7 @@ func (m *Machine) decideByRaft(now time.Time) {
 		m.lead(now, false)
 	case leader != "" && m.memberNamed(leader) != nil:
 		r.leaderless, r.campaigned, r.wasLed, r.follows = time.Time{}, 0, true, true
-		r.askedAt = time.Time{}
+		r.askedAt, r.followed = time.Time{}, leader
 		m.heardOf(false)
 		m.resign(now, leader+" is the raft leader")
 	default:
@@ -149,7 +152,8 @@ func (m *Machine) campaign(now time.Time) {
 	}
 	if !now.Before(turn()) {
 		r.campaigned++
-		m.emit(Campaign{Ask: !r.follows && m.raft.Leader == ""})
+		gone := r.follows && m.memberNamed(r.followed) == nil && m.memberNamed(r.shown) == nil
+		m.emit(Campaign{Ask: !gone && m.raft.Leader == ""})
 	}
 	r.next = turn()
 }

@@ -66,7 +66,7 @@ func (c *Cluster) stops(s *service) {
 	}
 	for _, o := range c.agents.services {
 		for _, first := range c.site.resource(o.rsc).after {
-			if first == s.rsc && c.managed(o.rsc) && !o.dead && !o.failed && o.started && !o.ending && s.n.crm.view.Has(o.n.id) && !c.site.resource(first).clone {
+			if first == s.rsc && c.managed(o.rsc) && !o.dead && !o.failed && o.started && !o.ending && s.n.crm.view.Has(o.n.id) && !c.site.resource(first).cloned() {
 				c.fail("%s is stopped on %s before %s on %s", s.rsc, s.n.name, o.rsc, o.n.name)
 			}
 		}
@@ -115,12 +115,8 @@ func (c *Cluster) elected(r *raft) {
 	c.leaders[o] = r.n.name
 }
 
-// deposed checks that a leader keeps its office if all is well with it, and its successor has neither lost it nor hung a moment ago. A link
-// that flaps may keep every heartbeat of the log from a node that stays a member.
+// deposed checks that a leader keeps its office if all is well with it, and its successor has neither lost it nor hung a moment ago.
 func (c *Cluster) deposed(r *raft, by *node) {
-	if c.now().Sub(c.rewired) < raftBeat {
-		return
-	}
 	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && c.now().Sub(by.crm.woke) >= token {
 		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
 	}

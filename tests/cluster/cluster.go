@@ -31,7 +31,6 @@ type Cluster struct {
 	leaders map[office]string    // of the log
 	ordered map[string]time.Time // by order: when a DC has given it
 	wires   []*wire              // faults of the network
-	rewired time.Time            // when they last changed
 	traps   []trap
 	until   time.Time       // there are faults until then, also after the last event
 	delays  []time.Duration // of the next orders to start something

@@ -26,7 +26,6 @@ func (c *Cluster) disturb(w wire, last time.Duration) {
 // rewire gives the network the faults that it has now.
 func (c *Cluster) rewire() {
 	c.net.Heal()
-	c.rewired = c.now()
 	for _, w := range c.wires {
 		for _, x := range w.cut {
 			c.net.Cut(x[0], x[1])

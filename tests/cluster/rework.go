@@ -55,7 +55,7 @@ func (a *admin) bringBack(r *resource) {
 
 // multiply makes a resource a clone, or a clone a single resource again.
 func (a *admin) multiply(r *resource) {
-	if r.removed || r.promotable || !a.c.site.free(r) {
+	if r.removed || r.promotable || r.sole || !a.c.site.free(r) {
 		return
 	}
 	old := r.top()
@@ -180,7 +180,7 @@ func (a *admin) putBack(saved *cibxml.Element) {
 func (c *Cluster) stopByHand(n *node) {
 	for _, s := range slices.Clone(c.agents.services) {
 		if s.n == n && !s.dead && !c.site.device(s.rsc) {
-			if c.managed(s.rsc) {
+			if own := n.disk.content().Doc.Child("configuration"); c.managed(s.rsc) && managedIn(own, s.rsc) { // it may be cut off
 				c.fail("%s leaves while %s is active there", n.name, s.rsc)
 			}
 			c.agents.remove(s)
@@ -190,6 +190,10 @@ func (c *Cluster) stopByHand(n *node) {
 
 func (c *Cluster) managed(rsc string) bool {
 	return c.configured("maintenance") != "true" && c.configured(rsc+"-u") != "false"
+}
+
+func managedIn(conf *cibxml.Element, rsc string) bool {
+	return valueAt(conf, "maintenance") != "true" && valueAt(conf, rsc+"-u") != "false"
 }
 
 // fenceByHand has a lost node fenced in maintenance mode, in which the cluster fences nobody. If two nodes were cut, nothing could be

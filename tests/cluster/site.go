@@ -27,6 +27,7 @@ type resource struct {
 	clone      bool
 	promotable bool   // a clone with one promoted instance
 	migrates   bool   // live
+	sole       bool   // the only instance of an anonymous clone
 	group      string // "" for none
 	with       string // the resource on whose node it has to run
 	after      []string
@@ -57,11 +58,16 @@ func (s *site) resource(id string) *resource {
 	return &resource{id: id}
 }
 
+// cloned reports whether the resource is in a clone.
+func (r *resource) cloned() bool { return r.clone || r.sole }
+
 // top is the name by which constraints know a resource.
 func (r *resource) top() string {
 	switch {
 	case r.clone:
 		return r.id + "-clone"
+	case r.sole:
+		return r.id + "-sole"
 	case r.group != "":
 		return r.group
 	}
@@ -72,7 +78,7 @@ func (r *resource) top() string {
 func (r *resource) within(xml string) string {
 	p := fmt.Sprintf(`<primitive id="%s" type="%s">%s</primitive>`, r.id, r.agent, xml)
 	switch {
-	case r.clone:
+	case r.clone, r.sole:
 		return fmt.Sprintf(`<clone id="%s">%s</clone>`, r.top(), p)
 	case r.group != "":
 		return fmt.Sprintf(`<group id="%s">%s</group>`, r.group, p)
@@ -99,11 +105,11 @@ func newSite(rng *rand.Rand) site {
 			r.clone, r.promotable = true, true
 		case kind < 5 && last != nil && !last.clone && last.with == "":
 			if last.group == "" {
-				last.group, last.migrates = "g-"+last.id, false
+				last.group, last.migrates, last.sole = "g-"+last.id, false, false
 			}
 			r.group, r.with, r.after = last.group, last.id, []string{last.id}
 		case kind == 5:
-			r.migrates = true
+			r.migrates, r.sole = true, (s.nodes+i)%2 == 0
 		}
 		s.resources = append(s.resources, r)
 		if i > 0 && r.group == "" && rng.IntN(2) == 0 {
@@ -177,7 +183,7 @@ func (s *site) configuration() string {
 		first := r.group != "" && (i == 0 || s.resources[i-1].group != r.group)
 		last := r.group != "" && (i == len(s.resources)-1 || s.resources[i+1].group != r.group)
 		switch {
-		case r.clone:
+		case r.clone, r.sole:
 			b.WriteString(r.alone())
 			continue
 		case first:
@@ -193,6 +199,9 @@ func (s *site) configuration() string {
 
 // alone is the configuration of a resource that is in no group.
 func (r *resource) alone() string {
+	if r.sole {
+		return fmt.Sprintf(`<clone id="%s"><meta_attributes id="%[1]s-m"><nvpair id="%[1]s-p" name="clone-max" value="1"/></meta_attributes>%s</clone>`, r.top(), r.primitive())
+	}
 	if !r.clone {
 		return r.primitive()
 	}
