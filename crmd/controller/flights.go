@@ -114,7 +114,7 @@ func (m *Machine) orderOf(a *graph.Action, waited time.Duration) api.Order {
 
 // launch records what is going to be in flight.
 func (m *Machine) launch(f *flight) {
-	f.order.Params = m.asMigrated(f.node, f.order)
+	f.order = m.asMigrated(f.node, f.order)
 	f.ignoreFailure = f.order.Meta["on_fail"] == "ignore"
 	if f.task != "monitor" {
 		delete(m.arriving, f.order.Rsc)

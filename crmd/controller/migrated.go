@@ -79,13 +79,13 @@ func (m *Machine) arrives(node string, o api.Order) bool {
 	return slices.Contains([]string{"migrate_from", "stop"}, o.Task) && m.migrated[o.Rsc].Meta["migrate_target"] == node
 }
 
-// asMigrated are the parameters for an order. When the configuration has changed during a migration, the resource still runs
+// asMigrated returns an order with the agent and the parameters that it needs. When the configuration has changed during a migration, the resource still runs
 // as it was sent. Its new node has to know that, or it will never be able to stop it.
-func (m *Machine) asMigrated(node string, o api.Order) map[string]string {
-	if m.arrives(node, o) {
-		return m.migrated[o.Rsc].Params
+func (m *Machine) asMigrated(node string, o api.Order) api.Order {
+	if sent := m.migrated[o.Rsc]; m.arrives(node, o) {
+		o.Class, o.Provider, o.Type, o.Params = sent.Class, sent.Provider, sent.Type, sent.Params
 	}
-	return o.Params
+	return o
 }
 
 // noteSent remembers what a node was sending away when it was fenced. The running plan has it stopped where it may have arrived, but the next

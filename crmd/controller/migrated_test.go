@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
 
-// The address of a resource is changed while it is on its way from n1 to n2. It arrives with the old one, and n2 has to remember that: a stop
-// with the new one would find nothing, and the resource would stay.
+// The agent and the address of a resource are changed while it is on its way from n1 to n2. It arrives with the old ones, and n2 has to remember that: a stop
+// with the new ones would find nothing, and the resource would stay.
 func TestMigration_EndsWithTheParametersWithWhichItBegan(t *testing.T) {
 	for _, next := range []string{"migrate_from", "stop"} {
 		w := &world{t: t, now: time.Unix(100000, 0), keys: make(map[string]string)}
@@ -21,15 +21,16 @@ func TestMigration_EndsWithTheParametersWithWhichItBegan(t *testing.T) {
 				w.describe(o)
 			}
 		}
-		plan := func(action, address string) (orders []string) {
+		plan := func(action, agent, address string) (orders []string) {
 			g := w.graph([]string{action})
 			a := g.Synapses[0].Action
+			a.Resource.Type = agent
 			a.Attrs = append(a.Attrs, cibxml.Attr{Name: "address", Value: address},
 				cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n1"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n2"})
 			for _, o := range w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}) {
 				w.describe(o)
 				if s, ok := o.(Send); ok {
-					orders = append(orders, fmt.Sprintf("%s %s %s", s.Node, s.Order.Task, s.Order.Params["address"]))
+					orders = append(orders, fmt.Sprintf("%s %s %s %s", s.Node, s.Order.Task, s.Order.Type, s.Order.Params["address"]))
 				}
 			}
 			return orders
@@ -45,15 +46,15 @@ func TestMigration_EndsWithTheParametersWithWhichItBegan(t *testing.T) {
 		step("view ring=1 members=n1,n2")
 		step("enlisted n1 n2")
 		// It was changed before as well, and n1 sends it as it was started.
-		want(plan("migrate_to:d1@n1", "newer"), "n1 migrate_to newer")
+		want(plan("migrate_to:d1@n1", "Old", "newer"), "n1 migrate_to Old newer")
 		sent := w.result(strings.Fields("result n1 d1_migrate_to_0"))
 		sent.Updates[0].Event.Params = map[string]string{"address": "old"}
 		w.m.Step(w.now, NodeReported{sent})
 		step("options a=b")
-		want(plan(next+":d1@n2", "new"), "n2 "+next+" old")
+		want(plan(next+":d1@n2", "New", "new"), "n2 "+next+" Old old")
 		step("result n2 d1_" + next + "_0")
 		step("options a=c")
-		want(plan("stop:d1@n2", "new"), "n2 stop new") // n2 knows by itself now
+		want(plan("stop:d1@n2", "New", "new"), "n2 stop New new") // n2 knows by itself now
 	}
 }
 

@@ -126,6 +126,9 @@ func newSite(rng *rand.Rand) site {
 			}
 		}
 	}
+	for _, r := range s.resources { // as in Pacemaker, an instance moves live also while what it needs is restarted
+		r.sole = r.sole && len(r.after) == 0
+	}
 	return s
 }
 
