@@ -3,8 +3,10 @@ package corosyncconf
 import (
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/clusterfile"
@@ -63,20 +65,16 @@ func (c *converter) members() []*node {
 // else. Where Corosync made their ids, these are the addresses on the first ring. Other addresses are left blank.
 func (c *converter) multicast() []*node {
 	rings := links(c.all("totem"))
-	if len(c.src.Names) == 0 || len(rings) == 0 {
-		message := "has no node: the nodes find each other by multicast. Import the file together with the CIB, which knows them, or write a nodelist"
-		if len(rings) == 0 {
-			message = "has no node, and there is no totem.interface over which nodes could find each other"
-		}
-		line := c.all("nodelist").Line
-		if len(rings) > 0 {
-			line = rings[0].Line
-		}
-		c.problems = append(c.problems, clusterfile.Problem{File: c.src.Name, Line: line, Key: "nodelist", Message: message})
+	if len(rings) == 0 {
+		c.problems = append(c.problems, clusterfile.Problem{File: c.src.Name, Line: c.all("nodelist").Line, Key: "nodelist",
+			Message: "has no node, and there is no totem.interface over which nodes could find each other"})
 		return nil
 	}
 	var nodes []*node
-	known := true
+	known := len(c.src.Names) > 0
+	if !known {
+		nodes = c.unknownNodes(rings[0])
+	}
 	for id, name := range c.src.Names {
 		n := &node{section: rings[0], name: name, votes: 1, old: export.NumericID(id)}
 		a := c.addressOf(n.old, rings[0])
@@ -93,6 +91,26 @@ func (c *converter) multicast() []*node {
 		for i, n := range nodes {
 			n.links = append(n.links[:min(ring, len(n.links))], export.Blank(i+1, ring, false))
 		}
+	}
+	return nodes
+}
+
+// mostBlank is for how many nodes a file gets empty places.
+const mostBlank = 32
+
+// unknownNodes are places for the nodes of a cluster of which there is no CIB: one for each expected vote, or two.
+func (c *converter) unknownNodes(ring *Section) []*node {
+	count := 2
+	if k := c.all("quorum").find("expected_votes"); k != nil {
+		if n, err := strconv.Atoi(k.Value); err == nil && n > count && n <= mostBlank {
+			count = n
+		}
+	}
+	c.options = append(c.options, Option{Line: ring.Line, Key: "nodelist", Fate: Missing,
+		Why: fmt.Sprintf("the nodes find each other by multicast; there are empty places for %d, and each node needs one. The CIB knows them", count)})
+	nodes := make([]*node, count)
+	for i := range nodes {
+		nodes[i] = &node{section: ring, votes: 1}
 	}
 	return nodes
 }

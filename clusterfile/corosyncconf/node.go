@@ -140,6 +140,8 @@ func (c *converter) number(nodes []*node) {
 			c.chosen(n, "the id of "+or(n.name, n.links[0])+" in the CIB")
 		case n.old != 0:
 			c.chosen(n, fmt.Sprintf("the id of %s; Corosync made %d of its address", or(n.name, n.links[0]), n.old))
+		case n.name == "" && (n.links[0] == "" || n.links[0] == export.Blank(i+1, 0, false)):
+			c.chosen(n, "the id of a node that is to be filled in")
 		default:
 			c.chosen(n, "the id of "+or(n.name, n.links[0])+", which had none")
 		}

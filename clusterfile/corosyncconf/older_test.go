@@ -70,13 +70,14 @@ func TestConvert_FindsNodesThatAreInNoList(t *testing.T) {
 		"multicast over a second ring":             {ring0 + ring1, generated, []string{"links = [\"10.9.0.1\", \"2001:db8:"}},
 		"multicast with ids that people chose":     {ring0, map[string]string{"2": "beta", "1": "alpha"}, []string{"name = \"beta\"\nid = 2\nlinks = [\"2001:db8:"}},
 		"multicast with names as ids":              {ring0, map[string]string{"beta": "beta", "alpha": "alpha"}, []string{"name = \"beta\"\nid = 2\nlinks = [\"2001:db8:"}},
-		"multicast, and nobody knows the nodes":    {ring0, nil, []string{"c.conf:3: nodelist: has no node: the nodes find each other by multicast. Import the file together with the CIB"}},
+		"multicast, and nobody knows the nodes":    {ring0, nil, []string{"name = \"fill-in-2\"\nid = 2\nlinks = [\"2001:db8:", "port = 5409"}},
+		"multicast with three expected votes":      {ring0 + "}\nquorum {\n provider: corosync_votequorum\n expected_votes: 3\n", nil, []string{"name = \"fill-in-3\""}},
 		"neither a list nor a link":                {"", generated, []string{"nodelist: has no node"}},
 		"a second list that is longer":             {strings.Replace(members, "  member {\n   memberaddr: 10.9.0.2\n  }\n", "", 1), generated, []string{"is one more than the first ring has"}},
 		"rrp_mode is what link_mode was called":    {ring0 + " rrp_mode: active\n", generated, []string{"link_mode = \"active\""}},
 		"link_mode counts more than rrp_mode":      {ring0 + " rrp_mode: active\n link_mode: passive\n", generated, []string{"link_mode = \"passive\""}},
 		"rrp_mode none is for one ring":            {ring0 + " rrp_mode: none\n", generated, []string{"[totem]\ntoken = 3000"}},
-		"what rrp_mode cannot be":                  {ring0 + " rrp_mode: rr\n", generated, []string{`totem.rrp_mode: is "rr", must be none, active or passive`}},
+		"an rrp_mode that Corosync 3 passes over":  {ring0 + " rrp_mode: passiv\n", generated, []string{"[totem]\ntoken = 3000"}},
 		"an option that is there twice is so once": {ring0 + " token: 1\n token: 5000\n", generated, []string{"token = 5000"}},
 	} {
 		r, err := Convert(Source{Name: "c.conf", Text: "totem {\n version: 2\n" + c.totem + "}\n", Names: c.names, Cluster: "shop"})

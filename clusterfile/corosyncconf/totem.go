@@ -138,7 +138,7 @@ func (c *converter) rings(t *Section, k *Key) string {
 	case k.Value == "none":
 		c.fate(t, k, Mapped, "one link has no mode")
 	default:
-		c.problem(t, k, "is %q, must be none, active or passive", k.Value)
+		c.fate(t, k, NoMeaning, "it is not none, active or passive; Corosync 3 does not read it")
 	}
 	return ""
 }
