@@ -28,6 +28,9 @@ const (
 	lookEvery    = 5
 )
 
+// awayLimit is how long a wait goes on while this node's crmd does not answer. It is back much sooner after a restart.
+const awayLimit = 30 * time.Second
+
 // WaitIdle waits until the cluster has carried out everything that follows from a version of the CIB, for at most
 // s.Wait. "" is any version. It does nothing when s.Wait is 0 or the session works on a file.
 func (s *Session) WaitIdle(ctx context.Context, version string) error {
@@ -76,9 +79,14 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 	crm := s.CRM()
 	defer crm.Close()
 	deadline := time.Now().Add(s.Wait)
-	quiet, reached := 0, 0
+	quiet, reached, heard := 0, 0, time.Now()
 	for polls := 1; ; polls++ {
 		st, err := DCStatus(ctx, crm)
+		if err == nil || !away(ctx, crm, err) {
+			heard = time.Now()
+		} else if time.Since(heard) >= awayLimit {
+			return Fail(Code(err), "%v\nThe change stays in effect, but this node cannot tell what becomes of it; look on another one with: hcs status", err)
+		}
 		over := time.Now().After(deadline)
 		if err == nil && idle(st, want) {
 			quiet++
@@ -107,6 +115,12 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 			return ctx.Err()
 		}
 	}
+}
+
+// away reports whether an error is because this node's crmd does not run or stands still. That of the DC is replaced then.
+func away(ctx context.Context, crm *ipc.Client, err error) bool {
+	gone := func(err error) bool { return NotRunning(err) || Code(err) == api.CodeTimeout }
+	return gone(err) && gone(crm.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, nil))
 }
 
 // notDone makes an error of what did not come about.
