@@ -34,6 +34,7 @@ type member struct {
 	seq     uint64 // number of the last update that the status contains
 	// since is when the present state began. nextTry is when the node is asked again.
 	since, nextTry time.Time
+	goneAt         time.Time      // when its crmd was last found to be away
 	asked          bool           // an Enlist has been sent and not answered
 	gen            api.Generation // the generation that this Enlist has named
 	seen           bool           // it was ready before, since this node became the DC
@@ -271,7 +272,12 @@ func (m *Machine) crmGone(now time.Time, in CRMGone) {
 	if x == nil || x.state != ready || in.Session != "" && x.session != in.Session {
 		return
 	}
-	x.state, x.since, x.nextTry, x.why = enlisting, now, now, in.Reason
+	// A node that has stood still lets itself be enlisted and refuses orders, which would be repeated as fast as the network allows.
+	x.nextTry, x.goneAt = x.goneAt.Add(m.cfg.Times.Retry), now
+	if x.nextTry.Before(now) {
+		x.nextTry = now
+	}
+	x.state, x.since, x.why = enlisting, now, in.Reason
 	m.note("crm-away", in.Node, fmt.Sprintf("crmd on %s does not answer: %s", in.Node, in.Reason))
 }
 
