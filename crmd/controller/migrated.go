@@ -79,8 +79,8 @@ func (m *Machine) arrives(node string, o api.Order) bool {
 	return slices.Contains([]string{"migrate_from", "stop"}, o.Task) && m.migrated[o.Rsc].Meta["migrate_target"] == node
 }
 
-// asMigrated returns an order with the agent and the parameters that it needs. When the configuration has changed during a migration, the resource still runs
-// as it was sent. Its new node has to know that, or it will never be able to stop it.
+// asMigrated returns an order with the agent and the parameters that it needs. When the configuration has changed during a migration,
+// the resource still runs as it was sent. Its new node has to know that, or it will never be able to stop it.
 func (m *Machine) asMigrated(node string, o api.Order) api.Order {
 	if sent := m.migrated[o.Rsc]; m.arrives(node, o) {
 		o.Class, o.Provider, o.Type, o.Params = sent.Class, sent.Provider, sent.Type, sent.Params

@@ -117,7 +117,8 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 	}
 }
 
-// away reports whether an error is because this node's crmd does not run or stands still. That of the DC is replaced then.
+// away reports whether an error is because this node's crmd does not run or stands still. If that of the DC does, the cluster
+// gets another DC, and the wait goes on.
 func away(ctx context.Context, crm *ipc.Client, err error) bool {
 	gone := func(err error) bool { return NotRunning(err) || Code(err) == api.CodeTimeout }
 	return gone(err) && gone(crm.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, nil))

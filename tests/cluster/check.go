@@ -118,7 +118,9 @@ func (c *Cluster) elected(r *raft) {
 // deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung a moment ago
 // may stand for election, or hand over a lead that it has no longer.
 func (c *Cluster) deposed(r *raft, by *node) {
-	hung := func(n *node) bool { return n.crm != nil && c.now().Sub(n.crm.woke) < token && (n == by || n.crm.leaves) }
+	hung := func(n *node) bool {
+		return n.crm != nil && c.now().Sub(n.crm.woke) < token && (n == by || n.crm.leaves)
+	}
 	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && !slices.ContainsFunc(c.nodes, hung) {
 		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
 	}

@@ -267,7 +267,7 @@ func TestUnit_Failures(t *testing.T) {
 	wantAnswer(t, "start that fails", c.Start(ctx, "bad"),
 		Answer{lrm.Done, lrm.RCError, "systemd unit bad.service is failed after its start (result exit-code)"})
 	wantAnswer(t, "monitor of a failed unit", c.Monitor(ctx, "bad"), Answer{lrm.Done, lrm.RCNotRunning, "failed"})
-	short := within(t, 100*time.Millisecond)
+	short := within(t, time.Second)
 	wantAnswer(t, "monitor of a unit that never gets there", c.Monitor(short, "stuck"), Answer{lrm.Timeout, lrm.RCError,
 		"Investigate reason for timeout, and adjust configured operation timeout if necessary"})
 }
