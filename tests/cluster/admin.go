@@ -21,6 +21,7 @@ type admin struct {
 	// knows whether they have taken effect.
 	told   map[string][]string
 	places []string  // in the order of their first writes
+	marks  int       // that were written
 	byHand time.Time // when a node was last fenced by the administrator
 }
 
@@ -166,7 +167,10 @@ func (d *crm) ask(build func(ticket int) controller.Input, answer func(controlle
 }
 
 // configured is the value at a place of the configuration, "" when there is none: the element with that id, and its value, its agent, or its node with the score.
-func (c *Cluster) configured(place string) string {
+func (c *Cluster) configured(place string) string { return valueAt(c.newest(), place) }
+
+// newest is the latest configuration that a node has.
+func (c *Cluster) newest() *cibxml.Element {
 	var doc *cibxml.Element
 	version := cib.Version{}
 	for _, n := range c.nodes { // what the most have is what counts; at the end all have the same
@@ -174,7 +178,7 @@ func (c *Cluster) configured(place string) string {
 			doc, version = own, cib.VersionOf(own)
 		}
 	}
-	return valueAt(doc.Child("configuration"), place)
+	return doc.Child("configuration")
 }
 
 func valueAt(configuration *cibxml.Element, place string) (value string) {
@@ -226,10 +230,15 @@ func (a *admin) standby(n *node, value string) {
 		`<nodes><node id="%d" uname="%s"><instance_attributes id="nodes-%[1]d"><nvpair id="standby-%[1]d" name="standby" value="%[3]s"/></instance_attributes></node></nodes>`, n.id, n.name, value))
 }
 
+// markPlaces is how many marks there are before one is written over, which would hide its loss.
+const markPlaces = 16
+
 // mark writes something that changes nothing.
-func (a *admin) mark(number int) {
-	a.write("mark", fmt.Sprint(number), modify("crm_config",
-		`<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="mark" name="x-mark" value="%d"/></cluster_property_set></crm_config>`, number))
+func (a *admin) mark() {
+	a.marks++
+	place := fmt.Sprintf("mark%d", a.marks%markPlaces)
+	a.write(place, fmt.Sprint(a.marks), modify("crm_config",
+		`<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="%s" name="x-%[1]s" value="%d"/></cluster_property_set></crm_config>`, place, a.marks))
 }
 
 // restore ends what keeps resources from running, and has failures forgotten.

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
 )
 
 // starts checks that a resource may be started by an order.
@@ -30,6 +32,20 @@ func (c *Cluster) starts(s *service, order string) {
 		if !c.up(first, dc, c.ordered[order]) {
 			c.fail("%s is started on %s before %s", s.rsc, s.n.name, first)
 		}
+	}
+}
+
+// orders checks that a DC may give an order.
+func (c *Cluster) orders(dc *crm, o api.Order) {
+	if (o.Task == "start" || o.Task == "promote") && !c.site.device(o.Rsc) && !dc.received.Quorum.Quorate {
+		c.fail("%s orders to %s %s without quorum", dc.n.name, o.Task, o.Rsc)
+	}
+}
+
+// fences checks that a DC may have a node fenced. Without quorum that is only a member.
+func (c *Cluster) fences(dc *crm, target *node) {
+	if !dc.received.Quorum.Quorate && !dc.received.Has(target.id) {
+		c.fail("%s has %s fenced without quorum", dc.n.name, target.name)
 	}
 }
 

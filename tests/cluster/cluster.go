@@ -34,6 +34,7 @@ type Cluster struct {
 	traps   []trap
 	until   time.Time       // there are faults until then, also after the last event
 	delays  []time.Duration // of the next orders to start something
+	naps    []time.Duration // of the nodes that get the next such orders
 	differs map[string]int  // how many times in a row a node showed another status than its DC
 	broken  []string
 	trace   func(format string, args ...any)

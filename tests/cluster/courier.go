@@ -49,7 +49,7 @@ func (d *crm) send(o controller.Send) {
 	gone := func(why string) {
 		d.post(func() { d.step(controller.CRMGone{Node: o.Node, Session: o.Session, Reason: why}) })
 	}
-	if d.delayed(o, in) {
+	if d.ordering(o); d.delayed(o, in) {
 		return
 	}
 	if o.Node != d.n.name {

@@ -154,6 +154,7 @@ func (d *crm) perform(o controller.Output) {
 		})
 	case controller.Fence:
 		c.note("%s asks for %s of %s: %s", d.n.name, o.Request.Action, o.Request.Target, o.Request.Reason)
+		c.fences(d, c.node(o.Request.Target))
 		d.fence(o.Request)
 	case controller.Proven:
 		d.after(localLatency, func() { d.n.tellProven(o) })
@@ -162,6 +163,7 @@ func (d *crm) perform(o controller.Output) {
 	case controller.Enlist:
 		d.enlist(o)
 	case controller.Send:
+		c.orders(d, o.Order)
 		d.send(o)
 	case controller.Share:
 		for _, name := range d.members() {

@@ -61,6 +61,8 @@ var kinds = []struct {
 	{"a node is behind", func(c *Cluster, e event) { c.behind(e.node, e.last) }},
 	{"relieved too early", func(c *Cluster, e event) { c.relieve(e.node) }},
 	{"an order is late", func(c *Cluster, e event) { c.late(8*time.Second + e.last) }},
+	{"stands still before an order", func(c *Cluster, e event) { c.nap(c.site.resources[e.rsc], token+e.last) }},
+	{"power cut in a write", func(c *Cluster, _ event) { c.unfinished() }},
 	{"two do not hear each other", func(c *Cluster, e event) { c.estrange(e.node, 5*time.Second+2*e.last) }},
 	{"partition", func(c *Cluster, e event) { c.disturb(c.apart(e.with), 2*e.last) }},
 	{"alone", func(c *Cluster, e event) { c.disturb(c.apart(1<<e.node), 2*e.last) }},
@@ -119,7 +121,7 @@ var kinds = []struct {
 	}},
 	{"refreshed", func(c *Cluster, e event) { c.admin.refresh(c.site.resources[e.rsc]) }},
 	{"an old configuration is restored", func(c *Cluster, e event) { c.admin.save(2 * e.last) }},
-	{"a write", func(c *Cluster, e event) { c.admin.mark(e.number + 1) }},
+	{"a write", func(c *Cluster, _ event) { c.admin.mark() }},
 	{"its disk breaks", func(c *Cluster, e event) { c.nodes[e.node].loseDisk() }},
 	{"its clock is set", func(c *Cluster, e event) { c.nodes[e.node].setClock(time.Duration(e.with-50) * time.Minute) }},
 }

@@ -284,6 +284,9 @@ func (r *raft) take(in letter) uint64 {
 	if r.disk.term != in.term || r.leader != in.leader || r.leads {
 		r.follow(in.term, in.leader)
 	}
+	if at := r.disk.mistaken(in.entries); at > 0 {
+		r.n.c.fail("%s and %s have different entries %d of term %d in their logs, which raft takes for the same", r.n.name, in.leader, at, in.entries[at-1].term)
+	}
 	if r.disk.take(in.entries, in.committed); r.disk.committed > len(r.disk.entries) {
 		r.n.c.fail("%s has to give up entries that were committed", r.n.name)
 		r.disk.committed = len(r.disk.entries)

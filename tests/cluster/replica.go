@@ -83,6 +83,18 @@ func (r *replica) append(e *entry) int {
 	return len(r.entries)
 }
 
+// mistaken is the last entry that has the term of a leader's entry with its number, if it is another one. Otherwise it is 0.
+func (r *replica) mistaken(entries []*entry) int {
+	for i := min(len(r.entries), len(entries)); i > 0; i-- {
+		if own, its := r.entries[i-1], entries[i-1]; own == its {
+			break
+		} else if own.term == its.term {
+			return i
+		}
+	}
+	return 0
+}
+
 // take takes over the log of a leader. What is the same stays, also when it is longer: the leader has sent this one earlier.
 func (r *replica) take(entries []*entry, committed int) {
 	if n := len(entries); n > 0 && (len(r.entries) < n || r.entries[n-1].term != entries[n-1].term) {

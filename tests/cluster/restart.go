@@ -146,9 +146,12 @@ func (n *node) loseDisk() {
 			have++
 		}
 	}
-	if 2*have <= n.c.size {
-		return
+	if 2*have > n.c.size {
+		n.replaceDisk()
 	}
+}
+
+func (n *node) replaceDisk() {
 	n.cut("its disk is broken")
 	n.disk, n.fences = replica{}, fencerDisk{}
 	n.c.note("%s has a new disk", n.name)

@@ -167,7 +167,7 @@ func (a *admin) putBack(saved *cibxml.Element) {
 		}
 	}
 	a.c.note("administrator: an old configuration comes back")
-	a.writeAll("mark", valueAt(saved, "mark"), values, func() cib.Command {
+	a.writeAll("mark0", valueAt(saved, "mark0"), values, func() cib.Command {
 		return cib.Command{Op: cib.OpReplace, Section: "configuration", Input: saved}
 	}).then = func() {
 		for _, known := range reshaped {
@@ -180,7 +180,7 @@ func (a *admin) putBack(saved *cibxml.Element) {
 func (c *Cluster) stopByHand(n *node) {
 	for _, s := range slices.Clone(c.agents.services) {
 		if s.n == n && !s.dead && !c.site.device(s.rsc) {
-			if own := n.disk.content().Doc.Child("configuration"); c.managed(s.rsc) && managedIn(own, s.rsc) { // it may be cut off
+			if c.managed(s.rsc) && managedIn(n.disk.content().Doc.Child("configuration"), s.rsc) { // it may be cut off
 				c.fail("%s leaves while %s is active there", n.name, s.rsc)
 			}
 			c.agents.remove(s)
@@ -188,9 +188,7 @@ func (c *Cluster) stopByHand(n *node) {
 	}
 }
 
-func (c *Cluster) managed(rsc string) bool {
-	return c.configured("maintenance") != "true" && c.configured(rsc+"-u") != "false"
-}
+func (c *Cluster) managed(rsc string) bool { return managedIn(c.newest(), rsc) }
 
 func managedIn(conf *cibxml.Element, rsc string) bool {
 	return valueAt(conf, "maintenance") != "true" && valueAt(conf, rsc+"-u") != "false"

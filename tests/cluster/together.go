@@ -27,9 +27,11 @@ func (c *Cluster) behind(index int, last time.Duration) {
 	other := c.nodes[at]
 	c.lasts(15*time.Second + last)
 	n.full = true
-	c.admin.mark(1000 + index)
+	c.admin.mark()
 	c.net.At(500*time.Millisecond, func() {
-		other.loseDisk()
+		if c.size == 3 && dc.raft.ready() && dc.n.crm == dc && len(dc.n.disk.servers().voters) == 3 && len(n.disk.servers().voters) == 3 {
+			other.replaceDisk() // the two that are left can elect the one that has everything
+		}
 		dc.n.cut("an accident")
 		n.full = false
 		c.net.At(time.Second, other.boot)
@@ -46,13 +48,44 @@ func (c *Cluster) relieve(index int) {
 	c.lasts(40 * time.Second)
 	n.cut("an accident")
 	n.full = true
-	c.net.At(4*time.Second, func() { c.admin.mark(2000 + index) })
+	c.net.At(4*time.Second, func() { c.admin.mark() })
 	c.surprise(" joined: "+n.name+" takes orders", func(dc *node) {
 		c.net.At(time.Second, func() {
 			dc.cut("an accident")
 			c.net.At(time.Second, func() { n.full = false })
 		})
 	})
+}
+
+// unfinished has the DC lose its power with a write in its log that no other node has got.
+func (c *Cluster) unfinished() {
+	dc := c.leader()
+	if dc == nil {
+		return
+	}
+	c.disturb(c.apart(1<<dc.n.index), 100*time.Millisecond)
+	c.admin.mark()
+	c.net.At(50*time.Millisecond, func() { dc.n.cut("an accident") })
+}
+
+// nap lets a resource die. The node that is to start one next stands still before the order comes, and cannot be fenced meanwhile.
+func (c *Cluster) nap(rsc *resource, last time.Duration) {
+	c.lasts(last + 5*time.Second)
+	c.naps = append(c.naps, last)
+	c.agents.die(rsc.id)
+}
+
+// ordering is called when an order leaves the DC.
+func (d *crm) ordering(o controller.Send) {
+	c := d.n.c
+	if len(c.naps) == 0 || o.Order.Task != "start" || o.Node == d.n.name {
+		return
+	}
+	last, to := c.naps[0], c.node(o.Node)
+	c.naps = c.naps[1:]
+	c.supply.brokenUntil = c.now().Add(last)
+	to.pause()
+	c.net.At(last, to.resume)
 }
 
 // late has the next order to start something arrive when its DC is none any more and the resource may not run there.
