@@ -3,7 +3,6 @@ package crmd
 import (
 	"context"
 
-	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/metrics"
 )
@@ -13,7 +12,7 @@ func (d *Daemon) sendOrder(o controller.Send) {
 	if o.Order.Waited > 0 {
 		d.counts.change(func(m *metrics.Counts) { m.ThrottleWaits++; m.ThrottleWait += uint64(o.Order.Waited) })
 	}
-	in := api.Orders{DC: d.node, Generation: o.Generation, Orders: []api.Order{o.Order}}
+	in := o.Orders(d.node)
 	if o.Node != d.node {
 		d.couriers.Send(o.Node, o.Session, in)
 	} else if err := d.operations.obey(in); err != nil {

@@ -21,7 +21,11 @@ func (w *world) describe(o Output) string {
 		return fmt.Sprintf("enlist %s (%d.%d.%d)", o.Node, o.Generation.Epoch, o.Generation.Ring, o.Generation.Term)
 	case Send:
 		w.keys[o.Node+" "+lrm.OpKey(o.Order.Rsc, o.Order.Task, o.Order.Interval)] = o.Order.Key
-		return fmt.Sprintf("order %s: %s %s %s", o.Node, o.Order.Kind, o.Order.Rsc, o.Order.Task)
+		text := fmt.Sprintf("order %s: %s %s %s", o.Node, o.Order.Kind, o.Order.Rsc, o.Order.Task)
+		for _, e := range o.Earlier {
+			text += ", behind its " + e.Task
+		}
+		return text
 	case Plan:
 		return "plan " + cib.VersionOf(o.Doc).String() + " because of " + w.m.plan.reasons
 	case Fence:

@@ -138,7 +138,22 @@ func (m *Machine) send(node string, o api.Order) {
 	if x == nil || !x.seen {
 		return // if the node is lost, the next view says so
 	}
-	m.emit(Send{Node: node, Session: x.session, Generation: m.role.gen, Order: o})
+	m.emit(Send{Node: node, Session: x.session, Generation: m.role.gen, Order: o, Earlier: m.unanswered(node, o)})
+}
+
+// unanswered are the orders in flight that a node has to carry out before another one. If a stop overtook a lost start, the resource would be
+// started elsewhere, and here as well when the start is repeated.
+func (m *Machine) unanswered(node string, o api.Order) (out []api.Order) {
+	if o.Rsc == "" {
+		return nil
+	}
+	for _, f := range m.flightsOf(node, o.Rsc) {
+		if f.order.Key == o.Key {
+			break
+		}
+		out = append(out, f.order)
+	}
+	return out
 }
 
 // obeys reports whether a node takes orders. Of any other it is not known whether it runs what the status says.

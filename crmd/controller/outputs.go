@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
@@ -29,6 +31,13 @@ type Send struct {
 	Node, Session string
 	Generation    api.Generation
 	Order         api.Order
+	// Earlier are the orders for the same resource that the node has not answered. They may have been lost.
+	Earlier []api.Order
+}
+
+// Orders is what the node has to get in one request, so that the order cannot overtake an earlier one.
+func (s Send) Orders(dc string) api.Orders {
+	return api.Orders{DC: dc, Generation: s.Generation, Orders: append(slices.Clip(s.Earlier), s.Order)}
 }
 
 // Plan runs the scheduler on a document; Planned answers.

@@ -19,6 +19,7 @@ type agents struct {
 	stopped  []stopped
 	runs     []*agentRun
 	moods    []mood
+	botched  map[string]bool // resources whose last start has failed
 }
 
 // service is a resource on a machine, from the moment at which its start begins.
@@ -66,7 +67,7 @@ const (
 	hangs   fault = "hangs"            // gives no answer, and may have done its work
 )
 
-func newAgents(c *Cluster) agents { return agents{c: c} }
+func newAgents(c *Cluster) agents { return agents{c: c, botched: make(map[string]bool)} }
 
 // find returns a resource on a running machine, nil when it is not there.
 func (a *agents) find(rsc string, n *node) *service {
@@ -180,6 +181,9 @@ func (a *agents) end(r *agentRun, how fault) {
 	}
 	if r.op.Task != "monitor" || out.RC != lrm.RCOK && out.RC != lrm.RCPromoted {
 		a.c.note("%s: %s of %s: %s", r.d.n.name, r.op.Task, r.op.Rsc, out.RC)
+	}
+	if r.op.Task == "start" {
+		a.botched[r.op.Rsc] = out.RC != lrm.RCOK
 	}
 	a.score(r, out.RC)
 	r.d.execute(opqueue.Finished{Run: r.run, Outcome: out})

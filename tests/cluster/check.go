@@ -29,15 +29,18 @@ func (c *Cluster) starts(s *service, order string) {
 		dc = c.node(name).crm
 	}
 	for _, first := range c.site.resource(s.rsc).after {
+		if c.agents.botched[first] && !c.managed(first) {
+			continue // as in Pacemaker, it counts as active until it has been stopped
+		}
 		if !c.up(first, dc, c.ordered[order]) {
 			c.fail("%s is started on %s before %s", s.rsc, s.n.name, first)
 		}
 	}
 }
 
-// orders checks that a DC may give an order.
+// orders checks that a DC may give an order. One that may have been lost is repeated in any case.
 func (c *Cluster) orders(dc *crm, o api.Order) {
-	if (o.Task == "start" || o.Task == "promote") && !c.site.device(o.Rsc) && !dc.received.Quorum.Quorate {
+	if _, again := c.ordered[o.Key]; !again && (o.Task == "start" || o.Task == "promote") && !c.site.device(o.Rsc) && !dc.received.Quorum.Quorate {
 		c.fail("%s orders to %s %s without quorum", dc.n.name, o.Task, o.Rsc)
 	}
 }

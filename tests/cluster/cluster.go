@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/tests/simnet"
 )
 
@@ -25,22 +26,22 @@ type Cluster struct {
 	mistake mistake // planted, "" for none
 	names   int     // unique names that were given
 
-	agents  agents
-	supply  supply
-	admin   admin
-	leaders map[office]string    // of the log
-	ordered map[string]time.Time // by order: when a DC has given it
-	wires   []*wire              // faults of the network
-	traps   []trap
-	until   time.Time       // there are faults until then, also after the last event
-	delays  []time.Duration // of the next orders to start something
-	naps    []time.Duration // of the nodes that get the next such orders
-	differs map[string]int  // how many times in a row a node showed another status than its DC
-	broken  []string
-	trace   func(format string, args ...any)
-	inputs  func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
-	history uint64                                 // digest of everything that was traced
-	calm    bool                                   // the faults are over
+	agents   agents
+	supply   supply
+	admin    admin
+	leaders  map[office]string    // of the log
+	ordered  map[string]time.Time // by order: when a DC has given it
+	wires    []*wire              // faults of the network
+	traps    []trap
+	until    time.Time               // there are faults until then, also after the last event
+	delays   []time.Duration         // of the next orders to start something
+	ambushes []func(controller.Send) // what happens when the next such orders are given
+	differs  map[string]int          // how many times in a row a node showed another status than its DC
+	broken   []string
+	trace    func(format string, args ...any)
+	inputs   func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
+	history  uint64                                 // digest of everything that was traced
+	calm     bool                                   // the faults are over
 }
 
 // newCluster makes a cluster that is switched off. Every node has the configuration.

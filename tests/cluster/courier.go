@@ -45,7 +45,10 @@ func (d *crm) send(o controller.Send) {
 	if _, again := d.n.c.ordered[o.Order.Key]; !again {
 		d.n.c.ordered[o.Order.Key] = d.n.c.now()
 	}
-	in := api.Orders{DC: d.n.name, Generation: o.Generation, Orders: []api.Order{o.Order}}
+	if d.n.c.mistake == overtaking {
+		o.Earlier = nil
+	}
+	in := o.Orders(d.n.name)
 	gone := func(why string) {
 		d.post(func() { d.step(controller.CRMGone{Node: o.Node, Session: o.Session, Reason: why}) })
 	}
@@ -110,7 +113,11 @@ func (d *crm) deliver(node string, k *courier) {
 
 // order has a node take orders. A crmd that refuses them, or does not answer, counts as gone.
 func (d *crm) order(node string, k *courier, p parcel, try int, next func()) {
-	callCRM(d, node, func(o *crm, reply func(struct{}, error)) { reply(struct{}{}, o.obey(*p.orders)) }, func(_ struct{}, err error) {
+	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
+		if !o.n.c.now().Before(o.n.deaf) {
+			reply(struct{}{}, o.obey(*p.orders))
+		}
+	}, func(_ struct{}, err error) {
 		switch {
 		case k.over:
 		case err == nil:

@@ -62,6 +62,7 @@ var kinds = []struct {
 	{"relieved too early", func(c *Cluster, e event) { c.relieve(e.node) }},
 	{"an order is late", func(c *Cluster, e event) { c.late(8*time.Second + e.last) }},
 	{"stands still before an order", func(c *Cluster, e event) { c.nap(c.site.resources[e.rsc], token+e.last) }},
+	{"an order is lost", func(c *Cluster, e event) { c.lose(c.site.resources[e.rsc]) }},
 	{"power cut in a write", func(c *Cluster, _ event) { c.unfinished() }},
 	{"two do not hear each other", func(c *Cluster, e event) { c.estrange(e.node, 5*time.Second+2*e.last) }},
 	{"partition", func(c *Cluster, e event) { c.disturb(c.apart(e.with), 2*e.last) }},

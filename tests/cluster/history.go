@@ -74,7 +74,7 @@ func (c *Cluster) settle() {
 	c.note("--- the faults are over")
 	c.calm = true
 	c.net.Heal()
-	c.supply, c.wires, c.traps, c.delays, c.naps = supply{}, nil, nil, nil, nil
+	c.supply, c.wires, c.traps, c.delays, c.ambushes = supply{}, nil, nil, nil, nil
 	c.admin.restore()
 	c.agents.moods = nil
 	for _, n := range c.present() {

@@ -41,6 +41,7 @@ const (
 	falseSuccess     mistake = "a start that failed is reported as a success"
 	lostReport       mistake = "a report is acknowledged and does not count"
 	lostFailure      mistake = "the failure of a monitor is not reported"
+	overtaking       mistake = "an order overtakes one that was lost"
 	lostAbort        mistake = "a change of the configuration does not reach a DC in a transition"
 )
 
@@ -55,7 +56,7 @@ const (
 
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,
-	falseSuccess, lostReport, lostFailure, lostAbort, doubleVote, earlyCommit, earlyAnew, oldMirror, oldOrders, oldLog, freshVote,
+	falseSuccess, lostReport, lostFailure, overtaking, lostAbort, doubleVote, earlyCommit, earlyAnew, oldMirror, oldOrders, oldLog, freshVote,
 }
 
 // proofTooMuch reports whether a fence counts without having been made, or although it has failed.

@@ -25,8 +25,9 @@ type node struct {
 	paused bool
 	// pausedAt is when it began to stand still.
 	pausedAt time.Time
-	full     bool // its disk takes no log
-	left     bool // its stack has ended in order, and nothing starts it by itself
+	deaf     time.Time // until when orders do not reach it
+	full     bool      // its disk takes no log
+	left     bool      // its stack has ended in order, and nothing starts it by itself
 	crm      *crm
 	fencer   *fencer
 

@@ -71,21 +71,37 @@ func (c *Cluster) unfinished() {
 // nap lets a resource die. The node that is to start one next stands still before the order comes, and cannot be fenced meanwhile.
 func (c *Cluster) nap(rsc *resource, last time.Duration) {
 	c.lasts(last + 5*time.Second)
-	c.naps = append(c.naps, last)
+	c.atStart(rsc, func(o controller.Send) {
+		c.supply.brokenUntil = c.now().Add(last)
+		c.node(o.Node).pause()
+		c.net.At(last, c.node(o.Node).resume)
+	})
+}
+
+// lose lets a resource die. The next order to start one gets lost until its DC gives up, and the resource is moved away meanwhile.
+func (c *Cluster) lose(rsc *resource) {
+	const last = orderTries * callTimeout
+	c.lasts(last + 10*time.Second)
+	c.atStart(rsc, func(o controller.Send) {
+		c.note("the order to start %s on %s is lost", o.Order.Rsc, o.Node)
+		c.node(o.Node).deaf = c.now().Add(last - time.Second)
+		c.admin.move(c.site.resource(o.Order.Rsc), o.Node, "-INFINITY")
+	})
+}
+
+// atStart lets a resource die, and has something happen when the next order to start one leaves a DC.
+func (c *Cluster) atStart(rsc *resource, do func(controller.Send)) {
+	c.ambushes = append(c.ambushes, do)
 	c.agents.die(rsc.id)
 }
 
 // ordering is called when an order leaves the DC.
 func (d *crm) ordering(o controller.Send) {
-	c := d.n.c
-	if len(c.naps) == 0 || o.Order.Task != "start" || o.Node == d.n.name {
-		return
+	if c := d.n.c; len(c.ambushes) > 0 && o.Order.Task == "start" && o.Node != d.n.name && !c.site.device(o.Order.Rsc) {
+		do := c.ambushes[0]
+		c.ambushes = c.ambushes[1:]
+		do(o)
 	}
-	last, to := c.naps[0], c.node(o.Node)
-	c.naps = c.naps[1:]
-	c.supply.brokenUntil = c.now().Add(last)
-	to.pause()
-	c.net.At(last, to.resume)
 }
 
 // late has the next order to start something arrive when its DC is none any more and the resource may not run there.
