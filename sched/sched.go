@@ -144,5 +144,6 @@ func plan(m *model.Model, in Input, opt Options, undone create.Undone) *Result {
 	maker.OrderRemotes()
 	maker.FenceAndShutDown()
 	solver := order.Solve(b, a)
+	maker.Suspend()
 	return &Result{Model: m, Assignment: a, Transition: compile.Build(solver, maker), Log: log}
 }

@@ -72,6 +72,37 @@ func (m *Maker) Resume(a *place.Assignment, undone Undone) {
 	}
 }
 
+// enables has the action for which others wait while an operation is in progress.
+var enables = map[string]string{"start": "start", "stop": "start", "promote": "promote", "demote": "promote"}
+
+// Suspend blocks what comes after a resource that has become unmanaged while an operation of it is in progress. The plan has no action
+// for which it could wait, and the result makes another plan. The orderings have to be solved, so that nothing is stopped for this.
+func (m *Maker) Suspend() {
+	var next []*action.Action
+	for _, r := range m.M.All {
+		if st := m.S.Rsc(r); st.UnderWay && !st.Managed {
+			for _, a := range m.B.Of(r) {
+				if a.Task == enables[st.Pending] {
+					next = append(next, a)
+				}
+			}
+		}
+	}
+	seen := make(map[*action.Action]bool)
+	for len(next) > 0 {
+		first := next[len(next)-1]
+		next = next[:len(next)-1]
+		for _, l := range first.After {
+			if then := l.Action; !l.Disabled && !seen[then] {
+				seen[then] = true
+				then.Clear(action.Runnable)
+				then.Because("an operation in progress")
+				next = append(next, then)
+			}
+		}
+	}
+}
+
 // AfterRestart adds to what is undone the operations in progress that come after a resource which a plan restarts. A run in which they count as done
 // shows whether they really have to make way for that. Nothing is added when there are none.
 func AfterRestart(m *model.Model, b *action.Book, undone Undone) Undone {
