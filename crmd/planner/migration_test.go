@@ -71,3 +71,12 @@ func TestSchedule_StartsAnInstanceAgainWhereOneHasLeftLive(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+// The crmd of n2 has restarted while the instance arrived, and has found it by a probe. It was taken over there, stopped as one too many, and counted as running.
+func TestSchedule_StartsAnInstanceAnewThatWasFoundOnItsWay(t *testing.T) {
+	const sole = `<clone id="c"><meta_attributes id="cm"><nvpair id="cx" name="clone-max" value="1"/></meta_attributes>` + guest + `</clone>`
+	sent := did("start", 2, lrm.RCOK) + did("migrate_to", 3, lrm.RCOK)
+	if got, want := operations(t, sole, "on", sent, did("monitor", 4, lrm.RCOK)), "start n2, stop n1, stop n2"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
@@ -16,11 +17,32 @@ func replacedButSent(r *sched.Result) (ids []string) {
 			continue
 		}
 		if slices.ContainsFunc(a.Node.Records, func(h *model.History) bool { return h.Rsc == a.Rsc && !sameAgent(h) }) {
-			id, _, _ := strings.Cut(a.Rsc.ID, ":")
-			ids = append(ids, id)
+			ids = append(ids, primitiveOf(a))
 		}
 	}
 	return ids
+}
+
+// stoppedOnArrival are the primitives of anonymous clones that a plan moves live to a node, and stops there as another instance. The
+// scheduler does that when a probe has found the instance on its way, and takes it for running afterwards.
+func stoppedOnArrival(r *sched.Result) (ids []string) {
+	for _, a := range r.Transition.Steps {
+		if a.Task != "migrate_from" || a.Rsc == nil || a.Rsc.Unique {
+			continue
+		}
+		if slices.ContainsFunc(r.Transition.Steps, func(b *action.Action) bool {
+			return b.Task == "stop" && b.Node == a.Node && b.Rsc != nil && b.Rsc != a.Rsc && primitiveOf(b) == primitiveOf(a)
+		}) {
+			ids = append(ids, primitiveOf(a))
+		}
+	}
+	return ids
+}
+
+// primitiveOf is the configured name of an action's resource.
+func primitiveOf(a *action.Action) string {
+	id, _, _ := strings.Cut(a.Rsc.ID, ":")
+	return id
 }
 
 func sameAgent(h *model.History) bool {

@@ -40,7 +40,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 		doc = disabled(doc, waiting)
 		m, r = plan(doc)
 	}
-	if ids := replacedButSent(r); len(ids) > 0 {
+	if ids := append(replacedButSent(r), stoppedOnArrival(r)...); len(ids) > 0 {
 		m, r = plan(overridden(doc, ids, "allow-migrate", "false"))
 	}
 	p = Plan{Graph: executable(r), Notes: append(account.Changes(r), waiting...), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
