@@ -1,7 +1,9 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,12 +44,33 @@ func provesEnd(ev *api.FenceEvent) bool {
 func (m *Machine) learnEndings(now time.Time, events ...api.FenceEvent) {
 	e := &m.endings
 	for i := range events {
-		if ev := &events[i]; provesEnd(ev) {
-			e.incarnations[nodeIncarnation{ev.Target, ev.Incarnation}] = ev
+		if provesEnd(&events[i]) {
+			ev := events[i]
+			e.incarnations[nodeIncarnation{ev.Target, ev.Incarnation}] = &ev
 		}
 	}
 	m.reactToFence()
 	m.endEarlier(now)
+	m.forgetEndings()
+}
+
+// maxEndings is more than the fencing history has, from which a crmd learns them when it starts.
+const maxEndings = 1000
+
+// forgetEndings drops the older half when there are too many. The incarnation in which a node was last seen stays.
+func (m *Machine) forgetEndings() {
+	all := m.endings.incarnations
+	if len(all) <= maxEndings {
+		return
+	}
+	keys := slices.SortedFunc(maps.Keys(all), func(a, b nodeIncarnation) int {
+		return cmp.Or(cmp.Compare(all[a].Result.Done, all[b].Result.Done), cmp.Compare(a.Incarnation, b.Incarnation), cmp.Compare(a.node, b.node))
+	})
+	for _, k := range keys[:len(keys)-maxEndings/2] {
+		if _, last := m.incarnation(k.node); last != k.Incarnation {
+			delete(all, k)
+		}
+	}
 }
 
 // learnOwnIncarnation notes the incarnation in which this node is a member. When corosyncd restarts, the incarnation is a
