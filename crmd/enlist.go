@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
@@ -24,6 +25,7 @@ type enlistment struct {
 	worker  *worker.Worker
 	reports *reports
 	raft    *raft
+	mirrors *mirror.Server
 	view    func() *api.View
 	client  func(node string) *ipc.Client
 }
@@ -39,8 +41,8 @@ func (e *enlistment) enlist(o controller.Enlist) {
 		})
 		return
 	}
-	e.tasks.spawn(func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	e.tasks.spawn(func(daemon context.Context) {
+		ctx, cancel := context.WithTimeout(daemon, callTimeout)
 		defer cancel()
 		var answer enlisted
 		err := e.client(o.Node).Call(ctx, http.MethodPost, pathEnlist, in, &answer)
@@ -48,6 +50,9 @@ func (e *enlistment) enlist(o controller.Enlist) {
 			e.raft.store.Reached(o.Node)
 		}
 		e.control.report(controller.EnlistResult{Node: o.Node, Answer: answer.Enlisted, Attributes: answer.Attributes, Met: answer.Met, Err: err})
+		if err == nil {
+			e.mirrors.Expect(daemon, o.Node, answer.Session)
+		}
 	})
 }
 

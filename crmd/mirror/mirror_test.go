@@ -6,10 +6,13 @@ import (
 	"log/slog"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -39,4 +42,17 @@ func TestMirror_EndsWhenTheDCIsSilent(t *testing.T) {
 	client.Close()
 	cancel()
 	<-ended
+}
+
+func TestExpect_TellsOfAMemberThatDoesNotFollow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var gone []string
+		s := Server{Gone: func(node, session, _ string) { gone = append(gone, node+" "+session) }}
+		time.AfterFunc(time.Second, func() { s.note("n2", cibxml.New("status")) })
+		s.Expect(t.Context(), "n2", "s2")
+		s.Expect(t.Context(), "n3", "s3")
+		if !slices.Equal(gone, []string{"n3 s3"}) {
+			t.Errorf("gone: %q", gone)
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"context"
 	"net/http"
 	"sync"
 	"time"
@@ -96,6 +97,22 @@ func (s *Server) forget(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.sent, node)
+}
+
+// Expect tells Gone of a member that has been enlisted and does not follow. Another DC may have enlisted it before it has connected, so that
+// no connection ends.
+func (s *Server) Expect(ctx context.Context, node, session string) {
+	select {
+	case <-time.After(mirrorPatience * mirrorEvery):
+	case <-ctx.Done():
+		return
+	}
+	s.mu.Lock()
+	_, follows := s.sent[node]
+	s.mu.Unlock()
+	if !follows {
+		s.Gone(node, session, "it does not follow the status")
+	}
 }
 
 // All reports whether every follower has this status section.

@@ -25,7 +25,7 @@ func (c *Cluster) carry(from, to *node, until time.Time, f func()) {
 func (c *Cluster) carryAgain(from, to *node, until time.Time, pause time.Duration, f func()) {
 	faults := &c.net.Faults
 	lost := faults.Loss > 0 && c.rng.Float64() < faults.Loss
-	if from == to || !lost && c.net.Reaches(from.index, to.index) && c.net.Reaches(to.index, from.index) {
+	if from == to || !lost && c.connects(from, to) {
 		d := c.between(100*time.Microsecond, 400*time.Microsecond)
 		if faults.Jitter > 0 {
 			d += c.between(0, faults.Jitter)
@@ -47,6 +47,11 @@ func (c *Cluster) carryAgain(from, to *node, until time.Time, pause time.Duratio
 			c.carryAgain(from, to, until, 2*pause, f)
 		}
 	})
+}
+
+// connects reports whether two machines can have a connection. A firewall may let only their heartbeats through.
+func (c *Cluster) connects(a, b *node) bool {
+	return c.net.Reaches(a.index, b.index) && c.net.Reaches(b.index, a.index) && !c.now().Before(a.filtered) && !c.now().Before(b.filtered)
 }
 
 // listener is a daemon that answers calls.

@@ -24,6 +24,9 @@ func (c *Cluster) starts(s *service, order string) {
 			c.fail("%s is started on %s while it is on %s", s.rsc, s.n.name, o.n.name)
 		}
 	}
+	if c.now().Sub(c.ordered[order]) > callTimeout {
+		return // the order was lost and is repeated; what it needed may have ended since
+	}
 	dc := c.leader()
 	if name := s.n.crm.worker.DC(); name != "" {
 		dc = c.node(name).crm
@@ -115,7 +118,7 @@ func (c *Cluster) misled(n *node) bool {
 		return false
 	}
 	dc := c.node(n.crm.worker.DC())
-	if dc == n || dc.crm == nil || dc.crm.stands() || !dc.crm.machine.Takes(n.name, n.crm.session) || !c.net.Reaches(n.index, dc.index) || !c.net.Reaches(dc.index, n.index) {
+	if dc == n || dc.crm == nil || dc.crm.stands() || !dc.crm.machine.Takes(n.name, n.crm.session) || !c.connects(n, dc) {
 		return false
 	}
 	own, its := n.crm.machine.Document(), dc.crm.machine.Document()

@@ -29,6 +29,9 @@ func (d *crm) enlist(o controller.Enlist) {
 	}
 	callCRM(d, o.Node, func(o *crm, reply func(enlisted, error)) { o.join(in, reply) }, func(a enlisted, err error) {
 		d.step(controller.EnlistResult{Node: o.Node, Answer: a.Enlisted, Attributes: a.attributes, Met: a.met, Err: err})
+		if err == nil {
+			d.expect(o.Node, a.Session)
+		}
 	})
 }
 

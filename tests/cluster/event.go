@@ -72,6 +72,11 @@ var kinds = []struct {
 			c.disturb(wire{cut: [][2]int{{e.node, to}}}, 2*e.last)
 		}
 	}},
+	{"only heartbeats get through", func(c *Cluster, e event) {
+		c.lasts(4 * e.last)
+		c.disturb(wire{}, 4*e.last)
+		c.nodes[e.node].filtered = c.now().Add(4 * e.last)
+	}},
 	{"flapping", func(c *Cluster, e event) {
 		for i := range 6 {
 			c.net.At(time.Duration(i)*e.last/6, func() { c.disturb(c.apart(1<<e.node), e.last/12) })

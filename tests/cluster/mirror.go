@@ -56,6 +56,15 @@ func (d *crm) follow() {
 	})
 }
 
+// expect tells the controller of a member that has been enlisted and does not follow.
+func (d *crm) expect(node, session string) {
+	d.after(mirrorPatience, func() {
+		if !slices.ContainsFunc(d.followers, func(m *mirror) bool { return m.follower.n.name == node }) {
+			d.step(controller.CRMGone{Node: node, Session: session, Reason: "it does not follow the status"})
+		}
+	})
+}
+
 // close ends the connection at one end. The DC notices when the follower's end is closed.
 func (m *mirror) close(by *crm, why string) {
 	if m.over {

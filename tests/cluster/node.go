@@ -25,6 +25,7 @@ type node struct {
 	paused bool
 	// pausedAt is when it began to stand still.
 	pausedAt time.Time
+	filtered time.Time // until when a firewall drops its connections
 	deaf     time.Time // until when orders do not reach it
 	full     bool      // its disk takes no log
 	left     bool      // its stack has ended in order, and nothing starts it by itself

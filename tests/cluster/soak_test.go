@@ -23,7 +23,8 @@ const (
 )
 
 // slow are the fields that fill only in a long soak, with the limits of two nodes.
-var slow = map[string]int{"worker.Worker.seen": 2 * 8192, "worker.Worker.seenKeys": 2 * 8192}
+var slow = map[string]int{"worker.Worker.seen": 2 * 8192, "worker.Worker.seenKeys": 2 * 8192,
+	"plan.history.events": 2 * 500, "plan.history.ended": 2 * 500, "controller.endings.incarnations": 2 * 1000}
 
 // What the deciding machines hold does not grow with the time, nor with the number of faults, changes and names that there have been. `make soak` sets the days.
 func TestSoak_NothingGrows(t *testing.T) {
@@ -34,7 +35,7 @@ func TestSoak_NothingGrows(t *testing.T) {
 		passing, {id: "web", agent: "Service"}, {id: "db", agent: "Service", clone: true, promotable: true}}}, nil)
 	c.form()
 	began := c.now()
-	var half map[string]int
+	half := make(map[string]int) // the most that each field has held in the first half
 	for i := range rounds {
 		c.calm = false
 		c.happen(event{number: i, kind: weather[i%len(weather)], node: 2, rsc: c.rng.IntN(3), with: i, last: 5 * time.Second})
@@ -50,8 +51,10 @@ func TestSoak_NothingGrows(t *testing.T) {
 		if broken := append(c.broken, c.net.Broken()...); len(broken) > 0 {
 			t.Fatal(broken)
 		}
-		if i == rounds/2 {
-			half = c.holds()
+		if i <= rounds/2 {
+			for field, n := range c.holds() {
+				half[field] = max(half[field], n)
+			}
 		}
 	}
 	end := c.holds()
