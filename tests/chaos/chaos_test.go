@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -36,8 +37,12 @@ const (
 	patience = 2 * time.Minute
 )
 
-// few are the faults that `make test` tries.
-const few = 4
+const (
+	// few are the faults that `make test` tries.
+	few = 4
+	// killEvery is in which rounds a daemon is killed in a state of a transition. A long run lasts until each has been in each.
+	killEvery = 4
+)
 
 // number reads a number from the environment.
 func number(name string, fallback int) int {
@@ -50,22 +55,31 @@ func number(name string, fallback int) int {
 // Whatever happens, no service runs twice, no acknowledged change is lost, and everything runs again when the faults are over.
 func TestRandomFaults(t *testing.T) {
 	seed := number("HOLDFAST_SEED", int(time.Now().UnixNano()%1e6))
-	end := time.Now().Add(time.Duration(number("HOLDFAST_MINUTES", 0)) * time.Minute)
+	minutes := number("HOLDFAST_MINUTES", 0)
+	end := time.Now().Add(time.Duration(minutes) * time.Minute)
 	t.Logf("HOLDFAST_SEED=%d", seed)
 	w := &world{trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3, StateSize: stateSize}}), rand.New(rand.NewPCG(uint64(seed), 0)), nil}
 	w.configure()
 	w.whole()
 	writers := w.write()
-	count := 0
-	for count < few || time.Now().Before(end) {
+	count, kills := 0, w.kills()
+	all := len(kills)
+	for round := 0; count < few || time.Now().Before(end) || minutes > 0 && len(kills) > 0; round++ {
 		var ends []func()
-		for range 1 + w.random.IntN(4)/3 { // every fourth time two at once
-			f := faults[w.random.IntN(len(faults))]
-			n := w.Nodes()[w.random.IntN(len(w.Nodes()))]
-			t.Logf("%d: %s %s", count, f.name, n.Name)
-			ends = append(ends, f.begin(w, n))
-			count++
+		if round%killEvery == 0 && len(kills) > 0 {
+			hit, end := w.strike(kills[0])
+			if ends = append(ends, end); hit {
+				kills = kills[1:]
+			}
+		} else {
+			for range 1 + w.random.IntN(4)/3 { // every fourth time two at once
+				f := faults[w.random.IntN(len(faults))]
+				n := w.Nodes()[w.random.IntN(len(w.Nodes()))]
+				t.Logf("%d: %s %s", count+len(ends), f.name, n.Name)
+				ends = append(ends, f.begin(w, n))
+			}
 		}
+		count += len(ends)
 		w.pause(0, 3*time.Second)
 		for _, end := range append(ends, w.last...) {
 			end()
@@ -76,12 +90,12 @@ func TestRandomFaults(t *testing.T) {
 			t.Fatal(overlaps)
 		}
 	}
-	t.Logf("%d faults", count)
+	t.Logf("%d faults, among them %d of the %d kills of a daemon in a state of a transition", count, all-len(kills), all)
 	writers.check()
 	w.outages()
 }
 
-// configure makes the resources. A demotion and notifications are among what is in progress when a fault happens.
+// configure makes the resources. Nothing but probes is done for "spare".
 func (w *world) configure() {
 	xml := w.PowerXML()
 	for i := range services - 2 {
@@ -89,8 +103,9 @@ func (w *world) configure() {
 	}
 	xml += `<group id="g">` + trial.JournalledXML(services-1, "1s", "20s") + trial.JournalledXML(services, "1s", "20s") + `</group>`
 	xml += `<clone id="p"><meta_attributes id="p-meta"><nvpair id="p-promotable" name="promotable" value="true"/><nvpair id="p-notify" name="notify" value="true"/></meta_attributes>` +
-		`<primitive id="replica" class="ocf" provider="lab" type="journal"><operations><op id="replica-1" name="monitor" interval="1s" role="Promoted"/>` +
-		`<op id="replica-2" name="monitor" interval="2s" role="Unpromoted"/></operations></primitive></clone>`
+		`<primitive id="replica" class="ocf" provider="lab" type="journal"><instance_attributes id="replica-p"><nvpair id="replica-score" name="promotion_score" value="10"/></instance_attributes>` +
+		`<operations><op id="replica-1" name="monitor" interval="1s" role="Promoted"/><op id="replica-2" name="monitor" interval="2s" role="Unpromoted"/></operations></primitive></clone>`
+	xml += `<primitive id="spare" class="ocf" provider="lab" type="journal"><meta_attributes id="spare-meta"><nvpair id="spare-role" name="target-role" value="Stopped"/></meta_attributes></primitive>`
 	w.Modify("resources", "<resources>"+xml+"</resources>")
 	w.Modify("constraints", `<constraints><rsc_order id="after" first="j1" then="g"/><rsc_colocation id="apart" rsc="j2" with-rsc="j3" score="-100"/></constraints>`)
 }
@@ -103,7 +118,7 @@ func (w *world) pause(least, most time.Duration) {
 	}
 }
 
-// whole waits until every node is a member and every service runs.
+// whole waits until every node is a member, every service runs and an instance is promoted.
 func (w *world) whole() {
 	w.T.Helper()
 	for _, n := range w.Nodes() {
@@ -125,7 +140,8 @@ func (w *world) whole() {
 				return false, fmt.Errorf("running: %v", at)
 			}
 		}
-		return true, nil
+		out, err := w.Nodes()[0].Exec(ctx, "crm_resource", "--locate", "-r", "p")
+		return strings.Contains(out, "Promoted"), errors.Join(fmt.Errorf("no instance is promoted: %s", out), err)
 	}))
 }
 
