@@ -46,13 +46,19 @@ type Session struct {
 const Client = "hcs"
 
 // CRM is the client of this node's crmd.
-func (s *Session) CRM() *ipc.Client { return ipc.NewImpatientClient(s.Dirs.Socket("crmd")) }
+func (s *Session) CRM() *ipc.Client {
+	return ipc.NewImpatientClient(s.Dirs.Socket("crmd"), ipc.PersonWaits)
+}
 
 // Corosync is the client of this node's corosyncd.
-func (s *Session) Corosync() *ipc.Client { return ipc.NewImpatientClient(s.Dirs.Socket("corosyncd")) }
+func (s *Session) Corosync() *ipc.Client {
+	return ipc.NewImpatientClient(s.Dirs.Socket("corosyncd"), ipc.PersonWaits)
+}
 
 // Fencer is the client of this node's fenced.
-func (s *Session) Fencer() *ipc.Client { return ipc.NewImpatientClient(s.Dirs.Socket("fenced")) }
+func (s *Session) Fencer() *ipc.Client {
+	return ipc.NewImpatientClient(s.Dirs.Socket("fenced"), ipc.PersonWaits)
+}
 
 // Fail makes an error with the exit code that the command ends with.
 func Fail(code int, format string, args ...any) error { return ipc.Errorf(code, format, args...) }

@@ -11,18 +11,23 @@ import (
 // codeTimeout is Pacemaker's exit code for a request without an answer.
 const codeTimeout = 124
 
-// A daemon stands still when it has not answered aliveTries questions in a row, each within aliveTimeout. They are counted, because the
-// client may have stood still itself.
+// aliveTries is how many questions in a row a daemon that stands still has not answered. They are counted, because the client may have
+// stood still itself.
+const aliveTries = 6
+
+// How long clients wait for a daemon that stands still.
 const (
-	aliveTimeout = 5 * time.Second
-	aliveTries   = 6
+	// PersonWaits is for hcs.
+	PersonWaits = 30 * time.Second
+	// AgentWaits is for the commands that agents call. Their operations should not fail sooner on a node that is merely slow.
+	AgentWaits = 2 * time.Minute
 )
 
-// NewImpatientClient is like NewClient, for a person who waits. A request may take any time while the daemon runs. If the daemon stands still,
-// the request ends with an *Error with code 124.
-func NewImpatientClient(socket string) *Client {
+// NewImpatientClient is like NewClient. A request may take any time while the daemon runs. If the daemon stands still for as long as the
+// client waits, the request ends with an *Error with code 124.
+func NewImpatientClient(socket string, waits time.Duration) *Client {
 	c := NewClient(socket)
-	c.http.Transport = &impatient{Transport: c.http.Transport.(*http.Transport), who: c.who, timeout: aliveTimeout}
+	c.http.Transport = &impatient{Transport: c.http.Transport.(*http.Transport), who: c.who, timeout: waits / aliveTries}
 	return c
 }
 

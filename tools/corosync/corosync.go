@@ -70,7 +70,7 @@ func why(env *cli.Env, err error) {
 }
 
 func status(ctx context.Context, env *cli.Env) (*api.CorosyncStatus, error) {
-	c := ipc.NewClient(env.Dirs.Socket("corosyncd"))
+	c := ipc.NewImpatientClient(env.Dirs.Socket("corosyncd"), ipc.AgentWaits)
 	defer c.Close()
 	var s api.CorosyncStatus
 	if err := c.Call(ctx, http.MethodGet, api.PathCorosyncStatus, nil, &s); err != nil {
@@ -80,7 +80,7 @@ func status(ctx context.Context, env *cli.Env) (*api.CorosyncStatus, error) {
 }
 
 func call(ctx context.Context, env *cli.Env, method, path string, in, out any) error {
-	c := ipc.NewClient(env.Dirs.Socket("corosyncd"))
+	c := ipc.NewImpatientClient(env.Dirs.Socket("corosyncd"), ipc.AgentWaits)
 	defer c.Close()
 	return c.Call(ctx, method, path, in, out)
 }

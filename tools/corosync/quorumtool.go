@@ -212,7 +212,7 @@ func (q *quorumTool) name(m api.Member) string {
 
 // monitor prints the status again and again, whenever something changes.
 func (q *quorumTool) monitor(ctx context.Context) int {
-	c := ipc.NewClient(q.env.Dirs.Socket("corosyncd"))
+	c := ipc.NewImpatientClient(q.env.Dirs.Socket("corosyncd"), ipc.AgentWaits)
 	defer c.Close()
 	err := ipc.Watch(ctx, c, api.PathViews, func(v api.View) error { q.status(&v); return nil })
 	if ctx.Err() != nil {

@@ -79,7 +79,7 @@ const fencePatience = 5 * time.Second
 
 // fenceHistory is the history of fencing, newest first.
 func fenceHistory(ctx context.Context, env *cli.Env) ([]api.FenceEvent, error) {
-	client := ipc.NewClient(env.Dirs.Socket("fenced"))
+	client := ipc.NewImpatientClient(env.Dirs.Socket("fenced"), ipc.AgentWaits)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, fencePatience)
 	defer cancel()

@@ -78,7 +78,7 @@ func (w *watcher) watch(ctx context.Context) error {
 
 // follow announces changes of the CIB, and connects again when crmd was away.
 func (w *watcher) follow(ctx context.Context, changed chan<- struct{}) {
-	client := ipc.NewClient(w.env.Dirs.Socket("crmd"))
+	client := ipc.NewImpatientClient(w.env.Dirs.Socket("crmd"), ipc.AgentWaits)
 	defer client.Close()
 	for ctx.Err() == nil {
 		_ = ipc.Watch(ctx, client, api.PathCIBWatch, func(api.CIBEvent) error {

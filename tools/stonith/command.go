@@ -48,7 +48,7 @@ type call struct {
 }
 
 func run(ctx context.Context, env *cli.Env) int {
-	c := &call{env: env, params: map[string]string{}, timeout: defaultTimeout, fenced: ipc.NewClient(env.Dirs.Socket("fenced"))}
+	c := &call{env: env, params: map[string]string{}, timeout: defaultTimeout, fenced: ipc.NewImpatientClient(env.Dirs.Socket("fenced"), ipc.AgentWaits)}
 	defer c.fenced.Close()
 	c.answer = answer{format: "text", request: env.CommandLine(), out: env.Stdout, err: env.Stderr}
 	options := c.options()

@@ -177,7 +177,7 @@ func (c *call) last(ctx context.Context) int {
 
 // nameOf is the name of the node with an id; an id that nobody has names nobody.
 func (c *call) nameOf(ctx context.Context, id string) string {
-	corosync := ipc.NewClient(c.env.Dirs.Socket("corosyncd"))
+	corosync := ipc.NewImpatientClient(c.env.Dirs.Socket("corosyncd"), ipc.AgentWaits)
 	defer corosync.Close()
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
