@@ -8,6 +8,7 @@ const (
 	OrderCancel    = "cancel"     // end a recurring operation
 	OrderDelete    = "delete"     // forget a resource: its recurring operations and its history
 	OrderClearFail = "clear-fail" // forget the recorded failure of an operation
+	OrderExpect    = "expect"     // a resource is going to be sent live to the node
 	OrderShutdown  = "shutdown"   // the node's resources are stopped: leave the cluster
 )
 
@@ -136,7 +137,7 @@ type Enlisted struct {
 	// Unseen are the lrm_resource elements of resources that an earlier session started, and that nobody has asked for in
 	// this one.
 	Unseen []string `json:"unseen,omitempty"`
-	// Sent are the nodes to which an earlier session has begun to send resources live, by resource.
+	// Sent are the nodes to which an earlier session has begun to send resources live, by resource. For what it expects, the node names itself.
 	Sent map[string]string `json:"sent,omitempty" older:"omit"`
 	// Told are the notifications before an operation that were not followed by the ones after it.
 	Told []Order `json:"told,omitempty" older:"omit"`

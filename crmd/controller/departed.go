@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -11,6 +12,7 @@ import (
 
 // markDeparted records in the status section how nodes left the cluster.
 func (m *Machine) markDeparted(now time.Time) {
+	m.markAbsent(now)
 	for _, d := range m.view.Departed {
 		node, inOrder := status.NodeOf(d.ID, d.Name), m.inOrder(d)
 		n := status.Find(m.status, node)
@@ -86,4 +88,26 @@ func (m *Machine) wasBack(d api.Departed, state *cibxml.Element) bool {
 func (m *Machine) inOrder(d api.Departed) bool {
 	n := status.Find(m.status, status.NodeOf(d.ID, d.Name))
 	return d.How == api.DepartureLeft && (n.Get("expected") == "down" || n.Get("crmd") != "online" && n.Get("expected") != "member")
+}
+
+// markAbsent records the loss of nodes of which the view says nothing, because they went while this node's corosyncd did not run. As members
+// they could be fenced without quorum, or pass for healthy.
+func (m *Machine) markAbsent(now time.Time) {
+	for _, n := range m.view.Nodes {
+		node := status.NodeOf(n.ID, n.Name)
+		departed := slices.ContainsFunc(m.view.Departed, func(d api.Departed) bool { return d.ID == n.ID })
+		state := status.Find(m.status, node)
+		if m.view.Ring.Seq == 0 || departed || m.view.Has(n.ID) || state.Get("in_ccm") != "true" {
+			continue
+		}
+		st := status.Lost
+		st.Origin = "node_lost"
+		if mayRun(api.Departed{How: api.DepartureLost}, state) {
+			st.Expected = "member"
+		}
+		m.status = status.DropAttrs(status.SetState(m.status, node, st), node)
+		delete(m.members, n.Name)
+		m.nodeLost(now, n.Name)
+		m.wantAtOnce("Node failure: " + n.Name)
+	}
 }

@@ -115,7 +115,7 @@ func (m *Machine) expel(now time.Time, name string) {
 	if x == nil || !m.ended(x.Member) {
 		return
 	}
-	x.state, x.why = enlisting, "it has been fenced; its stack has to be started anew"
+	x.state, x.why, x.inherited = enlisting, "it has been fenced; its stack has to be started anew", false
 	if !m.hasHistory(name) {
 		return
 	}

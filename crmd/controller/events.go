@@ -18,6 +18,9 @@ import (
 
 // event takes the result of an operation, whether the DC ordered it or not.
 func (m *Machine) event(now time.Time, node string, ev api.OpEvent) {
+	if m.expected(ev) {
+		return
+	}
 	f := m.flights[ev.Key]
 	key, err := lrm.ParseKey(ev.Key)
 	target := key.TargetRC

@@ -49,6 +49,8 @@ func (m *Machine) start(now time.Time, a *graph.Action, waited time.Duration) {
 		m.done(now, a.ID, true)
 	case a.Kind == graph.Cluster || a.Resource == nil:
 		m.done(now, a.ID, true) // probe_again, maintenance_nodes: no node has to do anything
+	case a.Task == "migrate_to" && m.members[a.Meta("migrate_target")] != nil:
+		m.announce(a, waited)
 	default:
 		m.startOperation(a, waited)
 	}

@@ -39,6 +39,7 @@ type member struct {
 	gen            api.Generation // the generation that this Enlist has named
 	seen           bool           // it was ready before, since this node became the DC
 	anew           bool           // it has not answered since it may have obeyed another DC
+	inherited      bool           // it was a member before this node became the DC, and has not answered since
 	fresh          bool           // it votes but has no configuration log (any more), so its vote must not count
 	mode           throttle.Mode
 	cores, jobs    int
@@ -63,6 +64,7 @@ func (m *Machine) memberNames() []string { return slices.Sorted(maps.Keys(m.memb
 
 // tendMembers asks members that are not ready, and declares those failed that do not answer for too long.
 func (m *Machine) tendMembers(now time.Time) {
+	grace := m.grace()
 	for _, name := range m.memberNames() {
 		x := m.members[name]
 		if m.ended(x.Member) {
@@ -76,9 +78,9 @@ func (m *Machine) tendMembers(now time.Time) {
 			x.asked, x.gen = true, m.role.gen
 			m.emit(Enlist{Node: name, Generation: m.role.gen})
 		}
-		if x.state == enlisting && m.hasHistory(name) && !now.Before(x.since.Add(m.cfg.Times.CRMGrace)) {
+		if x.state == enlisting && m.mayFail(x) && !now.Before(x.since.Add(grace)) {
 			x.state = failedCRM
-			m.warn("crm-lost", name, fmt.Sprintf("crmd on %s has not answered for %s (%s): the node counts as failed", name, m.cfg.Times.CRMGrace, x.why))
+			m.warn("crm-lost", name, fmt.Sprintf("crmd on %s has not answered for %s (%s): the node counts as failed", name, grace, x.why))
 			m.status = status.SetState(m.status, m.statusNode(name), status.State{CRMD: "offline", Join: "down", Expected: "member", Origin: "crm_gone"})
 			m.happened(incident.Lost{Node: name, Reason: "its crmd does not answer: " + x.why, Resources: m.activeOn(name)})
 			m.nodeLost(now, name)
@@ -106,8 +108,8 @@ func (m *Machine) membersDeadline() time.Time {
 		if !x.asked && !m.role.grown {
 			next = deadline.Earliest(next, x.nextTry)
 		}
-		if x.state == enlisting && m.hasHistory(x.Name) {
-			next = deadline.Earliest(next, x.since.Add(m.cfg.Times.CRMGrace))
+		if x.state == enlisting && m.mayFail(x) {
+			next = deadline.Earliest(next, x.since.Add(m.grace()))
 		}
 	}
 	return next
@@ -145,7 +147,7 @@ func (m *Machine) enlistResult(now time.Time, in EnlistResult) {
 		m.want("Node join: " + in.Node)
 		m.nodeLost(now, in.Node)
 	}
-	x.anew = false
+	x.anew, x.inherited = false, false
 	x.state, x.session, x.seq, x.since, x.why = ready, a.Session, a.Seq, now, ""
 	x.mode, x.cores, x.jobs = throttle.ParseMode(a.Mode), a.Cores, a.Jobs
 	x.seen, x.fresh = true, a.Fresh && slices.Contains(m.raft.Voters, in.Node)
@@ -166,6 +168,7 @@ func (m *Machine) enlistResult(now time.Time, in EnlistResult) {
 	}
 	if same {
 		m.sendAgain(in.Node, a.Running)
+		m.announceAgain(in.Node)
 	}
 	m.expectAgain(in.Node, "")
 	if in.Node != m.cfg.Node {
@@ -279,6 +282,10 @@ func (m *Machine) crmGone(now time.Time, in CRMGone) {
 	}
 	x.state, x.since, x.why = enlisting, now, in.Reason
 	m.note("crm-away", in.Node, fmt.Sprintf("crmd on %s does not answer: %s", in.Node, in.Reason))
+	if in.Node == m.cfg.Node && in.Session == "" { // the other DC may have given orders to every member
+		m.enlistUnder(now, m.role.gen)
+		m.want("Another DC")
+	}
 }
 
 // settled reports whether a plan can be made. Every member must have reported what it runs, or have had enough time for

@@ -123,7 +123,7 @@ func (m *Machine) lookThere() {
 			continue
 		}
 		delete(m.unheard, rsc)
-		if len(m.flightsOf(node, rsc)) == 0 && status.Resource(m.status, m.statusNode(node), rsc) != nil {
+		if x := status.Resource(m.status, m.statusNode(node), rsc); x != nil && !active(x) && len(m.flightsOf(node, rsc)) == 0 && !m.sending(rsc) {
 			m.status = status.SetResource(m.status, m.statusNode(node), rsc, nil)
 			m.send(node, api.Order{Kind: api.OrderDelete, Rsc: rsc})
 			m.note("sent", rsc, fmt.Sprintf("%s may have been sent to %s, and is looked for there", rsc, node))
@@ -146,6 +146,11 @@ func (m *Machine) onItsWay(node, rsc string) bool {
 	}
 	op := x.Find("lrm_rsc_op", lrm.OpKey(rsc, "migrate_to", 0))
 	return op != nil && op.Get("op-status") == strconv.Itoa(int(lrm.Pending))
+}
+
+// sending reports whether a resource is being sent away. The result says where it is.
+func (m *Machine) sending(rsc string) bool {
+	return slices.ContainsFunc(m.flightsOf("", rsc), func(f *flight) bool { return f.task == "migrate_to" })
 }
 
 // sentTo reports whether a resource is being sent to a node, which would take it along if it left now. The answer makes another plan.

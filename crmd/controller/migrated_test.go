@@ -9,7 +9,49 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/sched/graph"
 )
+
+// migrate has a graph carried out. The targets of its migrations answer that they expect them.
+func (w *world) migrate(g *graph.Graph) (out []Output) {
+	for _, o := range w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}) {
+		s, ok := o.(Send)
+		if !ok || s.Order.Kind != api.OrderExpect {
+			out = append(out, o)
+			continue
+		}
+		w.runs++
+		answer := api.NodeUpdate{Seq: uint64(w.runs), Event: &api.OpEvent{Key: s.Order.Key}}
+		out = append(out, w.m.Step(w.now, NodeReported{api.Updates{Node: s.Node, Session: s.Session, Updates: []api.NodeUpdate{answer}}})...)
+	}
+	return out
+}
+
+func TestMigration_BeginsWhenItsTargetExpectsIt(t *testing.T) {
+	w := &world{t: t, now: time.Unix(100000, 0), keys: make(map[string]string)}
+	for _, line := range []string{"cluster n1 n1 n2", "raft leader=n1", "view ring=1 members=n1,n2", "enlisted n1 n2"} {
+		w.verb(strings.Fields(line))
+	}
+	orders := func(in Input) (sent []api.Order) {
+		for _, o := range w.m.Step(w.now, in) {
+			if s, ok := o.(Send); ok {
+				sent = append(sent, s.Order)
+			}
+		}
+		return sent
+	}
+	g := w.graph([]string{"migrate_to:d1@n1"})
+	g.Synapses[0].Action.Attrs = append(g.Synapses[0].Action.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n2"})
+	first := orders(Planned{Run: w.m.plan.run, Graph: g})
+	if len(first) != 1 || first[0].Kind != api.OrderExpect {
+		t.Fatalf("at first: %+v", first)
+	}
+	older := api.NodeUpdate{Seq: 1, Event: &api.OpEvent{Key: first[0].Key, Rsc: "d1", Op: lrm.Op{Status: lrm.NotSupported, RC: lrm.RCUnimplemented}}}
+	if then := orders(NodeReported{api.Updates{Node: "n2", Session: "s1", Updates: []api.NodeUpdate{older}}}); len(then) != 1 || then[0].Task != "migrate_to" {
+		t.Errorf("after the answer of an older version: %+v", then)
+	}
+}
 
 // The agent and the address of a resource are changed while it is on its way from n1 to n2. It arrives with the old ones, and n2 has to remember that: a stop
 // with the new ones would find nothing, and the resource would stay.
@@ -27,7 +69,7 @@ func TestMigration_EndsWithTheParametersWithWhichItBegan(t *testing.T) {
 			a.Resource.Type = agent
 			a.Attrs = append(a.Attrs, cibxml.Attr{Name: "address", Value: address},
 				cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n1"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n2"})
-			for _, o := range w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}) {
+			for _, o := range w.migrate(g) {
 				w.describe(o)
 				if s, ok := o.(Send); ok {
 					orders = append(orders, fmt.Sprintf("%s %s %s %s", s.Node, s.Order.Task, s.Order.Type, s.Order.Params["address"]))
@@ -112,7 +154,7 @@ func TestMigration_IsCompletedBeforeSomethingElseIsPlanned(t *testing.T) {
 	for _, s := range g.Synapses[:2] {
 		s.Action.Attrs = append(s.Action.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
 	}
-	take(w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}))
+	take(w.migrate(g))
 	want("at first", "migrate_to n2")
 	step("options a=b")
 	step("result n2 d1_migrate_to_0")
@@ -140,7 +182,7 @@ func TestMigration_WithoutAnAnswerIsLookedForOnTheOtherNode(t *testing.T) {
 		w.verb(strings.Fields("options a=b"))
 		g := w.graph([]string{"migrate_to:d1@n2"})
 		g.Synapses[0].Action.Attrs = append(g.Synapses[0].Action.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
-		w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g})
+		w.migrate(g)
 		var out []Output
 		if end == "crmd" {
 			w.verb(strings.Fields("crm-gone n2 it has ended"))
@@ -211,7 +253,7 @@ func TestMigration_KeepsItsTargetFromLeaving(t *testing.T) {
 	g := w.graph([]string{"migrate_to:d1@n2"})
 	a := g.Synapses[0].Action
 	a.Attrs = append(a.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
-	take(w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}))
+	take(w.migrate(g))
 	if steps("options a=b", "after 2s", "planned do_shutdown:@n3"); leaves {
 		t.Fatal("n3 leaves while d1 is on its way")
 	}

@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crmd/incident"
@@ -37,7 +38,11 @@ type planning struct {
 	// changed are the resources for which something was reported since the last run began.
 	changed map[string]bool
 	// held is until when the running transition only probes; see probing. It is zero for any other transition.
-	held  time.Time
+	held time.Time
+	// announced are by the keys of their orders.
+	announced map[string]announcement
+	// blind is set while the last plan could start nothing, because members were missing.
+	blind bool
 	ended bool // a transition has ended, and that the cluster is idle has not been reported since
 }
 
@@ -95,6 +100,10 @@ func (m *Machine) tendPlan(now time.Time) {
 	if !p.held.IsZero() && !now.Before(p.held) {
 		p.held = time.Time{}
 		m.want("Resources are not probed yet")
+	}
+	if p.blind && len(m.missing()) == 0 {
+		p.blind = false
+		m.want("Every member has answered or failed")
 	}
 	if p.engine == nil && !p.busy && p.reason == "" && m.fencing.due(now) {
 		m.want("Stonith failed")
@@ -174,12 +183,18 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	p.stale = 0
 	p.number++
 	p.graph, p.source, p.aborted, p.yielded = in.Graph, in.Source, time.Time{}, nil
+	p.announced = make(map[string]announcement)
 	p.recheck = m.recheckAt(now, in.Graph.RecheckBy)
 	unprobed := m.unprobed(in.Graph)
 	if len(unprobed) > 0 {
 		p.later = "Resources were probed"
 	}
 	if p.held = m.probing(now, unprobed); !p.held.IsZero() {
+		in.Changes = nil
+	}
+	missing := m.missing()
+	if p.blind = len(missing) > 0; p.blind && len(in.Changes) > 0 {
+		m.warn("transition", m.cfg.Node, "nothing is started or moved until it is known what runs on "+strings.Join(missing, ", "))
 		in.Changes = nil
 	}
 	if n := len(in.Graph.Synapses); n > 0 {
@@ -195,6 +210,9 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	}
 	if !p.held.IsZero() {
 		p.engine.Leave(func(a *graph.Action) bool { return !asks(a) })
+	}
+	if p.blind {
+		p.engine.Leave(m.needsAllMembers)
 	}
 	p.engine.Leave(func(a *graph.Action) bool {
 		return a.Task == graph.TaskShutdown && (unprobed[a.Node] || !m.probed(a.Node) || !m.obeys(a.Node) || m.sentTo(a.Node))

@@ -218,6 +218,7 @@ func (m *Machine) lead(now time.Time, acting bool) {
 	m.markDeparted(now)
 	for _, x := range m.view.Members {
 		m.newMember(now, x)
+		m.members[x.Name].inherited = x.Name != m.cfg.Node
 	}
 	m.attrOutputs(m.attrs.SetWriter(now, true))
 	m.want("DC takeover")
@@ -259,7 +260,12 @@ func (m *Machine) generation() api.Generation {
 
 // enlistAnew asks every member to take orders under the present generation.
 func (m *Machine) enlistAnew(now time.Time) {
-	m.role.gen, m.role.grown = m.generation(), false
+	m.role.grown = false
+	m.enlistUnder(now, m.generation())
+}
+
+func (m *Machine) enlistUnder(now time.Time, gen api.Generation) {
+	m.role.gen = gen
 	for _, x := range m.members {
 		if x.state == ready || x.gen == (api.Generation{}) { // a member that does not answer gets no additional time
 			x.state, x.since = enlisting, now

@@ -13,6 +13,7 @@ func (w *Worker) delete(o api.Order) []Output {
 		return nil
 	}
 	w.hist.Delete(o.Rsc)
+	delete(w.expects, o.Rsc)
 	delete(w.limits, o.Rsc)
 	delete(w.refusals, o.Rsc)
 	out := []Output{Unregister{o.Rsc}}

@@ -93,14 +93,14 @@ func (w *Worker) unseen() []string {
 	return out
 }
 
-// sent are the nodes to which an earlier session has begun to send resources. Nobody has heard how that ended.
+// sent are the nodes to which an earlier session has begun to send resources, and this one for what it expects. Nobody has heard how that ended.
 func (w *Worker) sent() map[string]string {
-	var out map[string]string
+	out := make(map[string]string)
+	for rsc := range w.expects {
+		out[rsc] = w.node
+	}
 	for rsc, l := range w.runs {
 		if _, known := w.hist.Agent(rsc); !known && !l.over && l.SentTo != "" {
-			if out == nil {
-				out = make(map[string]string)
-			}
 			out[rsc] = l.SentTo
 		}
 	}

@@ -106,6 +106,8 @@ type Worker struct {
 
 	seen     map[string]bool
 	seenKeys []string
+	// expects are the resources that may have been sent here, whatever the history says.
+	expects map[string]bool
 
 	seq      uint64
 	unsent   []api.NodeUpdate
@@ -119,7 +121,8 @@ func New(node, session string, cores int) *Worker {
 	return &Worker{node: node, session: session, cores: cores, hist: history.New(node), mode: "negligible",
 		running: make(map[string]api.Order), recurring: make(map[string]api.Order), cancels: make(map[string]string), limits: make(map[string]int64),
 		runs: make(map[string]*run), probes: make(map[string]Result), refusals: make(map[string]*refusal), ordered: make(map[string]map[string]string),
-		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(map[subject]api.Order), seen: make(map[string]bool)}
+		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(map[subject]api.Order), seen: make(map[string]bool),
+		expects: make(map[string]bool)}
 }
 
 // DC is the node from which this one takes orders; "" before the first DC.
@@ -199,6 +202,10 @@ func (w *Worker) order(o api.Order) []Output {
 		w.hist.ClearFailure(o.Rsc, o.Task, o.Interval)
 		w.report(o.Rsc, nil)
 		return nil
+	case api.OrderExpect:
+		w.expects[o.Rsc] = true
+		w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc})
+		return nil
 	case api.OrderShutdown:
 		w.leaving = true
 		return []Output{Leave{}}
@@ -213,6 +220,9 @@ func (w *Worker) order(o api.Order) []Output {
 
 func (w *Worker) op(o api.Order) []Output {
 	ordered := o.Timeout
+	if o.Task == "migrate_from" || o.Task == "start" || o.Task == "stop" {
+		delete(w.expects, o.Rsc)
+	}
 	if ends(o.Task) {
 		w.ordered[o.Key] = o.Params
 	} else if o.Task == "notify" {

@@ -118,7 +118,7 @@ func (c *checker) membership() {
 		c.add(Bad, "see the log of fenced", "fencing does not work on this node: %s", crm.Fencing)
 	}
 	for _, n := range slices.Sorted(keys(crm.Unreachable)) {
-		c.add(Bad, "see the log of crmd on "+n, "crmd on %s does not answer: %s", n, crm.Unreachable[n])
+		c.add(Bad, "see the log of crmd on "+n+", and whether a firewall closes its port", "crmd on %s does not answer: %s", n, crm.Unreachable[n])
 	}
 }
 

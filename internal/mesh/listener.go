@@ -10,7 +10,10 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/pki"
 	"github.com/holdfast-ha/holdfast/internal/rawio"
@@ -40,7 +43,7 @@ type Listener struct {
 
 // Listen opens addr for the given protocols. For all protocols except Join, clients need a certificate of the cluster's CA.
 func Listen(addr string, self Credentials, log *slog.Logger, protos ...string) (*Listener, error) {
-	tcp, err := net.Listen("tcp", addr)
+	tcp, err := (&net.ListenConfig{Control: limitSilence}).Listen(context.Background(), "tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen for peers: %w", err)
 	}
@@ -49,6 +52,19 @@ func Listen(addr string, self Credentials, log *slog.Logger, protos ...string) (
 		l.protos[p] = &protoListener{addr: tcp.Addr(), conns: make(chan net.Conn), closed: make(chan struct{})}
 	}
 	return l, nil
+}
+
+// unacknowledged is for how long a node's kernel may leave data unacknowledged. Without it, a DC would send for a quarter of an hour to a
+// member whose firewall lets only heartbeats through.
+const unacknowledged = 15 * time.Second
+
+// limitSilence sets that limit on a listening socket, from which connections inherit it.
+func limitSilence(_, _ string, c syscall.RawConn) error {
+	var err error
+	control := c.Control(func(fd uintptr) {
+		err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(unacknowledged.Milliseconds()))
+	})
+	return errors.Join(control, err)
 }
 
 func (l *Listener) config() *tls.Config {

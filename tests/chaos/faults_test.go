@@ -52,6 +52,11 @@ var faults = []struct {
 		}
 		return w.healed
 	}},
+	{"let only heartbeats through to", func(w *world, n *lab.Node) func() {
+		w.Firewall(n)
+		w.pause(0, 10*time.Second)
+		return w.healed
+	}},
 	{"make the network slow and bad around", func(w *world, n *lab.Node) func() {
 		for _, o := range trial.Others(w.Nodes(), n) {
 			bad := fabric.Impairment{Loss: 0.2, Delay: 50 * time.Millisecond, Jitter: 100 * time.Millisecond}

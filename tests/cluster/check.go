@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
 
 // starts checks that a resource may be started by an order.
@@ -122,7 +123,13 @@ func (c *Cluster) misled(n *node) bool {
 		return false
 	}
 	own, its := n.crm.machine.Document(), dc.crm.machine.Document()
-	return own != nil && its != nil && own.Child("status") != its.Child("status") && !own.Child("status").Equal(its.Child("status"))
+	return own != nil && its != nil && own.Child("status") != its.Child("status") && !expected(own).Equal(expected(its))
+}
+
+// expected is the status of the nodes that are expected to be members. A follower forgets the others when they join.
+func expected(doc *cibxml.Element) *cibxml.Element {
+	status := doc.Child("status")
+	return status.WithChildren(slices.DeleteFunc(slices.Clone(status.Children), func(n *cibxml.Element) bool { return n.Get("expected") != "member" }))
 }
 
 // office is a term in an epoch of the log.
@@ -137,13 +144,13 @@ func (c *Cluster) elected(r *raft) {
 	c.leaders[o] = r.n.name
 }
 
-// deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung a moment ago
+// deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung or been filtered a moment ago
 // may stand for election, or hand over a lead that it has no longer.
 func (c *Cluster) deposed(r *raft, by *node) {
 	hung := func(n *node) bool {
 		return n.crm != nil && c.now().Sub(n.crm.woke) < token && (n == by || n.crm.leaves)
 	}
-	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && !slices.ContainsFunc(c.nodes, hung) {
+	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && c.now().Sub(by.filtered) > token && !slices.ContainsFunc(c.nodes, hung) {
 		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
 	}
 }

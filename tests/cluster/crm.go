@@ -37,6 +37,7 @@ type crm struct {
 	couriers  map[string]*courier
 	reporting bool // a report is on its way
 	follows   *mirror
+	connects  string // the DC that has been asked for a mirror
 	followers []*mirror
 
 	pushed  *cibxml.Element // the configuration that fenced has

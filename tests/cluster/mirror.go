@@ -14,6 +14,8 @@ const (
 	// The DC says something every mirrorEvery at least; a follower that hears nothing for mirrorPatience connects anew.
 	mirrorEvery    = time.Second
 	mirrorPatience = 4 * time.Second
+	// unacknowledged is when the DC's kernel gives up a connection.
+	unacknowledged = 15 * time.Second
 )
 
 // mirror is the connection by which a follower gets the status section of a DC.
@@ -21,6 +23,7 @@ type mirror struct {
 	dc, follower *crm
 	over         bool // at either end
 	heard        time.Time
+	lost         time.Duration // for how long the follower's machine has acknowledged nothing
 
 	status *cibxml.Element // sent last
 	num    int
@@ -37,10 +40,11 @@ func (d *crm) follow() {
 		m.close(d, "its connection ended")
 		m = nil
 	}
-	if m != nil || dc == "" || dc == d.n.name {
+	if m != nil || d.connects == dc || dc == "" || dc == d.n.name {
 		return
 	}
-	connecting := &mirror{follower: d, heard: now, num: -1}
+	connecting := &mirror{follower: d, num: -1}
+	d.connects = dc
 	callCRM(d, dc, func(o *crm, reply func(bool, error)) {
 		if connecting.dc = o; o.machine.Leads() {
 			o.followers = append(o.followers, connecting)
@@ -48,18 +52,22 @@ func (d *crm) follow() {
 		}
 		reply(o.machine.Leads(), nil)
 	}, func(leads bool, err error) {
-		if err != nil || !leads || d.follows != nil {
+		wanted := d.connects == dc
+		if wanted {
+			d.connects = ""
+		}
+		if err != nil || !leads || !wanted || d.follows != nil {
 			connecting.over = true
 			return
 		}
-		d.follows = connecting
+		d.follows, connecting.heard = connecting, d.n.c.now()
 	})
 }
 
 // expect tells the controller of a member that has been enlisted and does not follow.
 func (d *crm) expect(node, session string) {
 	d.after(mirrorPatience, func() {
-		if !slices.ContainsFunc(d.followers, func(m *mirror) bool { return m.follower.n.name == node }) {
+		if !slices.ContainsFunc(d.followers, func(m *mirror) bool { return m.follower.n.name == node && !m.over }) {
 			d.step(controller.CRMGone{Node: node, Session: session, Reason: "it does not follow the status"})
 		}
 	})
@@ -120,7 +128,9 @@ func (m *mirror) send(status *cibxml.Element, num int, log controller.Progress) 
 	c.carry(dc.n, f.n, c.now().Add(time.Minute), func() {
 		f.do(func() {
 			m.heard = c.now()
-			if !m.over && f.believes(dc) {
+			if !f.believes(dc) {
+				m.close(f, "its connection ended")
+			} else if !m.over {
 				f.step(controller.Mirrored{DC: dc.n.name, Status: status, NumUpdates: num, Acting: acting, Committed: log})
 			}
 		})
@@ -138,6 +148,12 @@ func (d *crm) pulse() {
 	d.after(mirrorEvery, d.pulse)
 	for _, m := range d.followers {
 		c, f := d.n.c, m.follower
+		if m.lost += mirrorEvery; c.connects(d.n, f.n) {
+			m.lost = 0
+		} else if m.lost == unacknowledged {
+			m.over = true
+			d.post(func() { m.gone("its connection has timed out") })
+		}
 		if f.over && f.n.power && !f.n.paused {
 			c.carry(d.n, f.n, c.now().Add(mirrorEvery), func() {
 				c.carry(f.n, d.n, c.now().Add(mirrorEvery), func() { d.do(func() { m.gone("its connection ended") }) })

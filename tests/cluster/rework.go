@@ -184,6 +184,7 @@ func (c *Cluster) stopByHand(n *node) {
 				c.fail("%s leaves while %s is active there", n.name, s.rsc)
 			}
 			c.agents.remove(s)
+			c.agents.stopped = append(c.agents.stopped, stopped{rsc: s.rsc, n: n})
 		}
 	}
 }

@@ -23,6 +23,8 @@ type Impairment struct {
 	Loss   float64       // share of the frames that are lost; 1 means all of them
 	Delay  time.Duration // the time by which each frame is delayed
 	Jitter time.Duration // the largest additional delay, which is random; frames keep their order
+	// OnlyTCP limits the loss to TCP over IPv4, as a firewall does that lets heartbeats through.
+	OnlyTCP bool
 }
 
 // direction is the way from one node to another on a link.

@@ -29,6 +29,7 @@ func (f *Fabric) apply() error {
 type drop struct {
 	from  int
 	share float64
+	tcp   bool // of its TCP segments only
 }
 
 // filter installs a program on the side of the port that sends to the node. It drops frames according to the rules. It is
@@ -43,7 +44,7 @@ func (f *Fabric) filter(at cable) error {
 			how.Loss = 1 // the relay passes on the frames that are not lost
 		}
 		if how.Loss > 0 {
-			drops = append(drops, drop{d.from, how.Loss})
+			drops = append(drops, drop{d.from, how.Loss, how.OnlyTCP})
 		}
 	}
 	slices.SortFunc(drops, func(a, b drop) int { return cmp.Compare(a.from, b.from) })
@@ -78,21 +79,32 @@ const (
 func (f *Fabric) program(link int, drops []drop) []bpf.Instruction {
 	mac := f.mac(0, link)
 	prefix, cluster := binary.BigEndian.Uint32(mac), uint32(mac[4])<<8
-	block := 4 // number of instructions for each drop
 	prog := []bpf.Instruction{
 		bpf.LoadAbsolute{Off: 6, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: prefix, SkipTrue: 1},
 		bpf.RetConstant{Val: actOK},
 	}
 	for _, d := range drops {
-		prog = append(prog,
-			bpf.LoadAbsolute{Off: 10, Size: 2},
-			bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: cluster | uint32(d.from), SkipTrue: uint8(block)},
+		var block []bpf.Instruction
+		if d.tcp {
+			block = append(block,
+				bpf.LoadAbsolute{Off: 12, Size: 2},
+				bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.ETH_P_IP, SkipTrue: 5},
+				bpf.LoadAbsolute{Off: 23, Size: 1},
+				bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: unix.IPPROTO_TCP, SkipTrue: 3},
+			)
+		}
+		block = append(block,
 			bpf.LoadExtension{Num: bpf.ExtRand},
 			bpf.JumpIf{Cond: bpf.JumpGreaterThan, Val: threshold(d.share), SkipTrue: 1},
 			bpf.RetConstant{Val: actShot},
 			bpf.RetConstant{Val: actOK},
 		)
+		prog = append(prog,
+			bpf.LoadAbsolute{Off: 10, Size: 2},
+			bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: cluster | uint32(d.from), SkipTrue: uint8(len(block))},
+		)
+		prog = append(prog, block...)
 	}
 	return append(prog, bpf.RetConstant{Val: actOK})
 }

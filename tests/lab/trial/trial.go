@@ -3,6 +3,7 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 )
@@ -115,6 +117,15 @@ func (x *Trial) Running(ctx context.Context) map[string]string {
 		return at
 	}
 	return at
+}
+
+// Firewall lets only heartbeats through between a node and the others, until the network is healed.
+func (x *Trial) Firewall(n *lab.Node) {
+	x.T.Helper()
+	for _, o := range Others(x.Nodes(), n) {
+		closed := fabric.Impairment{Loss: 1, OnlyTCP: true}
+		x.Must(errors.Join(x.Net.Impair(n.ID, o.ID, 0, closed), x.Net.Impair(o.ID, n.ID, 0, closed)))
+	}
 }
 
 // AllRun waits until the given number of resources are running.
