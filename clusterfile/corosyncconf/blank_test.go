@@ -28,6 +28,8 @@ func TestConvert_LeavesBlankWhatNobodyKnowsHere(t *testing.T) {
 			want: "name = \"b\"\nid = 2\nlinks = [\"\"] # fill in the address\n", key: "nodelist.node.ring0_addr", value: "b"},
 		"one host is known here": {text: nodes("", "  ring0_addr: db1\n  nodeid: 1\n", "  ring0_addr: db2\n  nodeid: 2\n"),
 			want: "links = [\"10.9.0.1\"]\n\n[[node]]\nname = \"db2\"\nid = 2\nlinks = [\"\"] # fill in the address\n", key: "nodelist.node.ring0_addr", value: "db2"},
+		"the addresses are commented out": {text: nodes("", "  name: a\n  #ring0_addr: x\n", "  name: b\n"),
+			want: "name = \"b\"\nid = 2\nlinks = [\"\"] # fill in the address\n", key: "nodelist.node.ring0_addr"},
 		"the nodes have no names": {text: nodes("", "  ring0_addr: 10.9.0.1\n  nodeid: 1\n", "  ring0_addr: 10.9.0.2\n  nodeid: 2\n"),
 			want: "name = \"\" # fill in what uname -n prints there\nid = 2\nlinks = [\"10.9.0.2\"]\n", key: "nodelist.node.name"},
 	} {

@@ -147,7 +147,7 @@ func (c *converter) fill(nodes []*node) {
 		}
 		if n.name == "" {
 			n.name = export.BlankName(i + 1)
-			c.options = append(c.options, Option{Line: n.section.Line, Key: n.section.Path + ".name", Fate: Missing,
+			c.options = append(c.options, Option{Line: n.section.Line, Key: "nodelist.node.name", Fate: Missing,
 				Why: "fill in what uname -n prints there, at [[node]] name; the CIB has it too"})
 		}
 	}

@@ -94,9 +94,13 @@ func (c *converter) node(s *Section) *node {
 	if c.order == nil {
 		c.order = numbers
 	}
-	if len(n.links) == 0 {
+	switch {
+	case len(n.links) == 0 && n.name != "":
+		n.links = []string{""}
+		c.options = append(c.options, Option{Line: s.Line, Key: s.Path + ".ring0_addr", Fate: Missing, Why: "fill in the address of " + n.name + " at [[node]] links"})
+	case len(n.links) == 0:
 		c.problem(s, nil, "has no ring0_addr")
-	} else if n.old == 0 {
+	case n.old == 0:
 		n.old = c.generated(n.links[0])
 	}
 	c.nameOf(n, rings[0])
@@ -177,16 +181,12 @@ func (c *converter) sameLinks(nodes []*node) {
 		if len(n.links) != len(nodes[0].links) {
 			c.problem(n.section, nil, "has %d addresses, the first node has %d; every node must be on every link", len(n.links), len(nodes[0].links))
 		}
-		for _, o := range nodes {
-			if o == n {
-				break
-			}
-			if k := n.section.find("nodeid"); k != nil && o.old == n.old {
-				c.problem(n.section, k, "%d is the id of the node in line %d too", n.old, o.section.Line)
-			}
-			if o.name == n.name && n.name != "" {
-				c.problem(n.section, n.section.find("name"), "%q is the name of the node in line %d too", n.name, o.section.Line)
-			}
+		first := func(same func(*node) bool) *node { return nodes[slices.IndexFunc(nodes, same)] }
+		if k, o := n.section.find("nodeid"), first(func(o *node) bool { return o.old == n.old }); k != nil && o != n {
+			c.problem(n.section, k, "%d is the id of the node in line %d too", n.old, o.section.Line)
+		}
+		if o := first(func(o *node) bool { return o.name == n.name }); n.name != "" && o != n {
+			c.problem(n.section, n.section.find("name"), "%q is the name of the node in line %d too", n.name, o.section.Line)
 		}
 	}
 }

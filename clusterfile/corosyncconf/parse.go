@@ -49,6 +49,7 @@ func parse(name, text string, published bool) (*Section, error) {
 	if published {
 		text = pasted.Lines(text)
 	}
+	text = braceBelow.ReplaceAllString(text, "$1 {\n")
 	lines := strings.Split(strings.ReplaceAll(text, "\u00a0", " "), "\n") // web pages have blanks that do not break
 	if last := len(lines) - 1; lines[last] == "" {
 		lines = lines[:last]
@@ -93,6 +94,8 @@ var (
 	// section and setting match what may stand outside of sections in a corosync.conf. A page has other lines there.
 	section = regexp.MustCompile(`^\w+\s*\{`)
 	setting = regexp.MustCompile(`^[a-z][\w.]*\s*:\s*\S+$`)
+	// braceBelow matches the name of a section whose brace is on the next line, which Corosync 1 and 2 did not refuse.
+	braceBelow = regexp.MustCompile(`(?m)^([ \t]*\w+)[ \t\r]*\n[ \t]*\{[ \t\r]*$`)
 	// blank matches what a page leaves to its reader, such as <ADDRESS>.
 	blank = regexp.MustCompile(`:\s*(<[^<>]+>)`)
 	// omission matches what stands for lines that were not published.

@@ -106,3 +106,10 @@ func TestConvert_TakesNoOptionOutsideOfSectionsFromAPage(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+func TestParse_TakesABraceOnTheNextLine(t *testing.T) {
+	root, err := Parse("c.conf", "totem\r\n{\r\n version: 2\r\n}\r\n")
+	if err != nil || len(root.Sections) != 1 || root.Sections[0].Name != "totem" || root.Sections[0].Keys[0].Line != 3 {
+		t.Errorf("%+v, %v", root, err)
+	}
+}

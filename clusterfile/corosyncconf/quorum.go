@@ -118,7 +118,11 @@ func (c *converter) combine(q *Section, nodes []*node, device bool, out map[stri
 			c.problem(q, q.find("auto_tie_breaker"), "and last_man_standing do not go together with an odd number of votes (%d); Corosync does not start with both", sum)
 			return
 		}
-		c.dropped(q, "auto_tie_breaker", fmt.Sprintf("an odd number of votes (%d) has no halves", sum), out)
+		why := fmt.Sprintf("an odd number of votes (%d) has no halves", sum)
+		if on("last_man_standing") {
+			why = fmt.Sprintf("it needs an even number of votes here, not %d. So last_man_standing ends at two nodes, where Corosync goes on with one", sum)
+		}
+		c.dropped(q, "auto_tie_breaker", why, out)
 	}
 	if on("last_man_standing") && most > 1 {
 		c.dropped(q, "last_man_standing", "Corosync switches it off where a node has more than one vote", out)
@@ -176,6 +180,9 @@ func (c *converter) device(q *Section, nodes []*node) string {
 		default:
 			c.fate(s, k, Unknown, "")
 		}
+	}
+	if len(nodes) == 1 {
+		c.problem(s, nil, "arbitrates between nodes, and there is only one")
 	}
 	if s.find("model") == nil {
 		c.problem(s, nil, "has no model; the only one is net")

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/export"
 	"github.com/holdfast-ha/holdfast/clusterfile/pasted"
 	"github.com/holdfast-ha/holdfast/hcs/apply"
+	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 )
 
@@ -119,14 +120,14 @@ func Convert(ctx context.Context, texts []Text) (*Imported, error) {
 	}
 	result.Notes = append(result.Notes, src.notes...)
 	if corosyncconf.Sample([]byte(src.conf)) {
-		result.Notes = append(result.Notes, fmt.Sprintf("%s is an example from a package: its nodes have the address of this machine alone. Is there another one?", src.confPath))
+		result.Notes = append(result.Notes, fmt.Sprintf("%s may be an example from a package: its nodes have the address of this machine alone. Is there another one?", src.confPath))
 	}
 	text, addresses, names := export.LeaveBlank(text)
 	if addresses > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("Not every address is in the files. Fill in the empty places: [[node]] links of %d nodes.", addresses))
+		result.Notes = append(result.Notes, fmt.Sprintf("Not every address is in the files. Fill in the empty places: [[node]] links of %s.", render.Plural(addresses, "node", "nodes")))
 	}
 	if names > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("Not every node has a name in the file. Fill in the empty places: [[node]] name of %d nodes. Or import the CIB too, which has the names.", names))
+		result.Notes = append(result.Notes, fmt.Sprintf("Not every node has a name in the file. Fill in the empty places: [[node]] name of %s. Or import the CIB too, which has the names.", render.Plural(names, "node", "nodes")))
 	}
 	result.CIB, result.Read = src.doc, cmp.Or(src.original, src.doc)
 	result.Text = "# Imported from " + strings.Join(paths, " and ") + " by hcs cluster import.\n" + text
