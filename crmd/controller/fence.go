@@ -303,7 +303,7 @@ func (m *Machine) fenced(now time.Time, target, action string, incarnation api.I
 		m.note("fence-late", target, target+" has started anew since; what it runs now is not touched by the fence of its earlier incarnation")
 		return
 	}
-	m.noteSent(target)
+	m.noteSent(now, target)
 	m.status = status.Fenced(m.status, m.statusNode(target))
 	m.attrs.Forget(target)
 	m.nodeLost(now, target)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -88,13 +89,15 @@ func (m *Machine) asMigrated(node string, o api.Order) api.Order {
 	return o
 }
 
-// noteSent remembers what a node was sending away when it was fenced. The running plan has it stopped where it may have arrived, but the next
-// one would not know of it.
-func (m *Machine) noteSent(node string) {
+// noteSent remembers what a node was sending away when it was fenced. The running plan may have had it stopped on the other node before it arrived, so
+// nothing more of that plan begins.
+func (m *Machine) noteSent(now time.Time, node string) {
 	maps.DeleteFunc(m.unheard, func(_, target string) bool { return target == node })
 	for x := range status.Find(m.status, m.statusNode(node)).Child("lrm").Child("lrm_resources").Tags("lrm_resource") {
 		if op := x.Find("lrm_rsc_op", lrm.OpKey(x.ID(), "migrate_to", 0)); op != nil && op.Get("op-status") == strconv.Itoa(int(lrm.Pending)) {
 			m.unheard[x.ID()] = op.Get("migrate_target")
+			m.wantAtOnce("A migration was interrupted")
+			m.tendEngine(now)
 		}
 	}
 }
@@ -119,7 +122,7 @@ func (m *Machine) noteArrived(a api.Enlisted) {
 func (m *Machine) lookThere() {
 	for _, rsc := range slices.Sorted(maps.Keys(m.unheard)) {
 		node := m.unheard[rsc]
-		if x := m.members[node]; x == nil || x.state != ready {
+		if x := m.members[node]; x == nil || x.state != ready || m.stopping(node, rsc) {
 			continue
 		}
 		delete(m.unheard, rsc)
@@ -146,6 +149,25 @@ func (m *Machine) onItsWay(node, rsc string) bool {
 	}
 	op := x.Find("lrm_rsc_op", lrm.OpKey(rsc, "migrate_to", 0))
 	return op != nil && op.Get("op-status") == strconv.Itoa(int(lrm.Pending))
+}
+
+// stopping reports whether a node has been ordered to stop a resource. What arrives after the stop has begun stays.
+func (m *Machine) stopping(node, rsc string) bool {
+	return slices.ContainsFunc(m.flightsOf(node, rsc), func(f *flight) bool { return f.task == "stop" })
+}
+
+// lookFirst keeps a transition from starting what is still to be looked for when a stop has ended.
+func (m *Machine) lookFirst() {
+	for rsc, node := range m.unheard {
+		if m.stopping(node, rsc) {
+			m.plan.engine.Leave(func(a *graph.Action) bool {
+				return a.Resource != nil && a.Resource.ID == rsc && slices.Contains(activates, a.Task)
+			})
+			if slices.ContainsFunc(m.flightsOf(node, rsc), func(f *flight) bool { return f.action != 0 }) {
+				m.plan.later = "A migration was interrupted"
+			}
+		}
+	}
 }
 
 // sending reports whether a resource is being sent away. The result says where it is.

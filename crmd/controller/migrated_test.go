@@ -192,8 +192,7 @@ func TestMigration_WithoutAnAnswerIsLookedForOnTheOtherNode(t *testing.T) {
 			for _, o := range w.verb(strings.Fields("planned stonith:off@n2")) {
 				w.describe(o)
 			}
-			w.verb(strings.Fields("fence-done n2 ok"))
-			out = w.verb(strings.Fields("options a=c"))
+			out = w.verb(strings.Fields("fence-done n2 ok"))
 		}
 		out = append(out, w.pass(w.now.Add(5*time.Second))...)
 		if !slices.ContainsFunc(out, func(o Output) bool {
@@ -259,5 +258,33 @@ func TestMigration_KeepsItsTargetFromLeaving(t *testing.T) {
 	}
 	if steps("result n2 d1_migrate_to_0 rc=1", "planned do_shutdown:@n3"); !leaves {
 		t.Error("n3 does not leave afterwards")
+	}
+}
+
+// n2 stood still while it sent d1 to n3, and went on after d1 had been stopped there. So d1 may run on n3 when n2 has been fenced.
+func TestMigration_OfAFencedNodeIsLookedForBeforeAStart(t *testing.T) {
+	w := &world{t: t, now: time.Unix(100000, 0), keys: make(map[string]string)}
+	var orders []string
+	take := func(out []Output) {
+		for _, o := range out {
+			if text := w.describe(o); strings.HasPrefix(text, "order ") {
+				orders = append(orders, strings.TrimSpace(text))
+			}
+		}
+	}
+	steps := func(lines ...string) {
+		for _, line := range lines {
+			take(w.verb(strings.Fields(line)))
+		}
+	}
+	steps("cluster n1 n1 n2 n3", "raft leader=n1", "view ring=1 members=n1,n2,n3", "enlisted n1 n2 n3")
+	g := w.graph([]string{"migrate_to:d1@n2"})
+	a := g.Synapses[0].Action
+	a.Attrs = append(a.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
+	take(w.migrate(g))
+	steps("view ring=2 members=n1,n3 lost=n2", "planned stonith:off@n2 stop:d1@n3 start:d1@n1<1+2", "result n3 d1_stop_0")
+	orders = nil
+	if steps("fence-done n2 ok"); !slices.Equal(orders, []string{"order n3: delete d1"}) {
+		t.Errorf("after the fence: %q", orders)
 	}
 }

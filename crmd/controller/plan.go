@@ -220,6 +220,7 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	p.engine.Leave(func(a *graph.Action) bool {
 		return a.Task == "stop" && a.Resource != nil && m.onItsWay(a.Node, a.Resource.ID)
 	})
+	m.lookFirst()
 	m.prolongAll(now)
 	if p.held.IsZero() {
 		m.tellAfter(in.Graph)

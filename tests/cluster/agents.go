@@ -64,6 +64,7 @@ type fault string
 const (
 	refuses fault = "refuses"          // does nothing and reports an error
 	halts   fault = "fails after that" // does its work and reports an error
+	lies    fault = "lies"             // a start succeeds although the service has died; a monitor misses one that runs
 	hangs   fault = "hangs"            // gives no answer, and may have done its work
 )
 
@@ -172,6 +173,13 @@ func (a *agents) end(r *agentRun, how fault) {
 		out = opqueue.Outcome{RC: lrm.RCError, ExitReason: "it does not want to"}
 		if s := a.find(r.op.Rsc, r.d.n); s != nil && r.op.Task == "start" && !r.before {
 			a.remove(s)
+		}
+	case lies:
+		out = opqueue.Outcome{RC: a.works(r)}
+		if s := a.find(r.op.Rsc, r.d.n); s != nil && r.op.Task == "start" {
+			s.failed = true
+		} else if s != nil && r.op.Recurring() {
+			out.RC = lrm.RCNotRunning
 		}
 	case halts:
 		a.works(r)

@@ -94,6 +94,14 @@ var kinds = []struct {
 	{"a resource dies", func(c *Cluster, e event) { c.agents.die(c.site.resources[e.rsc].id) }},
 	{"the power switch is broken", func(c *Cluster, e event) { c.supply.brokenUntil = c.now().Add(3 * e.last) }},
 	{"the power switch is slow", func(c *Cluster, e event) { c.supply.slowUntil = c.now().Add(5 * e.last) }},
+	{"the power switch lies", func(c *Cluster, e event) {
+		c.supply.liesUntil = c.now().Add(2 * e.last)
+		c.disturb(c.apart(1<<e.node), 3*e.last)
+	}},
+	{"an agent lies", func(c *Cluster, e event) {
+		c.agents.upset(mood{rsc: c.site.resources[e.rsc].id, task: []string{"start", "monitor"}[e.with%2], how: lies})
+	}},
+	{"its disk is slow", func(c *Cluster, e event) { c.nodes[e.node].slowUntil = c.now().Add(3 * e.last) }},
 	{"another address", func(c *Cluster, e event) { c.admin.setAddress(c.site.resources[e.rsc], 1+e.with) }},
 	{"disabled for a while", func(c *Cluster, e event) {
 		c.admin.setRole(c.site.resources[e.rsc], "Stopped")

@@ -92,6 +92,8 @@ func (c *Cluster) settle() {
 				n.startStack() // it was to leave before the faults were over
 			case !n.power && c.now().Sub(n.cutAt) > 2*bootTime:
 				n.boot() // who has fenced it was fenced as well
+			case n.stranded():
+				n.killCorosync(0) // as its view says
 			}
 		}
 		if why = c.unsettled(); why == "" {

@@ -24,13 +24,14 @@ type node struct {
 	boots  int
 	paused bool
 	// pausedAt is when it began to stand still.
-	pausedAt time.Time
-	filtered time.Time // until when a firewall drops its connections
-	deaf     time.Time // until when orders do not reach it
-	full     bool      // its disk takes no log
-	left     bool      // its stack has ended in order, and nothing starts it by itself
-	crm      *crm
-	fencer   *fencer
+	pausedAt  time.Time
+	filtered  time.Time // until when a firewall drops its connections
+	deaf      time.Time // until when orders do not reach it
+	slowUntil time.Time // until when its disk takes seconds for a write
+	full      bool      // its disk takes no log
+	left      bool      // its stack has ended in order, and nothing starts it by itself
+	crm       *crm
+	fencer    *fencer
 
 	// disk and fences outlast a loss of power, run, attrs and met do not.
 	disk   replica

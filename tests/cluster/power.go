@@ -78,6 +78,8 @@ func (f *fencer) renew() {
 type supply struct {
 	// brokenUntil is until when the switch does not answer, slowUntil until when it takes its time.
 	brokenUntil, slowUntil time.Time
+	// liesUntil is until when it confirms an "off" that it does not carry out. Only its status shows that.
+	liesUntil time.Time
 }
 
 // abilities are what the switch's agent can do.
@@ -123,8 +125,9 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 		return
 	}
 	victim := c.node(call.Target)
+	lying := c.now().Before(c.supply.liesUntil)
 	c.net.At(took/2, func() { // the switch does what it was told, also when nobody waits any more
-		if call.Action == "off" || call.Action == "reboot" {
+		if call.Action == "off" && !lying || call.Action == "reboot" {
 			victim.cut(call.Action + " by " + f.n.name)
 		}
 		if call.Action == "on" || call.Action == "reboot" {

@@ -255,6 +255,10 @@ func (r *raft) send(name string) {
 			reply(0, errFull)
 			return
 		}
+		if c := o.n.c; c.now().Before(o.n.slowUntil) && len(in.entries) > len(o.disk.entries) {
+			o.after(c.between(raftCall/10, 2*raftCall), func() { reply(o.take(in), nil) })
+			return
+		}
 		reply(o.take(in), nil)
 	}, func(term uint64, err error) {
 		if !r.leads || r.disk.term != in.term {
