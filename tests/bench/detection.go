@@ -6,8 +6,6 @@ import (
 	"math/rand/v2"
 	"syscall"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/tests/lab"
 )
 
 // failure is a way in which a node fails.
@@ -18,7 +16,7 @@ type failure struct {
 
 var failures = []failure{
 	{"power", func(s stack, victim string) error { return s.powerOff(victim) }},
-	{"stop", func(s stack, victim string) error { return signalHeartbeat(s, victim, syscall.SIGSTOP) }},
+	{"stop", func(s stack, victim string) error { return signalDaemon(s, victim, s.heartbeat(), syscall.SIGSTOP) }},
 	{"link", func(s stack, victim string) error { return s.pull(victim, true) }},
 }
 
@@ -77,20 +75,6 @@ func (b *bench) detectOnce(ctx context.Context, f failure) error {
 		return err
 	}
 	return s.pull(victim, false)
-}
-
-// signalHeartbeat signals the process that keeps the membership of a node.
-func signalHeartbeat(s stack, node string, sig syscall.Signal) error {
-	all, err := lab.ProcessesOf(s.pid(node))
-	if err != nil {
-		return err
-	}
-	for _, p := range all {
-		if p.Name == s.heartbeat() {
-			return syscall.Kill(p.PID, sig)
-		}
-	}
-	return fmt.Errorf("%s: %s does not run on %s", s.name(), s.heartbeat(), node)
 }
 
 // watchAll watches the views of all nodes but one.

@@ -55,15 +55,8 @@ func (b *bench) failovers(ctx context.Context) error {
 
 func (b *bench) failoverOnce(ctx context.Context, wantDC bool) error {
 	s := b.stack
-	dc, err := settled(ctx, s)
+	victim, err := groupOn(ctx, s, wantDC)
 	if err != nil {
-		return err
-	}
-	victim := dc
-	if !wantDC {
-		victim = pick(s.nodes(), dc)
-	}
-	if err := placeGroup(ctx, s, victim); err != nil {
 		return err
 	}
 	// Anywhere between two heartbeats.
@@ -144,6 +137,18 @@ func whereIs(s stack, id string) string {
 		}
 	}
 	return ""
+}
+
+// groupOn moves the group to the DC or to another node, and returns that node.
+func groupOn(ctx context.Context, s stack, dc bool) (string, error) {
+	node, err := settled(ctx, s)
+	if err != nil {
+		return "", err
+	}
+	if !dc {
+		node = pick(s.nodes(), node)
+	}
+	return node, placeGroup(ctx, s, node)
 }
 
 // placeGroup moves the group to a node and takes the constraint away again.

@@ -26,6 +26,8 @@ func (h *holdfast) space() string      { return "" }
 func (h *holdfast) vip() netip.Addr    { return h.cluster.Net.Float(0) }
 func (h *holdfast) fenceAgent() string { return "fence_lab" }
 func (h *holdfast) heartbeat() string  { return "corosyncd" }
+func (h *holdfast) manager() string    { return "crmd" }
+func (h *holdfast) fencer() string     { return "fenced" }
 func (h *holdfast) others() []string   { return []string{"inside", "sh", "sleep"} }
 
 func (h *holdfast) nodes() []string {

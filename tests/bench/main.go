@@ -38,9 +38,11 @@ type scenario struct {
 // scenarios in the order in which they run; those of one size share a cluster.
 var scenarios = []scenario{
 	{"footprint", 3, footprint, 0},
+	{"commands", 3, commands, 0},
 	{"move", 3, move, 0},
 	{"monitor-failure", 3, monitorFailure, 0},
 	{"failover-3", 3, failover, 0},
+	{"outage", 3, outage, 0},
 	{"detection", 3, detection, 0},
 	{"bulk", 3, bulk, 0},
 	{"power-on", 3, powerUp, 0},

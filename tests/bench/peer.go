@@ -88,6 +88,8 @@ func (p *peer) space() string      { return peerSpace }
 func (p *peer) vip() netip.Addr    { return netip.MustParseAddr("10.77.0.200") }
 func (p *peer) fenceAgent() string { return "fence_peerlab" }
 func (p *peer) heartbeat() string  { return "corosync" }
+func (p *peer) manager() string    { return "pacemaker-contr" }
+func (p *peer) fencer() string     { return "pacemaker-fence" }
 func (p *peer) others() []string   { return []string{"node-init", "bash", "sleep"} }
 
 func (p *peer) peerlab(ctx context.Context, args ...string) error {

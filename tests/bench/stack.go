@@ -41,6 +41,9 @@ type stack interface {
 	// heartbeat is the process that keeps the membership; others are not part of the stack: process 1 and shells.
 	heartbeat() string
 	others() []string
+	// manager and fencer are the processes that carry out transitions and fences, by the names that the kernel has.
+	manager() string
+	fencer() string
 }
 
 // shape is what a cluster is made of.
