@@ -9,6 +9,7 @@ const (
 	OrderDelete    = "delete"     // forget a resource: its recurring operations and its history
 	OrderClearFail = "clear-fail" // forget the recorded failure of an operation
 	OrderExpect    = "expect"     // a resource is going to be sent live to the node
+	OrderWithdraw  = "withdraw"   // the order with this key is not to be carried out, unless it has arrived
 	OrderShutdown  = "shutdown"   // the node's resources are stopped: leave the cluster
 )
 

@@ -87,6 +87,9 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 	}
 	var answer enlisted
 	refused, err := loop.Ask(r.Context(), e.control.calls, func() (err error) {
+		if err := e.control.machine.Admit(in); err != nil {
+			return err
+		}
 		answer.Enlisted, err = e.worker.Enlist(in)
 		answer.Attributes, answer.Met = e.control.machine.AttrsFor(in.DC), e.control.machine.Met()
 		if err == nil {

@@ -23,7 +23,7 @@ func (w *world) describe(o Output) string {
 		w.keys[o.Node+" "+lrm.OpKey(o.Order.Rsc, o.Order.Task, o.Order.Interval)] = o.Order.Key
 		text := fmt.Sprintf("order %s: %s %s %s", o.Node, o.Order.Kind, o.Order.Rsc, o.Order.Task)
 		for _, e := range o.Earlier {
-			text += ", behind its " + e.Task
+			text += ", behind " + e.Kind + " " + e.Task
 		}
 		return text
 	case Plan:

@@ -143,8 +143,8 @@ func (m *Machine) send(node string, o api.Order) {
 	m.emit(Send{Node: node, Session: x.session, Generation: m.role.gen, Order: o, Earlier: m.unanswered(node, o)})
 }
 
-// unanswered are the orders in flight that a node has to carry out before another one. If a stop overtook a lost start, the resource would be
-// started elsewhere, and here as well when the start is repeated.
+// unanswered are the orders in flight that a node has to carry out before another one. If a stop overtook a start, the resource would be
+// started elsewhere, and here as well.
 func (m *Machine) unanswered(node string, o api.Order) (out []api.Order) {
 	if o.Rsc == "" {
 		return nil
@@ -153,9 +153,17 @@ func (m *Machine) unanswered(node string, o api.Order) (out []api.Order) {
 		if f.order.Key == o.Key {
 			break
 		}
-		out = append(out, f.order)
+		out = append(out, f.repeated())
 	}
 	return out
+}
+
+// repeated is what a node gets for an order that may have been lost. A start or a promotion is withdrawn, because it may be wrong by now.
+func (f *flight) repeated() api.Order {
+	if o := f.order; o.Kind == api.OrderOp && (o.Task == "start" || o.Task == "promote") {
+		return api.Order{Kind: api.OrderWithdraw, Key: o.Key, Rsc: o.Rsc, Task: o.Task}
+	}
+	return f.order
 }
 
 // obeys reports whether a node takes orders. Of any other it is not known whether it runs what the status says.
@@ -222,12 +230,11 @@ func (m *Machine) adoptRunning(node string, running []api.Order) {
 }
 
 // sendAgain repeats orders after the connection with a node broke, if the node does not mention them: they may not have
-// arrived. The node recognises an order that did arrive by its key. A start that the present plan revokes is sent before
-// the stop.
+// arrived. The node recognises an order that did arrive by its key.
 func (m *Machine) sendAgain(node string, running []api.Order) {
 	for _, f := range m.flightsOf(node, "") {
 		if !slices.ContainsFunc(running, func(o api.Order) bool { return o.Key == f.order.Key }) {
-			m.send(node, f.order)
+			m.send(node, f.repeated())
 		}
 	}
 }

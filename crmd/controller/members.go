@@ -283,7 +283,7 @@ func (m *Machine) crmGone(now time.Time, in CRMGone) {
 	x.state, x.since, x.why = enlisting, now, in.Reason
 	m.note("crm-away", in.Node, fmt.Sprintf("crmd on %s does not answer: %s", in.Node, in.Reason))
 	if in.Node == m.cfg.Node && in.Session == "" { // the other DC may have given orders to every member
-		m.enlistUnder(now, m.role.gen)
+		m.enlistUnder(now, x.nextTry, m.role.gen)
 		m.want("Another DC")
 	}
 }

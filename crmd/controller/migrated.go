@@ -156,18 +156,23 @@ func (m *Machine) stopping(node, rsc string) bool {
 	return slices.ContainsFunc(m.flightsOf(node, rsc), func(f *flight) bool { return f.task == "stop" })
 }
 
-// lookFirst keeps a transition from starting what is still to be looked for when a stop has ended.
+// lookFirst keeps a transition from starting a resource of which it is not known yet where it is: a probe or a migration is in flight that
+// the transition does not wait for, or it is to be looked for when a stop has ended. The results make another plan.
 func (m *Machine) lookFirst() {
-	for rsc, node := range m.unheard {
-		if m.stopping(node, rsc) {
-			m.plan.engine.Leave(func(a *graph.Action) bool {
-				return a.Resource != nil && a.Resource.ID == rsc && slices.Contains(activates, a.Task)
-			})
-			if slices.ContainsFunc(m.flightsOf(node, rsc), func(f *flight) bool { return f.action != 0 }) {
+	unknown := make(map[string]bool)
+	for _, f := range m.flights {
+		o := f.order
+		switch probe := f.task == "monitor" && o.Interval == 0; {
+		case f.action == 0 && (probe || strings.HasPrefix(f.task, "migrate_")):
+			unknown[o.Rsc] = true
+		case f.task == "stop" && m.unheard[o.Rsc] == f.node:
+			unknown[o.Rsc] = true
+			if f.action != 0 {
 				m.plan.later = "A migration was interrupted"
 			}
 		}
 	}
+	m.plan.engine.Leave(func(a *graph.Action) bool { return a.Task == "start" && a.Resource != nil && unknown[a.Resource.ID] })
 }
 
 // sending reports whether a resource is being sent away. The result says where it is.

@@ -1,9 +1,11 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -51,4 +53,14 @@ func (m *Machine) grace() time.Duration {
 		return outnumbered * m.cfg.Times.CRMGrace
 	}
 	return m.cfg.Times.CRMGrace
+}
+
+// Admit says why this node does not let itself be enlisted: it hears an elected DC, and the one that asks does not. That one may have an
+// old configuration.
+func (m *Machine) Admit(in api.Enlist) error {
+	leader, g := m.raft.Leader, in.Generation
+	if leader == in.DC || m.memberNamed(leader) == nil || !m.raftMajority() || g.Epoch > m.raft.Epoch || g.Term > m.raft.Term {
+		return nil
+	}
+	return fmt.Errorf("%s follows %s, which is the raft leader", m.cfg.Node, leader)
 }

@@ -261,16 +261,17 @@ func (m *Machine) generation() api.Generation {
 // enlistAnew asks every member to take orders under the present generation.
 func (m *Machine) enlistAnew(now time.Time) {
 	m.role.grown = false
-	m.enlistUnder(now, m.generation())
+	m.enlistUnder(now, now, m.generation())
 }
 
-func (m *Machine) enlistUnder(now time.Time, gen api.Generation) {
+// enlistUnder has every member asked from a time on.
+func (m *Machine) enlistUnder(now, from time.Time, gen api.Generation) {
 	m.role.gen = gen
 	for _, x := range m.members {
 		if x.state == ready || x.gen == (api.Generation{}) { // a member that does not answer gets no additional time
 			x.state, x.since = enlisting, now
 		}
-		x.nextTry, x.anew = now, x.seen && x.Name != m.cfg.Node
+		x.nextTry, x.anew = from, x.seen && x.Name != m.cfg.Node
 	}
 }
 
@@ -328,8 +329,12 @@ func (m *Machine) viewChanged(now time.Time, v api.View) {
 	m.noteView(old)
 	m.learnOwnIncarnation()
 	for _, d := range v.Departed {
-		if old.Has(d.ID) {
-			m.attrs.Forget(d.Name)
+		if !old.Has(d.ID) {
+			continue
+		}
+		m.attrs.Forget(d.Name)
+		if node := status.NodeOf(d.ID, d.Name); status.Find(m.status, node) != nil {
+			m.status = status.DropAttrs(m.status, node) // it may be back before there is a DC
 		}
 	}
 	m.noteRestarted(now, old)

@@ -168,12 +168,20 @@ func (w *Worker) Orders(in api.Orders) ([]Output, error) {
 	}
 	var out []Output
 	for _, o := range in.Orders {
-		if o.Key != "" && w.known(o.Key) {
-			continue
+		if o.Key == "" || !w.known(o.Key) {
+			out = append(out, w.order(o)...)
+		} else if w.answered(o) {
+			w.takenBack(o) // another DC may have got the result
 		}
-		out = append(out, w.order(o)...)
 	}
 	return out, nil
+}
+
+// answered reports whether an operation has ended and a DC has acknowledged that.
+func (w *Worker) answered(o api.Order) bool {
+	_, runs := w.running[o.Key]
+	return (o.Kind == api.OrderOp || o.Kind == api.OrderWithdraw) && !runs &&
+		!slices.ContainsFunc(w.unsent, func(u api.NodeUpdate) bool { return u.Event != nil && u.Event.Key == o.Key })
 }
 
 // known remembers a key and reports whether it was known before.
@@ -205,6 +213,9 @@ func (w *Worker) order(o api.Order) []Output {
 	case api.OrderExpect:
 		w.expects[o.Rsc] = true
 		w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc})
+		return nil
+	case api.OrderWithdraw:
+		w.takenBack(o)
 		return nil
 	case api.OrderShutdown:
 		w.leaving = true

@@ -362,23 +362,3 @@ func TestEnlist_NotWhileLeaving(t *testing.T) {
 		t.Errorf("error %v; it takes orders from %s", err, w.DC())
 	}
 }
-
-// Nobody else may be left who knows that a resource was sent here.
-func TestEnlist_NamesWhatIsExpectedUntilItIsTakenOver(t *testing.T) {
-	w := enlisted(t)
-	expected := func() string {
-		a, err := w.Enlist(api.Enlist{DC: w.DC(), Generation: gen})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return a.Sent["d1"]
-	}
-	give(t, w, api.Order{Kind: api.OrderExpect, Key: "1:1:0:u", Rsc: "d1"})
-	if got := expected(); got != w.node {
-		t.Errorf("it may have been sent to %q", got)
-	}
-	give(t, w, api.Order{Kind: api.OrderOp, Key: "2:1:0:u", Rsc: "d1", Task: "migrate_from"})
-	if got := expected(); got != "" {
-		t.Errorf("it is still looked for on %q", got)
-	}
-}

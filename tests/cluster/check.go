@@ -26,7 +26,7 @@ func (c *Cluster) starts(s *service, order string) {
 		}
 	}
 	if c.now().Sub(c.ordered[order]) > callTimeout {
-		return // the order was lost and is repeated; what it needed may have ended since
+		return // the order was late; what it needed may have ended since
 	}
 	dc := c.leader()
 	if name := s.n.crm.worker.DC(); name != "" {
@@ -42,9 +42,9 @@ func (c *Cluster) starts(s *service, order string) {
 	}
 }
 
-// orders checks that a DC may give an order. One that may have been lost is repeated in any case.
+// orders checks that a DC may give an order.
 func (c *Cluster) orders(dc *crm, o api.Order) {
-	if _, again := c.ordered[o.Key]; !again && (o.Task == "start" || o.Task == "promote") && !c.site.device(o.Rsc) && !dc.received.Quorum.Quorate {
+	if o.Kind == api.OrderOp && (o.Task == "start" || o.Task == "promote") && !c.site.device(o.Rsc) && !dc.received.Quorum.Quorate {
 		c.fail("%s orders to %s %s without quorum", dc.n.name, o.Task, o.Rsc)
 	}
 }
@@ -144,13 +144,13 @@ func (c *Cluster) elected(r *raft) {
 	c.leaders[o] = r.n.name
 }
 
-// deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung or been filtered a moment ago
+// deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung, been filtered or lost a member a moment ago
 // may stand for election, or hand over a lead that it has no longer.
 func (c *Cluster) deposed(r *raft, by *node) {
 	hung := func(n *node) bool {
 		return n.crm != nil && c.now().Sub(n.crm.woke) < token && (n == by || n.crm.leaves)
 	}
-	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && c.now().Sub(by.filtered) > token && !slices.ContainsFunc(c.nodes, hung) {
+	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && c.now().Sub(by.filtered) > token && c.now().Sub(by.crm.bereft) > token && !slices.ContainsFunc(c.nodes, hung) {
 		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
 	}
 }

@@ -53,6 +53,10 @@ func (d *crm) join(in api.Enlist, reply func(enlisted, error)) {
 		d.raft.discard()
 	}
 	d.after(100*time.Microsecond, func() {
+		if err := d.machine.Admit(in); err != nil {
+			reply(enlisted{}, err)
+			return
+		}
 		a, err := d.enlistedBy(in)
 		d.step(controller.Wake{})
 		if err == nil {

@@ -97,7 +97,7 @@ func (c *Cluster) atStart(rsc *resource, do func(controller.Send)) {
 
 // ordering is called when an order leaves the DC.
 func (d *crm) ordering(o controller.Send) {
-	if c := d.n.c; len(c.ambushes) > 0 && o.Order.Task == "start" && o.Node != d.n.name && !c.site.device(o.Order.Rsc) {
+	if c := d.n.c; len(c.ambushes) > 0 && o.Order.Kind == api.OrderOp && o.Order.Task == "start" && o.Node != d.n.name && !c.site.device(o.Order.Rsc) {
 		do := c.ambushes[0]
 		c.ambushes = c.ambushes[1:]
 		do(o)

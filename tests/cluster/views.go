@@ -15,6 +15,9 @@ const renewPause = 20 * time.Millisecond
 
 // seen takes a view of corosyncd.
 func (d *crm) seen(v *api.View) {
+	if d.received != nil && len(v.Members) < len(d.received.Members) {
+		d.bereft = d.n.c.now()
+	}
 	d.received = v
 	d.adopt(*v)
 }

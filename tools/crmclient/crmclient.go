@@ -17,7 +17,9 @@ import (
 type Client struct{ ipc *ipc.Client }
 
 // New makes a client. It connects when it is used.
-func New(env *cli.Env) *Client { return &Client{ipc.NewImpatientClient(env.Dirs.Socket("crmd"), ipc.AgentWaits)} }
+func New(env *cli.Env) *Client {
+	return &Client{ipc.NewImpatientClient(env.Dirs.Socket("crmd"), ipc.AgentWaits)}
+}
 
 // Close drops the connection.
 func (c *Client) Close() { c.ipc.Close() }

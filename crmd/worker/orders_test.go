@@ -1,0 +1,51 @@
+package worker
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+)
+
+// Nobody else may be left who knows that a resource was sent here.
+func TestEnlist_NamesWhatIsExpectedUntilItIsTakenOver(t *testing.T) {
+	w := enlisted(t)
+	expected := func() string {
+		a, err := w.Enlist(api.Enlist{DC: w.DC(), Generation: gen})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return a.Sent["d1"]
+	}
+	give(t, w, api.Order{Kind: api.OrderExpect, Key: "1:1:0:u", Rsc: "d1"})
+	if got := expected(); got != w.node {
+		t.Errorf("it may have been sent to %q", got)
+	}
+	give(t, w, api.Order{Kind: api.OrderOp, Key: "2:1:0:u", Rsc: "d1", Task: "migrate_from"})
+	if got := expected(); got != "" {
+		t.Errorf("it is still looked for on %q", got)
+	}
+}
+
+func TestWithdraw_KeepsALateOrderFromBeingCarriedOut(t *testing.T) {
+	w := enlisted(t)
+	start := api.Order{Kind: api.OrderOp, Key: "1:1:0:u", Rsc: "d1", Task: "start"}
+	withdrawal := api.Order{Kind: api.OrderWithdraw, Key: start.Key, Rsc: "d1", Task: "start"}
+	out, err := w.Orders(api.Orders{DC: w.DC(), Generation: gen, Orders: []api.Order{withdrawal, start}})
+	if up := w.Unsent().Updates; err != nil || len(out) > 0 || len(up) != 1 || !up[0].Event.Cancelled || up[0].Event.Key != start.Key {
+		t.Errorf("it does %+v and reports %+v: %v", out, up, err)
+	}
+}
+
+// The result has gone to another DC. The one that asks again would wait until its timeout.
+func TestOrders_AnOperationThatHasEndedIsNotWaitedFor(t *testing.T) {
+	w := enlisted(t)
+	stop := api.Order{Kind: api.OrderOp, Key: "1:1:0:u", Rsc: "d1", Task: "stop"}
+	give(t, w, stop)
+	w.Result(Result{Order: stop, Status: lrm.Done})
+	w.Sent(w.seq)
+	out, err := w.Orders(api.Orders{DC: w.DC(), Generation: gen, Orders: []api.Order{stop}})
+	if up := w.Unsent().Updates; err != nil || len(out) > 0 || len(up) != 1 || !up[0].Event.Cancelled {
+		t.Errorf("it does %+v and reports %+v: %v", out, up, err)
+	}
+}
