@@ -191,7 +191,7 @@ func TestCluster_WritesAreReadableWhereTheyWereMade(t *testing.T) {
 
 // A node had led for a moment, and its demand to obey reached the real DC late. From then on the results of the DC's own operations went to that node, and
 // the cluster waited for them until they counted as lost.
-func TestCluster_TheDCWinsItsOwnNodeBack(t *testing.T) {
+func TestCluster_TheDCKeepsItsOwnNode(t *testing.T) {
 	c := newCluster(t, 3)
 	c.up()
 	dc := c.dc()
@@ -201,8 +201,10 @@ func TestCluster_TheDCWinsItsOwnNodeBack(t *testing.T) {
 	}
 	c.until("the DC's node obeys it", func() bool { return obeys() == dc.name })
 	late := api.Enlist{DC: "n2", Generation: api.Generation{Epoch: dc.d.store.Epoch(), Ring: c.ring, Term: dc.d.store.Status().Term}}
-	if err := c.node("n2").d.peers.Client(dc.name).Call(t.Context(), "POST", pathEnlist, late, nil); err != nil {
-		t.Fatal(err)
+	if err := c.node("n2").d.peers.Client(dc.name).Call(t.Context(), "POST", pathEnlist, late, nil); err == nil || !strings.Contains(err.Error(), "raft leader") {
+		t.Errorf("the answer: %v", err)
 	}
-	c.until("the DC's node obeys it again", func() bool { return obeys() == dc.name })
+	if got := obeys(); got != dc.name {
+		t.Errorf("the DC's node obeys %s", got)
+	}
 }

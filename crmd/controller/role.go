@@ -333,8 +333,8 @@ func (m *Machine) viewChanged(now time.Time, v api.View) {
 			continue
 		}
 		m.attrs.Forget(d.Name)
-		if node := status.NodeOf(d.ID, d.Name); status.Find(m.status, node) != nil {
-			m.status = status.DropAttrs(m.status, node) // it may be back before there is a DC
+		if node := status.NodeOf(d.ID, d.Name); status.Find(m.status, node) != nil && m.memberNamed(m.role.shown) == nil {
+			m.status = status.DropAttrs(m.status, node) // no DC does it, and the node may be back before there is one
 		}
 	}
 	m.noteRestarted(now, old)
