@@ -172,6 +172,12 @@ func (m *Machine) obeys(node string) bool {
 	return x != nil && x.state == ready
 }
 
+// shutsDown reports whether the last plan has a node leave.
+func (m *Machine) shutsDown(node string) bool {
+	g := m.plan.graph
+	return g != nil && slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool { return s.Action.Task == graph.TaskShutdown && s.Action.Node == node })
+}
+
 // startShutdown lets a node leave. From now on its absence is expected.
 func (m *Machine) startShutdown(now time.Time, a *graph.Action) {
 	if !m.obeys(a.Node) {

@@ -143,6 +143,9 @@ func (m *Machine) enlistResult(now time.Time, in EnlistResult) {
 	if x.seen && !same {
 		m.note("crm-restarted", in.Node, fmt.Sprintf("crmd on %s restarted; its resources are probed again", in.Node))
 	}
+	if m.shutsDown(in.Node) { // the last plan could not tell it to
+		m.want("Node join: " + in.Node)
+	}
 	if !same { // a new session has not received any earlier order
 		m.want("Node join: " + in.Node)
 		m.nodeLost(now, in.Node)

@@ -28,6 +28,14 @@ func (w *world) migrate(g *graph.Graph) (out []Output) {
 	return out
 }
 
+// sendAway has n2 begin to send d1 to n3.
+func (w *world) sendAway() []Output {
+	g := w.graph([]string{"migrate_to:d1@n2"})
+	a := g.Synapses[0].Action
+	a.Attrs = append(a.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
+	return w.migrate(g)
+}
+
 func TestMigration_BeginsWhenItsTargetExpectsIt(t *testing.T) {
 	w := &world{t: t, now: time.Unix(100000, 0), keys: make(map[string]string)}
 	for _, line := range []string{"cluster n1 n1 n2", "raft leader=n1", "view ring=1 members=n1,n2", "enlisted n1 n2"} {
@@ -249,10 +257,7 @@ func TestMigration_KeepsItsTargetFromLeaving(t *testing.T) {
 		}
 	}
 	steps("cluster n1 n1 n2 n3", "raft leader=n1", "view ring=1 members=n1,n2,n3", "enlisted n1 n2 n3")
-	g := w.graph([]string{"migrate_to:d1@n2"})
-	a := g.Synapses[0].Action
-	a.Attrs = append(a.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
-	take(w.migrate(g))
+	take(w.sendAway())
 	if steps("options a=b", "after 2s", "planned do_shutdown:@n3"); leaves {
 		t.Fatal("n3 leaves while d1 is on its way")
 	}
@@ -278,10 +283,7 @@ func TestMigration_OfAFencedNodeIsLookedForBeforeAStart(t *testing.T) {
 		}
 	}
 	steps("cluster n1 n1 n2 n3", "raft leader=n1", "view ring=1 members=n1,n2,n3", "enlisted n1 n2 n3")
-	g := w.graph([]string{"migrate_to:d1@n2"})
-	a := g.Synapses[0].Action
-	a.Attrs = append(a.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})
-	take(w.migrate(g))
+	take(w.sendAway())
 	steps("view ring=2 members=n1,n3 lost=n2", "planned stonith:off@n2 stop:d1@n3 start:d1@n1<1+2", "result n3 d1_stop_0")
 	orders = nil
 	if steps("fence-done n2 ok"); !slices.Equal(orders, []string{"order n3: delete d1"}) {
