@@ -31,8 +31,8 @@ type world struct {
 const (
 	// services are the primitives j1, j2, ...; the last two are a group.
 	services = 5
-	// stateSize is the room for the daemons' files on each node, so that a fault can fill it.
-	stateSize = 32 << 20
+	// stateSize is the room for the daemons' files on each node, so that a fault can fill it. An hour of incidents must not.
+	stateSize = 256 << 20
 	// patience is how long the cluster may take until all runs again after a fault.
 	patience = 2 * time.Minute
 )
