@@ -45,9 +45,7 @@ func (d *crm) send(o controller.Send) {
 	if _, again := d.n.c.ordered[o.Order.Key]; !again {
 		d.n.c.ordered[o.Order.Key] = d.n.c.now()
 	}
-	if d.n.c.mistake == overtaking {
-		o.Earlier = nil
-	}
+	o = d.handed(o)
 	in := o.Orders(d.n.name)
 	gone := func(why string) {
 		d.post(func() { d.step(controller.CRMGone{Node: o.Node, Session: o.Session, Reason: why}) })

@@ -36,7 +36,8 @@ type crm struct {
 
 	obeys     api.Generation // of the DC that has enlisted it
 	couriers  map[string]*courier
-	reporting bool // a report is on its way
+	given     []api.Order // only for a mistake
+	reporting bool        // a report is on its way
 	follows   *mirror
 	connects  string // the DC that has been asked for a mirror
 	followers []*mirror

@@ -41,7 +41,7 @@ const (
 	falseSuccess     mistake = "a start that failed is reported as a success"
 	lostReport       mistake = "a report is acknowledged and does not count"
 	lostFailure      mistake = "the failure of a monitor is not reported"
-	overtaking       mistake = "an order overtakes one that was lost"
+	overtaking       mistake = "a lost start is overtaken and then repeated"
 	lostAbort        mistake = "a change of the configuration does not reach a DC in a transition"
 )
 
@@ -101,6 +101,20 @@ func (d *crm) addressed(orders api.Orders) api.Orders {
 		orders.DC, orders.Generation = d.worker.DC(), d.obeys
 	}
 	return orders
+}
+
+// handed is an order as the courier gets it.
+func (d *crm) handed(o controller.Send) controller.Send {
+	if d.n.c.mistake != overtaking {
+		return o
+	}
+	if o.Order.Kind == api.OrderOp {
+		d.given = append(d.given, o.Order)
+	} else if i := slices.IndexFunc(d.given, func(g api.Order) bool { return g.Key == o.Order.Key }); i >= 0 {
+		o.Order = d.given[i]
+	}
+	o.Earlier = nil
+	return o
 }
 
 // believes reports whether a follower takes the status of a DC.
