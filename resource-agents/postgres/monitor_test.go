@@ -135,7 +135,9 @@ func TestHalt_OfWhatACrashedServerLeaves(t *testing.T) {
 		if err := syscall.Kill(first, syscall.SIGKILL); err != nil {
 			return err
 		}
-		ended(first, time.Minute)
+		for syscall.Kill(first, 0) == nil && ctx.Err() == nil {
+			ended(first, 20*time.Millisecond)
+		}
 		return errors.Join(x.halt(ctx, 0), os.Remove(x.file("postmaster.pid")))
 	})
 }
