@@ -38,7 +38,7 @@ func (m *Machine) needsAllMembers(a *graph.Action) bool {
 	return slices.Contains(activates, a.Task)
 }
 
-// outnumbered is by what the grace is multiplied for an acting DC that reaches less than half of the members.
+// An acting DC that reaches less than half of the members waits outnumbered times as long for them.
 const outnumbered = 3
 
 // grace is how long a member's crmd may be away. If most are, it is probably this node that is cut off, and the others have to fence first.
@@ -55,8 +55,7 @@ func (m *Machine) grace() time.Duration {
 	return m.cfg.Times.CRMGrace
 }
 
-// Admit says why this node does not let itself be enlisted: it hears an elected DC, and the one that asks does not. That one may have an
-// old configuration.
+// Admit returns an error if this node hears an elected DC and another node wants to enlist it. That node may have an old configuration.
 func (m *Machine) Admit(in api.Enlist) error {
 	leader, g := m.raft.Leader, in.Generation
 	if leader == in.DC || m.memberNamed(leader) == nil || !m.raftMajority() || g.Epoch > m.raft.Epoch || g.Term > m.raft.Term {

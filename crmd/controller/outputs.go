@@ -31,7 +31,7 @@ type Send struct {
 	Node, Session string
 	Generation    api.Generation
 	Order         api.Order
-	// Earlier are the orders for the same resource that the node has not answered. They may have been lost.
+	// Earlier repeats or withdraws the orders for the same resource that the node has not answered. They may have been lost.
 	Earlier []api.Order
 }
 

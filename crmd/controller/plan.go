@@ -39,7 +39,7 @@ type planning struct {
 	changed map[string]bool
 	// held is until when the running transition only probes; see probing. It is zero for any other transition.
 	held time.Time
-	// announced are by the keys of their orders.
+	// announced are the live migrations that wait for their targets' answers, by the key of the announcement.
 	announced map[string]announcement
 	// blind is set while the last plan could start nothing, because members were missing.
 	blind bool
