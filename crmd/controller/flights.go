@@ -26,6 +26,8 @@ type flight struct {
 	ignoreFailure bool // on-fail=ignore
 	order         api.Order
 	serial        int // flights are in the order of these numbers
+	// since is when the wait for the result has begun. It is zero when that is to be with the next plan.
+	since time.Time
 	// outdated is set when the running transition wants the same operation with other parameters. It then waits for the end
 	// of this one, and a new plan orders it again.
 	outdated bool
@@ -53,6 +55,9 @@ func (m *Machine) start(now time.Time, a *graph.Action, waited time.Duration) {
 		m.announce(a, waited)
 	default:
 		m.startOperation(a, waited)
+	}
+	if f := m.flights[m.transitionKey(a).String()]; f != nil {
+		f.since = now
 	}
 }
 
@@ -208,13 +213,17 @@ func (m *Machine) inFlight() []transition.Work {
 }
 
 // adopt makes the results of actions that earlier transitions ordered count for the running one.
-func (m *Machine) adopt(actions []*graph.Action) {
+func (m *Machine) adopt(now time.Time, actions []*graph.Action) {
 	for _, a := range actions {
 		work := transition.WorkOf(a)
 		for _, f := range m.flights {
 			if f.work == work {
 				f.action, f.number = a.ID, m.plan.number
 				f.outdated = f.order.Meta["migrate_target"] != a.Meta("migrate_target")
+				if f.since.IsZero() {
+					f.since = now
+				}
+				m.plan.engine.Ordered(a.ID, f.since)
 			}
 		}
 	}
@@ -240,6 +249,7 @@ func (m *Machine) adoptRunning(node string, running []api.Order) {
 func (m *Machine) sendAgain(node string, running []api.Order) {
 	for _, f := range m.flightsOf(node, "") {
 		if !slices.ContainsFunc(running, func(o api.Order) bool { return o.Key == f.order.Key }) {
+			f.since = time.Time{}
 			m.send(node, f.repeated())
 		}
 	}

@@ -204,7 +204,7 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	m.fencing.forgetCleared(in.Graph)
 	p.engine = transition.New(in.Graph, m.limits(), m.inFlight(), now)
 	p.engine.Refused(m.refused())
-	m.adopt(p.engine.Adopted())
+	m.adopt(now, p.engine.Adopted())
 	if p.reason != "" { // something has changed since the run began
 		p.engine.Leave(func(a *graph.Action) bool { return a.Resource != nil && p.changed[a.Resource.ID] })
 	}
@@ -221,7 +221,7 @@ func (m *Machine) planned(now time.Time, in Planned) {
 		return a.Task == "stop" && a.Resource != nil && m.onItsWay(a.Node, a.Resource.ID)
 	})
 	m.lookFirst()
-	m.prolongAll(now)
+	m.prolongAll()
 	if p.held.IsZero() {
 		m.tellAfter(in.Graph)
 	}

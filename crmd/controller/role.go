@@ -364,6 +364,9 @@ func (m *Machine) viewChanged(now time.Time, v api.View) {
 	}
 	if v.Stale { // the others may have gone on without this node, so that nothing else of the transition may begin
 		m.want("The view was not confirmed")
+		for _, f := range m.flights {
+			f.since = time.Time{} // its result may have waited for this node
+		}
 		m.tendEngine(now)
 	}
 }

@@ -173,19 +173,19 @@ func (m *Machine) instances(clone *cibxml.Element) int {
 // resource that was started with a longer timeout than is configured now.
 func (m *Machine) prolong(now time.Time, l api.Longer) {
 	if f := m.flights[l.Key]; f != nil {
-		f.order.Timeout = l.Timeout
-		m.prolongAll(now)
+		f.order.Timeout, f.since = l.Timeout, now
+		m.prolongAll()
 	}
 }
 
 // prolongAll repeats that for a new transition, which knows only the configured timeouts.
-func (m *Machine) prolongAll(now time.Time) {
+func (m *Machine) prolongAll() {
 	if m.plan.engine == nil {
 		return
 	}
 	for _, f := range m.flights {
 		if f.action != 0 && f.number == m.plan.number {
-			m.plan.engine.Prolong(f.action, now.Add(time.Duration(f.order.Timeout)*time.Millisecond))
+			m.plan.engine.Prolong(f.action, f.since.Add(time.Duration(f.order.Timeout)*time.Millisecond))
 		}
 	}
 }
