@@ -102,6 +102,8 @@ var kinds = []struct {
 		c.agents.upset(mood{rsc: c.site.resources[e.rsc].id, task: []string{"start", "monitor"}[e.with%2], how: lies})
 	}},
 	{"its disk is slow", func(c *Cluster, e event) { c.nodes[e.node].slowUntil = c.now().Add(3 * e.last) }},
+	{"its disk is full", func(c *Cluster, e event) { c.nodes[e.node].fill(4 * e.last) }},
+	{"a write to its disk is torn", func(c *Cluster, e event) { c.nodes[e.node].tear() }},
 	{"another address", func(c *Cluster, e event) { c.admin.setAddress(c.site.resources[e.rsc], 1+e.with) }},
 	{"disabled for a while", func(c *Cluster, e event) {
 		c.admin.setRole(c.site.resources[e.rsc], "Stopped")

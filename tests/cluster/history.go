@@ -78,7 +78,7 @@ func (c *Cluster) settle() {
 	c.admin.restore()
 	c.agents.moods = nil
 	for _, n := range c.present() {
-		n.full = false
+		n.full, n.tears = false, false
 		n.resume()
 		n.boot()
 		n.startStack()

@@ -50,7 +50,7 @@ func (r *raft) change(until time.Time, ready func() bool, next func(servers) ser
 	case !r.ready() || !equal(own, r.disk.entries[r.disk.committed-1].servers) || !ready():
 		r.after(20*time.Millisecond, func() { r.change(until, ready, next) })
 	default:
-		if s := next(own); !equal(s, own) {
+		if s := next(own); !equal(s, own) && !r.abdicates() {
 			r.write(nil, s)
 			r.changed()
 		}
@@ -63,7 +63,7 @@ func equal(a, b servers) bool {
 
 // recover starts the log anew with this node as the only voter. Everything that it has counts from now on.
 func (r *raft) recover(epoch uint64) {
-	if len(r.disk.servers().voters) == 0 || epoch <= r.disk.content().Epoch {
+	if len(r.disk.servers().voters) == 0 || epoch <= r.disk.content().Epoch || r.n.full {
 		return
 	}
 	r.n.c.note("%s starts the log anew: epoch %s", r.n.name, content.EpochText(epoch))

@@ -29,6 +29,8 @@ type node struct {
 	deaf      time.Time // until when orders do not reach it
 	slowUntil time.Time // until when its disk takes seconds for a write
 	full      bool      // its disk takes no log
+	tears     bool      // it loses its power during the next write to its log
+	caches    bool      // its disk loses with the power what was not flushed
 	left      bool      // its stack has ended in order, and nothing starts it by itself
 	crm       *crm
 	fencer    *fencer
@@ -85,6 +87,9 @@ func (n *node) cut(why string) {
 	n.endCRM(false)
 	n.endFencer()
 	n.net.Crash()
+	if n.caches {
+		n.loseCache()
+	}
 	n.c.agents.lost(n)
 }
 

@@ -205,6 +205,9 @@ func (r *raft) lead() {
 	for _, v := range r.disk.servers().all() {
 		r.seen[v] = r.n.c.now()
 	}
+	if r.abdicates() {
+		return
+	}
 	r.n.c.note("%s leads the log in term %d", r.n.name, r.disk.term)
 	r.n.c.elected(r)
 	r.opened = r.write(content.SetEpoch{Epoch: max(1, r.disk.content().Epoch)}, r.disk.servers())
@@ -225,7 +228,14 @@ func (r *raft) propose(change content.Change, done func(error)) {
 		done(errNotLeader)
 		return
 	}
+	if r.abdicates() {
+		done(errFull)
+		return
+	}
 	e := &entry{term: r.disk.term, change: change, servers: r.disk.servers()}
+	if r.n.torn(func() { r.disk.append(e) }) {
+		return
+	}
 	r.waiting = append(r.waiting, proposed{r.disk.append(e), e, done})
 	r.count()
 	r.spread()
@@ -253,6 +263,9 @@ func (r *raft) send(name string) {
 	callRaft(r, name, func(o *raft, reply func(uint64, error)) {
 		if o.n.full {
 			reply(0, errFull)
+			return
+		}
+		if len(in.entries) > len(o.disk.entries) && o.n.torn(func() { o.take(in) }) {
 			return
 		}
 		if c := o.n.c; c.now().Before(o.n.slowUntil) && len(in.entries) > len(o.disk.entries) {
