@@ -102,7 +102,7 @@ var faults = []struct {
 // killed ends a daemon at some moment of a transition.
 func killed(daemon string) func(w *world, n *lab.Node) func() {
 	return func(w *world, n *lab.Node) func() {
-		w.run(n, "hcs resource move j1 "+n.Name+" || hcs resource move j2 "+n.Name)
+		w.run(n, "hcs resource move --keep j1 "+n.Name+" || hcs resource move --keep j2 "+n.Name)
 		w.pause(0, 600*time.Millisecond)
 		if _, err := n.Signal(daemon, syscall.SIGKILL); err != nil && !errors.Is(err, lab.ErrOff) {
 			w.T.Logf("%s is away already: %v", daemon, err)
