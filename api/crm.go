@@ -32,8 +32,8 @@ type CIBRequest struct {
 	All         bool `json:"all,omitempty"`
 	NoChildren  bool `json:"no_children,omitempty"`
 	PathsOnly   bool `json:"paths_only,omitempty"`
-	Local       bool `json:"local,omitempty"` // read this node's copy even without a DC
-	// Latest reads the DC's copy. Those of other nodes are up to 200 ms behind.
+	Local       bool `json:"local,omitempty"` // read this node's copy even when it is known to be behind
+	// Latest reads the DC's copy, and fails without a DC. Otherwise the DC is asked only by a node that knows its configuration to be behind.
 	Latest bool `json:"latest,omitempty" older:"omit"`
 	// Client and User go into update-client and update-user. User is overwritten by the daemon from the
 	// peer's credentials unless they are root's.

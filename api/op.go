@@ -187,6 +187,8 @@ type Mirror struct {
 	Patch      string `json:"patch,omitempty"`
 	NumUpdates int    `json:"num_updates"`
 	Acting     bool   `json:"acting,omitempty"`
+	// Version is that of the DC's CIB. By it a follower knows that its configuration is behind.
+	Version string `json:"version,omitempty"`
 	// Log is how far the configuration log is committed.
 	Log LogPosition `json:"log,omitzero"`
 	// Every is how often, in ms, the DC says at least that it is there: a follower that hears less has lost it.

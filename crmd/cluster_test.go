@@ -78,7 +78,7 @@ func TestCluster_TwoNodesRecoverAndTakeTheOtherBack(t *testing.T) {
 	n2.start()
 	c.views("n1", "n2")
 	c.until("n2 votes again and has the configuration", func() bool {
-		out, err := n2.cib(api.CIBRequest{Op: "query", XPath: "//nvpair[@name='stonith-timeout']"})
+		out, err := n2.cib(api.CIBRequest{Op: "query", Local: true, XPath: "//nvpair[@name='stonith-timeout']"})
 		return err == nil && out.XML != "" && len(n1.status().Voters) == 2 && n2.status().ClusterEpoch == 2
 	})
 	if got := c.journalText(); got != "start d1 n2, start d1 n1" {
@@ -152,7 +152,7 @@ func TestCluster_EveryNodeHasTheSameCIB(t *testing.T) {
 	if err := c.node("n2").client.Call(t.Context(), "POST", api.PathAttrs, set, nil); err != nil {
 		t.Fatal(err)
 	}
-	query := api.CIBRequest{Op: "query"}
+	query := api.CIBRequest{Op: "query", Local: true}
 	c.until("three equal copies with the attribute and the start", func() bool {
 		var texts []string
 		for _, n := range c.nodes {
@@ -182,7 +182,7 @@ func TestCluster_WritesAreReadableWhereTheyWereMade(t *testing.T) {
 		if _, err := n.cib(api.CIBRequest{Op: "modify", Section: "nodes", AllowCreate: true, Input: text, Client: "test"}); err != nil {
 			t.Fatal(err)
 		}
-		out, err := n.cib(api.CIBRequest{Op: "query", XPath: fmt.Sprintf("//nvpair[@id='nodes-%d-a']", n.id)})
+		out, err := n.cib(api.CIBRequest{Op: "query", Local: true, XPath: fmt.Sprintf("//nvpair[@id='nodes-%d-a']", n.id)})
 		if want := fmt.Sprintf(`value="%d"`, i); err != nil || !strings.Contains(out.XML, want) {
 			t.Fatalf("%s reads %s (%v), wrote %s", n.name, out.XML, err, want)
 		}

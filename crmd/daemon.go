@@ -102,6 +102,7 @@ type Daemon struct {
 	enlistment   enlistment
 	couriers     *orders.Couriers
 	mirrors      mirror.Server
+	lag          lag
 	neighbours   *neighbours.Neighbours
 	certificates certificates
 

@@ -36,7 +36,7 @@ func TestChange_DoesNotWaitForADCThatIsLost(t *testing.T) {
 	c.until("the command has an answer", func() bool { return len(answer) > 0 })
 	if err := <-answer; err != nil { // on a busy machine raft may have no leader yet
 		t.Logf("the answer: %v", err)
-	} else if _, err := n2.cib(api.CIBRequest{Op: "query", XPath: "//primitive[@id='d1']"}); err != nil {
+	} else if _, err := n2.cib(api.CIBRequest{Op: "query", Local: true, XPath: "//primitive[@id='d1']"}); err != nil {
 		t.Errorf("the change was acknowledged, and is not there: %v", err)
 	}
 }

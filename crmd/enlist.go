@@ -26,6 +26,7 @@ type enlistment struct {
 	reports *reports
 	raft    *raft
 	mirrors *mirror.Server
+	lag     *lag
 	view    func() *api.View
 	client  func(node string) *ipc.Client
 }
@@ -107,6 +108,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 
 // mirrored takes the status section of the DC that this node obeys.
 func (e *enlistment) mirrored(dc string, status *cibxml.Element, said api.Mirror) error {
+	e.lag.heard(dc, said.Version)
 	return e.control.input(controller.Mirrored{DC: dc, Status: status, NumUpdates: said.NumUpdates, Acting: said.Acting, Committed: controller.Progress(said.Log)})
 }
 

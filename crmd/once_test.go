@@ -55,7 +55,7 @@ func TestChange_IsMadeOnceAlthoughItsAnswerIsLost(t *testing.T) {
 			if way.lost != nil {
 				t.Fatal("n2 did not ask the DC")
 			}
-			out, err := n2.cib(api.CIBRequest{Op: "query", Section: "resources"})
+			out, err := n2.cib(api.CIBRequest{Op: "query", Local: true, Section: "resources"})
 			version := strings.TrimSuffix(v.(*api.CIBReply).Version, "0") // the status changes meanwhile
 			if err != nil || strings.Count(out.XML, "<primitive ") != 1 || !strings.HasPrefix(out.Version, version) {
 				t.Errorf("%+v, %v; the answer was %+v", out, err, v)

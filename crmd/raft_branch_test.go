@@ -55,7 +55,7 @@ func (c *testCluster) both(what string, ok func(n *testNode) bool) {
 }
 
 func (n *testNode) options() string {
-	out, _ := n.cib(api.CIBRequest{Op: "query", XPath: "//crm_config"}) // nothing is what is not there
+	out, _ := n.cib(api.CIBRequest{Op: "query", Local: true, XPath: "//crm_config"}) // nothing is what is not there
 	return out.XML
 }
 

@@ -21,7 +21,7 @@ func Routes() []ipc.Route { return (&Daemon{}).clientHandler(false).Routes() }
 func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	mux := ipc.NewMux(d.policy.gate)
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, forwarded: forwarded}
-	cib := cibRoutes{dc: dc, control: &d.control}
+	cib := cibRoutes{dc: dc, control: &d.control, lag: &d.lag}
 	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft}
 	incidents := incidentRoutes{dc: dc, archive: d.archive, planner: d.planner, timeline: &d.timeline}
 	vitals := vitalsRoutes{dc: dc, control: &d.control, file: &d.file, observer: d.observer, supervisor: d.supervisor}

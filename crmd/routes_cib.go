@@ -20,9 +20,10 @@ import (
 type cibRoutes struct {
 	dc      toDC
 	control *control
+	lag     *lag
 }
 
-// cib is an operation on the CIB: reads are answered from this node's copy, writes go to the DC.
+// cib is an operation on the CIB: reads are answered from this node's copy unless that is behind, writes go to the DC.
 func (c cibRoutes) cib(r *http.Request) (any, error) {
 	var req api.CIBRequest
 	if err := ipc.Read(r, &req); err != nil {
@@ -34,11 +35,7 @@ func (c cibRoutes) cib(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if !cmd.Op.Writes() {
-		if req.Latest {
-			var out api.CIBReply
-			return c.dc.do(r, req, &out, func(context.Context) (any, error) { return c.read(cmd, req) })
-		}
-		return c.read(cmd, req)
+		return c.query(r, cmd, req)
 	}
 	if err := c.mayWrite(&cmd, req); err != nil {
 		return nil, err
@@ -53,6 +50,26 @@ func (c cibRoutes) cib(r *http.Request) (any, error) {
 	}
 	c.awaitVersion(r.Context(), v.(*api.CIBReply).Version)
 	return v, nil
+}
+
+// lagLimit is how long a node whose configuration is behind waits for the DC before it answers with what it has.
+const lagLimit = time.Second
+
+// query chooses whose copy is read. A command that reads an old one would find nothing to change or to delete, and report success.
+func (c cibRoutes) query(r *http.Request, cmd cib.Command, req api.CIBRequest) (any, error) {
+	var out api.CIBReply
+	here := func(context.Context) (any, error) { return c.read(cmd, req) }
+	if req.Latest {
+		return c.dc.do(r, req, &out, here)
+	}
+	if s := c.dc.snaps.load(); !req.Local && c.lag.behind(s) {
+		ctx, cancel := context.WithTimeout(r.Context(), lagLimit)
+		defer cancel()
+		if v, end, err := c.dc.try(r.WithContext(ctx), s, req, &out, here); end == settled {
+			return v, err
+		}
+	}
+	return c.read(cmd, req)
 }
 
 func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest) (any, error) {

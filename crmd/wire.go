@@ -235,7 +235,7 @@ func (d *Daemon) wireHost(file *config) {
 func (d *Daemon) wireCluster() {
 	d.neighbours.Use(d.observer)
 	d.enlistment = enlistment{node: d.node, control: &d.control, tasks: &d.tasks, worker: d.worker, reports: &d.reports, raft: &d.raft, mirrors: &d.mirrors,
-		view: d.views.Load, client: d.peers.Client}
+		lag: &d.lag, view: d.views.Load, client: d.peers.Client}
 	d.couriers = orders.New(orders.Config{Node: d.node, Client: d.peers.Client, Gone: d.crmGone, Spawn: d.tasks.spawn, Log: d.log,
 		Attrs: func(ctx context.Context) ([]attrs.Entry, error) {
 			return loop.Ask(ctx, d.calls, d.control.machine.AllAttrs)

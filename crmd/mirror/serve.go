@@ -34,7 +34,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	node, session := mesh.Peer(r.Context()), r.URL.Query().Get("session")
 	stream := ipc.NewStream(w)
 	var sent *cibxml.Element
-	num, log := -1, api.LogPosition{}
+	version, log := cib.Version{}, api.LogPosition{}
 	defer s.forget(node)
 	tick := time.NewTicker(mirrorEvery)
 	defer tick.Stop()
@@ -44,16 +44,16 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		if status := now.Doc.Child("status"); status != nil {
-			n := cib.VersionOf(now.Doc).NumUpdates
-			if sent != status || n != num || log != now.Log {
+			v := cib.VersionOf(now.Doc)
+			if sent != status || v != version || log != now.Log {
 				m := step(sent, status)
-				m.NumUpdates, m.Acting, m.Log = n, now.Acting, now.Log
+				m.NumUpdates, m.Version, m.Acting, m.Log = v.NumUpdates, v.String(), now.Acting, now.Log
 				if err := stream.Send(m); err != nil {
 					s.Gone(node, session, err.Error())
 					return
 				}
 			}
-			sent, num, log = status, n, now.Log
+			sent, version, log = status, v, now.Log
 			s.note(node, status)
 		}
 		select {

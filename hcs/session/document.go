@@ -35,7 +35,7 @@ func (s *Session) view(ctx context.Context, latest bool) (doc *cibxml.Element, p
 		doc, _, err := s.readFile()
 		return doc, false, err
 	}
-	reply, err := s.cib(ctx, api.CIBRequest{Op: string(cib.OpQuery), Local: true, Latest: latest})
+	reply, err := s.cib(ctx, api.CIBRequest{Op: string(cib.OpQuery), Latest: latest})
 	if err != nil {
 		return nil, false, err
 	}

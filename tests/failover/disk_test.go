@@ -27,9 +27,7 @@ func TestDiskFull_TheClusterKeepsServingAndLosesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range w.Nodes() {
-		if _, err := n.Exec(w.Ctx, "sh", "-c", "dd if=/dev/zero of=/var/lib/holdfast/ballast bs=4k 2>/dev/null; dd if=/dev/zero of=/var/lib/holdfast/ballast2 bs=1 count=8k 2>/dev/null; true"); err != nil {
-			t.Fatal(err)
-		}
+		w.fill(n)
 	}
 	var failure error
 	w.Until("a change is refused because the disks are full", func(context.Context) (bool, error) {
@@ -63,6 +61,57 @@ func TestDiskFull_TheClusterKeepsServingAndLosesNothing(t *testing.T) {
 	w.Once()
 }
 
+// The node on which the commands are typed learns of no change any more.
+func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
+	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 3, StateSize: stateSize}}, 1)
+	s, err := holdfast.Status(w.Ctx, w.Node("n1"))
+	w.Must(err)
+	dc := w.Node(s.DC)
+	full := trial.Others(w.Nodes(), dc)[0]
+	w.fill(full)
+	// What does not fit keeps all later changes out, too.
+	w.Modify("crm_config", `<crm_config><cluster_property_set id="large"><nvpair id="large-x" name="x" value="`+strings.Repeat("x", 2<<20)+`"/></cluster_property_set></crm_config>`)
+	_, err = holdfast.CIB(w.Ctx, dc, api.CIBRequest{Op: "delete", XPath: "//*[@id='large']"})
+	w.Must(err)
+	to := trial.Others(w.Nodes(), w.Node(w.Running(w.Ctx)["j1"]))[0]
+	if out, err := full.Exec(w.Ctx, "hcs", "resource", "move", "j1", to.Name, "--wait=120"); err != nil || !strings.Contains(out, "Moved j1") {
+		t.Errorf("%s%v", out, err)
+	}
+	if at := w.Running(w.Ctx)["j1"]; at != to.Name {
+		t.Errorf("j1 runs on %q", at)
+	}
+	// In the node's own copy there is nothing to take back.
+	for _, c := range []struct{ do, undo, trace string }{
+		{"hcs node standby " + to.Name, "hcs node unstandby " + to.Name, `name="standby"`},
+		{"crm_resource --ban -r j1 -N " + to.Name, "crm_resource --clear -r j1", "cli-ban-j1"},
+		{"crm_attribute -n mark -v 1", "crm_attribute -n mark -D", `name="mark"`},
+	} {
+		_, err := dc.Exec(w.Ctx, "sh", "-c", c.do)
+		w.Must(err)
+		w.Until(full.Name+" shows "+c.trace, func(ctx context.Context) (bool, error) {
+			out, err := full.Exec(ctx, "cibadmin", "-Q", "-o", "configuration")
+			return strings.Contains(out, c.trace), err
+		})
+		_, err = full.Exec(w.Ctx, "sh", "-c", c.undo)
+		w.Must(err)
+		if out, err := dc.Exec(w.Ctx, "cibadmin", "-Q", "-o", "configuration"); err != nil || strings.Contains(out, c.trace) {
+			t.Errorf("%s has done nothing: %v", c.undo, err)
+		}
+	}
+	_, err = dc.Exec(w.Ctx, "crm_attribute", "-n", "last", "-v", "1")
+	w.Must(err)
+	if own, err := holdfast.CIB(w.Ctx, full, api.CIBRequest{Op: "query", Section: "crm_config", Local: true}); err != nil || strings.Contains(own.XML, `name="last"`) {
+		t.Errorf("the node's own copy is not behind: %s %v", own.XML, err)
+	}
+}
+
+// fill leaves no room on a node's disk.
+func (w *world) fill(n *lab.Node) {
+	w.T.Helper()
+	_, err := n.Exec(w.Ctx, "sh", "-c", "dd if=/dev/zero of=/var/lib/holdfast/ballast bs=4k 2>/dev/null; dd if=/dev/zero of=/var/lib/holdfast/ballast2 bs=1 count=8k 2>/dev/null; true")
+	w.Must(err)
+}
+
 // option is a cluster option as the surviving nodes have it.
 func (w *world) option(name string) string {
 	w.T.Helper()
@@ -70,7 +119,7 @@ func (w *world) option(name string) string {
 		if !n.Powered() {
 			continue
 		}
-		out, err := holdfast.CIB(w.Ctx, n, api.CIBRequest{Op: "query", XPath: "//nvpair[@name='" + name + "']"})
+		out, err := holdfast.CIB(w.Ctx, n, api.CIBRequest{Op: "query", XPath: "//nvpair[@name='" + name + "']", Local: true})
 		if err != nil {
 			continue
 		}

@@ -124,7 +124,7 @@ func TestKillDaemons_NothingStopsAndNothingIsFenced(t *testing.T) {
 	w.Until("the configuration is intact on every node", func(ctx context.Context) (bool, error) {
 		want := fmt.Sprintf(`value="%d"`, trial.Runs(6)-1)
 		for _, n := range w.Nodes() {
-			out, err := holdfast.CIB(ctx, n, api.CIBRequest{Op: "query", XPath: "//nvpair[@id='nodes-1-mark']"})
+			out, err := holdfast.CIB(ctx, n, api.CIBRequest{Op: "query", XPath: "//nvpair[@id='nodes-1-mark']", Local: true})
 			if err != nil || !strings.Contains(out.XML, want) {
 				return false, fmt.Errorf("%s: %s (%v)", n.Name, out.XML, err)
 			}

@@ -85,7 +85,7 @@ func (a *cibadmin) options() []cli.Option {
 		{Long: "user", Short: 'U', Arg: cli.NeedArg, Meta: "NAME", Do: cli.Text(&a.user), Help: "with the permissions of this user"},
 		{Long: "timeout", Short: 't', Arg: cli.NeedArg, Meta: "SECONDS", Do: a.setTimeout, Help: "how long to wait for the cluster"},
 		{Long: "sync-call", Short: 's', Do: cli.Flag(&a.sync), Help: "accepted; every call waits for its result"},
-		{Long: "local", Short: 'l', Do: ignore, Help: "accepted; queries are answered by this node anyway"},
+		{Long: "local", Short: 'l', Do: ignore, Help: "accepted; this node answers queries anyway, unless it is behind the DC"},
 		{Long: "no-bcast", Short: 'b', Do: risky(ignore)},
 		{Long: "node", Short: 'N', Arg: cli.NeedArg, Meta: "NODE", Do: ignore, Help: "accepted; all nodes have the same CIB"},
 		{Long: "host", Short: 'h', Arg: cli.NeedArg, Do: ignore},

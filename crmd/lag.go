@@ -1,0 +1,32 @@
+package crmd
+
+import (
+	"sync/atomic"
+
+	"github.com/holdfast-ha/holdfast/cib"
+)
+
+// lag knows whether this node's configuration is older than the DC's. It is for a moment after each change, and for good on a full disk.
+type lag struct{ last atomic.Pointer[dcVersion] }
+
+// dcVersion is the version of the CIB that a DC has said it has.
+type dcVersion struct {
+	dc string
+	cib.Version
+}
+
+// heard notes what a DC has said. An older one names no version.
+func (l *lag) heard(dc, version string) {
+	v, _ := cib.ParseVersion(version)
+	l.last.Store(&dcVersion{dc, v})
+}
+
+// behind reports whether the DC of a snapshot has a later configuration.
+func (l *lag) behind(s *snapshot) bool {
+	said := l.last.Load()
+	if said == nil || s == nil || s.doc == nil || s.leads || said.dc != s.dc {
+		return false
+	}
+	own := cib.VersionOf(s.doc)
+	return !said.SameConfiguration(own) && said.Compare(own) > 0
+}
