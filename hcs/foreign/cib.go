@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
@@ -114,6 +115,33 @@ func checkNodes(path string, line func(location string) int, doc *cibxml.Element
 		}
 	}
 	return nil
+}
+
+// recorded are properties that an old cluster has written by itself.
+var recorded = []string{"cluster-infrastructure", "expected-quorum-votes"}
+
+// obsolete names the settings that are gone with the upgrade to the newest schema.
+func obsolete(path, text string, doc, upgraded *cibxml.Element) (notes []string) {
+	kept := map[string]bool{"": true}
+	upgraded.Child("configuration").Walk(func(e *cibxml.Element) bool {
+		kept[e.ID()] = true
+		return true
+	})
+	line := sync.OnceValue(func() func(string) int { return lines(text) })
+	var visit func(at []*cibxml.Element)
+	visit = func(at []*cibxml.Element) {
+		for e := range at[len(at)-1].Tags() {
+			switch here := append(at, e); {
+			case e.Name == "status":
+			case e.Name != "nvpair":
+				visit(here)
+			case !kept[e.ID()] && e.Get("name") != "" && !slices.Contains(recorded, e.Get("name")):
+				notes = append(notes, fmt.Sprintf("%s:%d: %s=%s is left out. It has had no effect since Pacemaker 2.0.", path, line()(cibxml.Location(here)), e.Get("name"), e.Get("value")))
+			}
+		}
+	}
+	visit([]*cibxml.Element{doc})
+	return notes
 }
 
 // masked names the parameters that a report shows as asterisks, because they are secret.

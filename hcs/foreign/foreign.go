@@ -214,7 +214,9 @@ func (s *sources) readXML(ctx context.Context, path, text string) error {
 		return tooMany(path)
 	default:
 		s.original = doc
-		s.doc, err = newest(path, text, doc)
+		if s.doc, err = newest(path, text, doc); err == nil {
+			s.notes = append(s.notes, obsolete(path, text, doc, s.doc)...)
+		}
 	}
 	return err
 }

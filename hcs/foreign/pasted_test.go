@@ -122,3 +122,17 @@ func TestImport_NamesWhatPeopleLeaveWithoutIds(t *testing.T) {
 		t.Errorf("a resource without a name: %v", err)
 	}
 }
+
+func TestImport_NamesSettingsThatHaveNoSuccessor(t *testing.T) {
+	old := strings.NewReplacer("pacemaker-3.9", "pacemaker-1.2",
+		"<crm_config/>", `<crm_config><cluster_property_set id="p"><nvpair id="p1" name="default-resource-stickiness" value="5"/><nvpair id="p2" name="expected-quorum-votes" value="2"/></cluster_property_set></crm_config>`,
+		`type="DB"/>`, `type="DB"><meta_attributes id="m"><nvpair id="m1" name="resource-failure-stickiness" value="-100"/></meta_attributes>`+
+			`<operations><op id="o" name="start" interval="0" requires="nothing"/></operations></primitive>`).Replace(shop)
+	in, err := imported(t, []byte(old))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if notes := strings.Join(in.Notes, "\n"); strings.Count(notes, "is left out") != 1 || !strings.Contains(notes, ":2: resource-failure-stickiness=-100 is left out") {
+		t.Error(notes)
+	}
+}
