@@ -325,10 +325,14 @@ func (a *agents) heard(dc *crm, from string, updates []api.NodeUpdate) {
 	}
 }
 
-// returned forgets what a node ran before, because it has told the cluster what it runs now.
-func (a *agents) returned(n *node) {
+// returned forgets what a node ran before, because it has told a DC what it runs now. Another DC of the same view has not heard that.
+func (a *agents) returned(n *node, dc string) {
 	a.services = slices.DeleteFunc(a.services, func(s *service) bool { return s.dead && s.n == n })
-	a.stopped = slices.DeleteFunc(a.stopped, func(s stopped) bool { return s.n == n })
+	for i := range a.stopped {
+		if s := &a.stopped[i]; s.n == n && s.dc != dc {
+			s.dc, s.told = dc, a.c.now()
+		}
+	}
 }
 
 // die ends a service that runs, without a word to anybody.

@@ -23,7 +23,7 @@ func (d *crm) enlist(o controller.Enlist) {
 	in := api.Enlist{DC: d.n.name, Generation: o.Generation}
 	if o.Node == d.n.name {
 		answer, err := d.enlistedBy(in)
-		d.n.c.agents.returned(d.n)
+		d.n.c.agents.returned(d.n, in.DC)
 		d.post(func() { d.step(controller.EnlistResult{Node: o.Node, Answer: answer, Err: err}) })
 		return
 	}
@@ -64,7 +64,7 @@ func (d *crm) join(in api.Enlist, reply func(enlisted, error)) {
 		}
 		fresh := len(d.raft.disk.servers().voters) == 0
 		if err == nil {
-			d.n.c.agents.returned(d.n) // it has told what it runs
+			d.n.c.agents.returned(d.n, in.DC) // it has told what it runs
 			a.Fresh = fresh
 			d.report()
 		}
