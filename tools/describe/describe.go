@@ -3,6 +3,7 @@
 package describe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -109,7 +110,14 @@ func parameter(o *option.Option) *cibxml.Element {
 	if o.Default != "" {
 		content.Set("default", o.Default)
 	}
-	return cibxml.New("parameter", "name", o.Name).Append(said("longdesc", mark+o.Help), said("shortdesc", mark+shortHelp(o)), content)
+	return cibxml.New("parameter", "name", o.Name).Append(explained(o, mark)...).Append(content)
+}
+
+// explained divides an option's help after its first sentence. pcs prints both parts one after the other, unless they are the same.
+func explained(o *option.Option, mark string) []*cibxml.Element {
+	short := mark + shortHelp(o)
+	_, rest, _ := strings.Cut(o.Help, ". ")
+	return []*cibxml.Element{said("longdesc", cmp.Or(rest, short)), said("shortdesc", short)}
 }
 
 // shortHelp is the first sentence of an option's help.

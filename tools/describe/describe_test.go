@@ -20,3 +20,15 @@ func TestFenced_MarksWhatOnlyExpertsNeed(t *testing.T) {
 		t.Errorf("%v are shown to everybody, not %v", plain, want)
 	}
 }
+
+// pcs property describe prints the short description, and then the long one unless it is the same.
+func TestDescriptions_SayNothingTwice(t *testing.T) {
+	for _, d := range descriptions {
+		for p := range d.xml().Child("parameters").Tags() {
+			short, long := p.Child("shortdesc").Children[0].String(), p.Child("longdesc").Children[0].String()
+			if long != short && strings.Contains(long, strings.TrimSpace(short)) {
+				t.Errorf("%s: %q and %q", p.Get("name"), short, long)
+			}
+		}
+	}
+}

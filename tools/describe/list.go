@@ -109,7 +109,7 @@ func (l *list) xml() *cibxml.Element {
 			}
 		}
 		params.Append(cibxml.New("parameter", "name", o.Name, "advanced", digit(o.Advanced), "generated", digit(o.Own)).
-			Append(said("longdesc", o.Help), said("shortdesc", shortHelp(o)), content))
+			Append(explained(o, "")...).Append(content))
 	}
 	return cibxml.New("resource-agent", "name", l.name, "version", cli.PacemakerVersion).Append(
 		output.TextElement("version", "1.1"), said("longdesc", l.where), said("shortdesc", l.title), params)
