@@ -145,12 +145,12 @@ func (c *Cluster) elected(r *raft) {
 }
 
 // deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung, been filtered or lost a member a moment ago
-// may stand for election, or hand over a lead that it has no longer.
+// may stand for election, or hand over a lead that it has no longer. So may one whose disk is full, which here hears nothing of the log.
 func (c *Cluster) deposed(r *raft, by *node) {
 	hung := func(n *node) bool {
 		return n.crm != nil && c.now().Sub(n.crm.woke) < token && (n == by || n.crm.leaves)
 	}
-	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && by.crm.view.Has(r.n.id) && c.now().Sub(by.filtered) > token && c.now().Sub(by.crm.bereft) > token && !slices.ContainsFunc(c.nodes, hung) {
+	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && !by.full && by.crm.view.Has(r.n.id) && c.now().Sub(by.filtered) > token && c.now().Sub(by.crm.bereft) > token && !slices.ContainsFunc(c.nodes, hung) {
 		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
 	}
 }
