@@ -6,7 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
+
+	"github.com/holdfast-ha/holdfast/cib/schema"
+	"github.com/holdfast-ha/holdfast/cib/upgrade"
 )
 
 // Outcome is what became of one input.
@@ -17,6 +21,8 @@ type Outcome struct {
 	Refused, PeerCrashed bool
 	// Unstable tells that the peer gives different answers to the same input.
 	Unstable bool
+	// Newer tells that the peer is of Pacemaker 3.
+	Newer bool
 }
 
 // Judge asks both programs and compares.
@@ -24,15 +30,39 @@ type Judge struct {
 	Peer, Ours Program
 	// Dir is where files are made while programs run.
 	Dir string
+	// Newer tells that the peer is of Pacemaker 3. It has other texts, so that only the plans are compared, and it refuses old CIBs.
+	Newer bool
+}
+
+// NewJudge compares Holdfast with the crm_simulate of a path.
+func NewJudge(ctx context.Context, path, dir string) *Judge {
+	peer := Installed{Path: path}
+	_, version, _ := peer.run(ctx, []string{"--version"})
+	return &Judge{Peer: peer, Ours: Ours{}, Dir: dir, Newer: strings.HasPrefix(version, "Pacemaker 3.")}
+}
+
+func (j *Judge) compare(peer, ours Answer) Difference {
+	if j.Newer {
+		plan := func(a Answer) Answer { return Answer{Exit: a.Exit, Note: a.Note, Dot: a.Dot} }
+		peer, ours = plan(peer), plan(ours)
+	}
+	return Compare(peer, ours)
 }
 
 // Try compares the answers to one input. What breaks the peer must not break Holdfast.
 func (j *Judge) Try(ctx context.Context, in Input) (Outcome, error) {
+	if j.Newer {
+		doc, err := upgrade.To(in.Doc, schema.Pacemaker3) // some defaults depend on the schema
+		if err != nil || outdated(doc) {
+			return Outcome{Input: in, PeerCrashed: true}, nil
+		}
+		in = in.with(doc)
+	}
 	peer, err := Ask(ctx, j.Peer, in, j.Dir)
 	if err != nil {
 		return Outcome{}, err
 	}
-	o := Outcome{Input: in, Refused: peer.Exit == 78, PeerCrashed: cannot(peer)}
+	o := Outcome{Input: in, Refused: peer.Exit == 78, PeerCrashed: cannot(peer) || j.Newer && peer.Exit != 0, Newer: j.Newer}
 	ours, err := Ask(ctx, j.Ours, in, j.Dir)
 	if err != nil {
 		return Outcome{}, err
@@ -43,7 +73,7 @@ func (j *Judge) Try(ctx context.Context, in Input) (Outcome, error) {
 		}
 		return o, nil
 	}
-	o.Difference = Compare(peer, ours)
+	o.Difference = j.compare(peer, ours)
 	if o.Same() {
 		return o, nil
 	}
@@ -66,8 +96,8 @@ func (j *Judge) again(ctx context.Context, o Outcome, first Answer) (Outcome, er
 	if err != nil {
 		return o, err
 	}
-	o.Difference = Compare(peer, ours)
-	o.Unstable = !o.Same() && (peer.Exit != first.Exit || !Compare(first, peer).Same())
+	o.Difference = j.compare(peer, ours)
+	o.Unstable = !o.Same() && (peer.Exit != first.Exit || !j.compare(first, peer).Same())
 	return o, nil
 }
 

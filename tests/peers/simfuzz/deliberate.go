@@ -41,9 +41,9 @@ var Accepted = []Deliberate{
 	},
 	{
 		Name: "what Pacemaker 3 decides in another way than the installed 2.1.5",
-		Reason: "colocations, the instances of clones, groups that are active in part, failures that have expired and degraded results: " +
+		Reason: "colocations, the instances of clones, groups that are active in part, failures that have expired, degraded results and scores from attributes: " +
 			"there the cases of 3.0.2 in tests/peers/scheduler are the measure.",
-		shows: func(o Outcome) bool { return o.Input.Doc != nil && decidedAnew(o.Input.Doc) },
+		shows: func(o Outcome) bool { return !o.Newer && o.Input.Doc != nil && decidedAnew(o.Input.Doc) },
 	},
 }
 
@@ -63,6 +63,28 @@ func decidedAnew(doc *cibxml.Element) bool {
 			found = found || rc == "190" || rc == "191" || e.Get("op-status") == "-1"
 		case "node_state":
 			found = found || e.Get("uname") == ""
+		case "rule":
+			found = found || e.Get("score-attribute") != ""
+		}
+		return !found
+	})
+	return found
+}
+
+// outdated reports whether a cluster has something that Pacemaker 3 no longer reads, or that only 2.1.5 is the measure for, because no Holdfast
+// cluster runs it.
+func outdated(doc *cibxml.Element) bool {
+	found := false
+	doc.Walk(func(e *cibxml.Element) bool {
+		name := e.Get("name")
+		switch e.Name {
+		case "bundle":
+			found = true
+		case "primitive":
+			found = found || e.Get("type") == "remote"
+		case "nvpair":
+			found = found || name == "remote-node" || name == "container" || name == "probe_complete" ||
+				strings.HasPrefix(name, "fail-count-") && !strings.Contains(name, "#")
 		}
 		return !found
 	})

@@ -66,7 +66,7 @@ func run(t *testing.T, source func(j *Judge, ctx context.Context, seed uint64) (
 	}
 	n, ctx := wanted(t)
 	first := firstSeed(t)
-	j := &Judge{Peer: Installed{Path: path}, Ours: Ours{}, Dir: t.TempDir()}
+	j := NewJudge(t.Context(), path, t.TempDir())
 	var made atomic.Uint64
 	next := func() (uint64, bool) {
 		i := made.Add(1) - 1

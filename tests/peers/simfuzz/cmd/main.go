@@ -41,7 +41,7 @@ func main() {
 	dir, err := os.MkdirTemp("", "simfuzz")
 	if err == nil {
 		defer os.RemoveAll(dir)
-		h.Judge = &simfuzz.Judge{Peer: simfuzz.Installed{Path: *peer}, Ours: simfuzz.Ours{}, Dir: dir}
+		h.Judge = simfuzz.NewJudge(ctx, *peer, dir)
 		if *one != "" {
 			err = h.single(ctx, *one)
 		} else {
