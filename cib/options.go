@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/schema"
 )
 
 // Cluster options are in sets of this name. The set with this id comes before all others.
@@ -115,4 +117,10 @@ func Sets(e *cibxml.Element, tag string) []*cibxml.Element {
 	slices.Reverse(sets)
 	slices.SortStableFunc(sets, func(a, b *cibxml.Element) int { return cmp.Compare(rank(b), rank(a)) })
 	return sets
+}
+
+// UniqueByDefault reports whether a clone with that clone-node-max is globally unique when it does not say so. That depends on the schema.
+func UniqueByDefault(doc *cibxml.Element, nodeMax string) bool {
+	n, _ := strconv.Atoi(strings.TrimSpace(nodeMax))
+	return n > 1 && doc.Get("validate-with") == schema.Pacemaker3
 }

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -28,6 +29,7 @@ func To(doc *cibxml.Element, name string) (*cibxml.Element, error) {
 	}
 	out := doc.Clone()
 	out.Set("validate-with", name)
+	keepDefaults(doc, out)
 	if name == schema.Pacemaker3 {
 		err = toPacemaker3(out)
 	} else {
@@ -41,6 +43,22 @@ func To(doc *cibxml.Element, name string) (*cibxml.Element, error) {
 		return nil, fmt.Errorf("the CIB cannot be converted to schema %s: %s", name, problems[0])
 	}
 	return out, nil
+}
+
+// keepDefaults writes into the clones of a converted CIB whether they are unique, where the other schema has another default.
+func keepDefaults(doc, out *cibxml.Element) {
+	conf := out.Child("configuration")
+	defaults := cib.Values(conf.Child("rsc_defaults"), "meta_attributes")
+	for clone := range conf.Child("resources").Tags("clone", "master") {
+		meta := cib.Values(clone, "meta_attributes")
+		nodeMax := cmp.Or(meta["clone-node-max"], defaults["clone-node-max"])
+		was := cib.UniqueByDefault(doc, nodeMax)
+		if meta["globally-unique"] == "" && defaults["globally-unique"] == "" && was != cib.UniqueByDefault(out, nodeMax) {
+			id := clone.ID() + "-globally-unique"
+			block := cibxml.New("meta_attributes", "id", id).Append(cibxml.New("nvpair", "id", id+"-value", "name", "globally-unique", "value", strconv.FormatBool(was)))
+			clone.Children = slices.Insert(slices.Clone(clone.Children), 0, block)
+		}
+	}
 }
 
 // successors are the options that have another name in Pacemaker 3, which does not know the old one any more.

@@ -77,6 +77,22 @@ func TestTo_Pacemaker3ReplacesWhatIsGone(t *testing.T) {
 	}
 }
 
+// With several instances on a node, a clone is unique by default only since Pacemaker 3.
+func TestTo_KeepsWhetherAClonesInstancesDiffer(t *testing.T) {
+	for _, c := range []struct{ from, to, nodeMax, want string }{
+		{schema.Newest, schema.Pacemaker3, "2", "false"}, {schema.Pacemaker3, schema.Newest, "2", "true"},
+		{schema.Pacemaker3, schema.Newest, "1", ""}, {schema.Newest, "pacemaker-3.10", "2", ""},
+	} {
+		got, err := To(document(t, c.from, "", "", `<clone id="c"><meta_attributes id="m"><nvpair id="n" name="clone-node-max" value="`+c.nodeMax+`"/></meta_attributes>`+dummy+`</clone>`, ""), c.to)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if unique := cib.Values(cib.Section(got, "resources").Child("clone"), "meta_attributes")["globally-unique"]; unique != c.want {
+			t.Errorf("%+v: globally-unique=%q", c, unique)
+		}
+	}
+}
+
 func TestTo_Refusals(t *testing.T) {
 	upstart := document(t, "pacemaker-3.9", "", "", `<primitive id="job" class="upstart" type="cron"/>`, "")
 	for _, c := range []struct {

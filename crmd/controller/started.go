@@ -146,7 +146,7 @@ func (m *Machine) hasResource(rsc string) bool {
 		case top.Name == "bundle" && (has || strings.HasPrefix(name, top.ID()+"-")):
 			return true
 		case !has:
-		case !unique(top):
+		case !m.unique(top):
 			return number == ""
 		default:
 			n, err := strconv.Atoi(number)
@@ -156,8 +156,10 @@ func (m *Machine) hasResource(rsc string) bool {
 	return false
 }
 
-func unique(top *cibxml.Element) bool {
-	is, _ := value.Bool(cib.Values(top, "meta_attributes")["globally-unique"])
+func (m *Machine) unique(top *cibxml.Element) bool {
+	meta := cib.Values(top, "meta_attributes")
+	is, _ := value.Bool(meta["globally-unique"])
+	is = is || meta["globally-unique"] == "" && cib.UniqueByDefault(m.config, meta["clone-node-max"])
 	return is && (top.Name == "clone" || top.Name == "master")
 }
 

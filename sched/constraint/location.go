@@ -194,8 +194,8 @@ func (r *reader) rule(e, ru *cibxml.Element, x *model.Resource, m *match) {
 	for _, n := range r.m.Nodes {
 		ctx := &rule.Context{World: r.world, Node: n.Attrs, HasNode: true, Source: r.source(x, n), Expand: m.expand}
 		passes := ctx.Passes(ru)
-		score := r.ruleScore(ru, x, n, m)
-		if !passes {
+		score, scored := r.ruleScore(ru, x, n, m)
+		if !passes || !scored {
 			continue
 		}
 		if either {
@@ -217,19 +217,19 @@ func (r *reader) source(x *model.Resource, n *model.Node) func(source, name stri
 	}
 }
 
-// ruleScore is the score of a rule for a node, which may be the value of a node attribute.
-func (r *reader) ruleScore(ru *cibxml.Element, x *model.Resource, n *model.Node, m *match) scalar.Score {
+// ruleScore is the score of a rule for a node, which may be the value of a node attribute. The rule says nothing of a node that lacks it.
+func (r *reader) ruleScore(ru *cibxml.Element, x *model.Resource, n *model.Node, m *match) (score scalar.Score, scored bool) {
 	if text, ok := ru.Lookup("score"); ok {
-		return r.world.Health.ParseScore(text)
+		return r.world.Health.ParseScore(text), true
 	}
 	name, ok := ru.Lookup("score-attribute")
 	if !ok {
 		r.log.Error("Rule %s: no score specified. Assuming 0.", ru.ID())
-		return 0
+		return 0, true
 	}
-	v, ok := r.m.NodeAttr(r.s, n, m.expand(name), x)
-	if !ok {
-		return -scalar.Inf
+	v, _ := r.m.NodeAttr(r.s, n, m.expand(name), x)
+	if v == "" {
+		return 0, false
 	}
-	return r.world.Health.ParseScore(v)
+	return r.world.Health.ParseScore(v), true
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/sched/isotime"
 	"github.com/holdfast-ha/holdfast/sched/mergesort"
@@ -143,7 +144,8 @@ func (b *Builder) fields(r *model.Resource) {
 	}
 	r.Unique = true
 	if r.Top().Kind == model.Clone {
-		r.Unique = scalar.IsTrue(meta.Get("globally-unique"))
+		v, set = meta.Lookup("globally-unique")
+		r.Unique = scalar.IsTrue(v) || !set && r.Kind == model.Clone && cib.UniqueByDefault(b.m.Doc, meta.Get("clone-node-max"))
 		b.detectPromotable(r)
 	}
 	if strings.EqualFold(meta.Get("restart-type"), "restart") {
