@@ -32,12 +32,21 @@ func Membership(conf *cibxml.Element) (text string, notes []string) {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "[cluster]\nname = %s\n", Quote(name))
+	write := func(uname string, id int) {
+		fmt.Fprintf(&b, "\n[[node]]\nname = %s\nid = %d\nlinks = [%s]\n", Quote(uname), id, Quote(Blank(id, 0, false)))
+	}
 	for i, id := range NodeIDs(old) {
 		uname := members[i].Get("uname")
 		if members[i].ID() != strconv.Itoa(id) {
 			notes = append(notes, fmt.Sprintf("Node %s had the id %s, and has %d now.", uname, members[i].ID(), id))
 		}
-		fmt.Fprintf(&b, "\n[[node]]\nname = %s\nid = %d\nlinks = [%s]\n", Quote(uname), id, Quote(Blank(id, 0, false)))
+		write(uname, id)
+	}
+	if len(members) == 0 {
+		notes = append(notes, "The CIB has no node. There are empty places for two, and each node needs one. corosync.conf may know them.")
+		for id := 1; id <= 2; id++ {
+			write(BlankName(id), id)
+		}
 	}
 	return b.String(), notes
 }

@@ -108,7 +108,7 @@ func Convert(ctx context.Context, texts []Text) (*Imported, error) {
 			return nil, session.Fail(api.CodeConfig, "%v\nNothing was written.", err)
 		}
 		text, result.Options = r.Text, r.Options
-	case len(nodeNames(src.doc)) == 0:
+	case len(nodeNames(src.doc)) == 0 && len(cib.Section(src.doc, "resources").Children) == 0:
 		return nil, session.Fail(api.CodeConfig, "%s has no node. Import it together with corosync.conf.", paths[0])
 	}
 	if src.doc != nil {
@@ -127,7 +127,11 @@ func Convert(ctx context.Context, texts []Text) (*Imported, error) {
 		result.Notes = append(result.Notes, fmt.Sprintf("Not every address is in the files. Fill in the empty places: [[node]] links of %s.", render.Plural(addresses, "node", "nodes")))
 	}
 	if names > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("Not every node has a name in the file. Fill in the empty places: [[node]] name of %s. Or import the CIB too, which has the names.", render.Plural(names, "node", "nodes")))
+		note := fmt.Sprintf("Not every node has a name in the file. Fill in the empty places: [[node]] name of %s.", render.Plural(names, "node", "nodes"))
+		if src.doc == nil {
+			note += " Or import the CIB too, which has the names."
+		}
+		result.Notes = append(result.Notes, note)
 	}
 	result.CIB, result.Read = src.doc, cmp.Or(src.original, src.doc)
 	result.Text = "# Imported from " + strings.Join(paths, " and ") + " by hcs cluster import.\n" + text

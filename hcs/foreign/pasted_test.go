@@ -136,3 +136,15 @@ func TestImport_NamesSettingsThatHaveNoSuccessor(t *testing.T) {
 		t.Error(notes)
 	}
 }
+
+// A CIB that is written before its cluster has run lists no node.
+func TestImport_LeavesPlacesForTheNodesOfACIBWithoutAny(t *testing.T) {
+	in, err := imported(t, []byte(strings.NewReplacer(`<node id="1" uname="alpha"/>`, "",
+		"<constraints/>", `<constraints><rsc_location id="l" rsc="db" node="alpha" score="5"/></constraints>`).Replace(shop)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.Count(in.Text, `name = "" # fill in`) != 2 || !strings.Contains(in.Text, "ocf:test:DB") || !strings.Contains(in.Text, "alpha") {
+		t.Error(in.Text)
+	}
+}
