@@ -42,6 +42,8 @@ const (
 	few = 4
 	// killEvery is in which rounds a daemon is killed in a state of a transition. A long run lasts until each has been in each.
 	killEvery = 4
+	// maxMissed is how often a kill may come too late.
+	maxMissed = 10
 )
 
 // number reads a number from the environment.
@@ -62,14 +64,16 @@ func TestRandomFaults(t *testing.T) {
 	w.configure()
 	w.whole()
 	writers := w.write()
-	count, kills := 0, w.kills()
+	count, missed, kills := 0, 0, w.kills()
 	all := len(kills)
 	for round := 0; count < few || time.Now().Before(end) || minutes > 0 && len(kills) > 0; round++ {
 		var ends []func()
 		if round%killEvery == 0 && len(kills) > 0 {
 			hit, end := w.strike(kills[0])
 			if ends = append(ends, end); hit {
-				kills = kills[1:]
+				kills, missed = kills[1:], 0
+			} else if missed++; missed == maxMissed {
+				t.Fatalf("%d times in a row the %s was over before %s was killed", missed, kills[0].state.name, kills[0].daemon)
 			}
 		} else {
 			for range 1 + w.random.IntN(4)/3 { // every fourth time two at once

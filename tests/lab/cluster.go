@@ -52,6 +52,8 @@ type Cluster struct {
 	log    *slog.Logger
 	serve  errgroup.Group
 	cancel context.CancelFunc
+
+	journal journal.Reader
 }
 
 // indexes are the numbers of the clusters that exist in this room.
@@ -218,15 +220,7 @@ func (c *Cluster) Names() []string {
 
 // Journal reads what the journal agents have written.
 func (c *Cluster) Journal() ([]journal.Entry, error) {
-	f, err := os.Open(c.shared("journal"))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return journal.Parse(f)
+	return c.journal.Read(c.shared("journal"))
 }
 
 // Calls reads the records of ocf:lab:recorder from an offset on, and returns the next offset.
