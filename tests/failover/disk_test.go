@@ -70,7 +70,7 @@ func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
 	full := trial.Others(w.Nodes(), dc)[0]
 	w.fill(full)
 	// What does not fit keeps all later changes out, too.
-	w.Modify("crm_config", `<crm_config><cluster_property_set id="large"><nvpair id="large-x" name="x" value="`+strings.Repeat("x", 2<<20)+`"/></cluster_property_set></crm_config>`)
+	w.Modify("crm_config", `<crm_config><cluster_property_set id="large"><nvpair id="large-x" name="x" value="`+strings.Repeat("x", 256<<10)+`"/></cluster_property_set></crm_config>`)
 	_, err = holdfast.CIB(w.Ctx, dc, api.CIBRequest{Op: "delete", XPath: "//*[@id='large']"})
 	w.Must(err)
 	to := trial.Others(w.Nodes(), w.Node(w.Running(w.Ctx)["j1"]))[0]
