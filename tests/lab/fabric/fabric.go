@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
 	"sync"
 	"time"
 
@@ -219,12 +220,20 @@ func (f *Fabric) Pull(node, link int, out bool) error {
 	}
 	port, err := netlink.LinkByName(f.port(node, link))
 	if err != nil {
-		return fmt.Errorf("cable of node %d on link %d: %w", node, link, err)
+		return f.unlessDead(node, fmt.Errorf("cable of node %d on link %d: %w", node, link, err))
 	}
 	if out {
-		return netlink.LinkSetDown(port)
+		return f.unlessDead(node, netlink.LinkSetDown(port))
 	}
-	return netlink.LinkSetUp(port)
+	return f.unlessDead(node, netlink.LinkSetUp(port))
+}
+
+// unlessDead drops an error about a node that has lost its power and is not unplugged yet.
+func (f *Fabric) unlessDead(node int, err error) error {
+	if _, dead := os.Stat(fmt.Sprintf("/proc/%d/ns/net", f.plugged[node])); errors.Is(dead, os.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // Impair sets what happens to frames from one node to another on a link, from now on.
