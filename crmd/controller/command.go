@@ -12,7 +12,7 @@ import (
 
 // cibCommand carries out a client's write to the CIB. A write takes effect as a whole, so that no plan is made from a part
 // of it.
-func (m *Machine) cibCommand(in CIBCommand) {
+func (m *Machine) cibCommand(now time.Time, in CIBCommand) {
 	fail := func(err error) { m.emit(Answer{Ticket: in.Ticket, Err: err}) }
 	if !m.role.leads {
 		fail(ErrNotDC)
@@ -28,7 +28,11 @@ func (m *Machine) cibCommand(in CIBCommand) {
 	}
 	persists := res.Configuration || persistent(live) != persistent(res.Doc)
 	if persists && m.role.acting {
-		fail(&cib.Error{Code: api.CodeNoQuorum, Msg: m.ReadOnly()})
+		err := error(&cib.Error{Code: api.CodeNoQuorum, Msg: m.ReadOnly()})
+		if now.Before(m.fencing.recovery) { // the log is being started anew
+			err = Temporary{err}
+		}
+		fail(err)
 		return
 	}
 	if !persists && in.With == nil {
@@ -40,6 +44,10 @@ func (m *Machine) cibCommand(in CIBCommand) {
 		} else {
 			m.tell(answer)
 		}
+		return
+	}
+	if len(m.pending) >= maxProposals {
+		fail(errBusy)
 		return
 	}
 	doc := res.Doc
@@ -59,18 +67,6 @@ func (m *Machine) cibCommand(in CIBCommand) {
 		patch := cib.Diff(alone(live), alone(res.Doc), cib.DiffOptions{AttributeOrder: true, NoVersions: true})
 		m.effects = append(m.effects, effect{cib.VersionOf(m.head), patch.XML()})
 	}
-}
-
-// tell gives the answer to a write that changes nothing, or is refused. If that follows from a change which is not committed yet, the answer waits for
-// it: the change may still be lost.
-func (m *Machine) tell(a Answer) {
-	p, open := m.pending[m.proposals]
-	if !open {
-		m.emit(a)
-		return
-	}
-	p.told = append(p.told, a)
-	m.pending[m.proposals] = p
 }
 
 // persistent are the attributes of the document that are stored with the configuration, such as its version and its schema.
@@ -133,45 +129,5 @@ func (m *Machine) takeEffect(doc *cibxml.Element) {
 			continue
 		}
 		m.takeStatus(next.Child("status"), false)
-	}
-}
-
-// proposal is a change of the configuration whose result raft has not reported yet.
-type proposal struct {
-	ticket  int      // 0 for a change that the cluster makes itself
-	version string   // the version that the change produces
-	told    []Answer // to writes that were judged by the configuration with this change
-}
-
-// propose asks raft to commit a configuration. The client whose command it follows from gets its answer when that is done.
-func (m *Machine) propose(doc *cibxml.Element, of CIBCommand) {
-	head := stored(doc)
-	m.proposals++
-	m.pending[m.proposals] = proposal{ticket: of.Ticket, version: cib.VersionOf(head).String()}
-	m.emit(Propose{ID: m.proposals, Old: m.head, New: head, With: of.With, Request: of.Request})
-	m.head = head
-}
-
-// committed takes the result of a proposal. When one has failed, all later ones that were based on it have failed too.
-func (m *Machine) committed(now time.Time, in Committed) {
-	p, mine := m.pending[in.ID]
-	if !mine {
-		return
-	}
-	delete(m.pending, in.ID)
-	if in.Err != nil {
-		m.head, m.written, m.effects = m.config, "", nil
-	}
-	for _, a := range p.told {
-		if in.Err != nil {
-			a = Answer{Ticket: a.Ticket, Err: in.Err}
-		}
-		m.emit(a)
-	}
-	if p.ticket != 0 {
-		m.emit(Answer{Ticket: p.ticket, Value: p.version, Err: in.Err})
-	} else if in.Err != nil {
-		m.rewrite = now.Add(m.cfg.Times.Retry)
-		m.warn("configuration", m.cfg.Node, "the cluster's own entries could not be written: "+in.Err.Error())
 	}
 }

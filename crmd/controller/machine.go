@@ -93,7 +93,7 @@ type Machine struct {
 	fencing   fencing
 	endings   endings
 	earlier   map[string]earlier // by node
-	pending   map[int]proposal
+	pending   []proposal         // the log has the first one
 	proposals int
 	effects   []effect  // in the order of the versions that they wait for
 	written   string    // what the cluster itself last wrote to the configuration, "" when nothing is missing there
@@ -107,7 +107,7 @@ type Machine struct {
 // New makes a controller.
 func New(cfg Config) *Machine {
 	return &Machine{cfg: cfg, throttles: cfg.Throttle, attrs: attrs.New(cfg.Node), status: status.Empty(), members: make(map[string]*member),
-		flights: make(map[string]*flight), migrated: make(map[string]api.Order), arriving: make(map[string]api.Order), unheard: make(map[string]string), told: make(map[string][]api.Order), pending: make(map[int]proposal),
+		flights: make(map[string]*flight), migrated: make(map[string]api.Order), arriving: make(map[string]api.Order), unheard: make(map[string]string), told: make(map[string][]api.Order),
 		plan: planning{changed: make(map[string]bool)}, fencing: newFencing(), endings: endings{incarnations: make(map[nodeIncarnation]*api.FenceEvent)},
 		earlier: make(map[string]earlier), voteAsked: make(map[string]time.Time)}
 }
@@ -150,7 +150,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 	case AttrReceived:
 		m.attrOutputs(m.attrs.Merge(now, in.Entries))
 	case CIBCommand:
-		m.cibCommand(in)
+		m.cibCommand(now, in)
 	case Committed:
 		m.committed(now, in)
 	case Cleanup:

@@ -70,7 +70,7 @@ type ShareWith struct {
 	Entries []attrs.Entry
 }
 
-// Propose asks for a new configuration, made from the old one, to be committed. The answer is Committed.
+// Propose asks for a new configuration, made from the old one, to be committed. The answer is Committed; the next Propose comes after it.
 type Propose struct {
 	ID       int
 	Old, New *cibxml.Element

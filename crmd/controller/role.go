@@ -207,9 +207,10 @@ func (m *Machine) lead(now time.Time, acting bool) {
 	}
 	r.leads, r.acting, r.since, r.wasLed, r.missed = true, acting, now, true, nil
 	r.gen, r.grown = m.generation(), false
-	m.settledOnce, m.head = false, m.config
+	m.settledOnce = false
+	m.withdrawProposals(ErrNotDC)
 	m.plan = planning{number: m.plan.number, run: m.plan.run, changed: make(map[string]bool)}
-	m.flights, m.written, m.effects = make(map[string]*flight), "", nil
+	m.flights, m.effects = make(map[string]*flight), nil
 	m.migrated, m.arriving, m.unheard = make(map[string]api.Order), make(map[string]api.Order), make(map[string]string)
 	clear(m.told)
 	m.members = make(map[string]*member)
@@ -239,8 +240,7 @@ func (m *Machine) officeText() string {
 // an older one must discard their log and fetch it again.
 func (m *Machine) changeOffice(now time.Time, acting bool) {
 	m.role.acting = acting
-	m.head = m.config
-	m.written = ""
+	m.withdrawProposals(errOffice)
 	// Another acting DC may have enlisted a member since, and has resigned without a word to it.
 	if m.role.gen.Epoch != m.raft.Epoch || !acting && m.role.gen.Before(m.generation()) {
 		m.enlistAnew(now)
@@ -298,7 +298,8 @@ func (m *Machine) resign(now time.Time, why string) {
 	m.flights = make(map[string]*flight)
 	m.fencing.failures = make(map[string]*failure)
 	m.members = make(map[string]*member)
-	m.head, m.effects = m.config, nil
+	m.withdrawProposals(ErrNotDC)
+	m.effects = nil
 	m.unlearn()
 	if in := r.missed; in != nil {
 		r.missed = nil

@@ -199,8 +199,8 @@ func (w *world) verb(f []string) []Output {
 		if len(f) > 1 {
 			head, failed = w.m.config, errors.New(strings.Join(f[1:], " "))
 		}
-		for id := range w.m.pending {
-			out = append(out, w.m.Step(w.now, Committed{ID: id, Err: failed})...)
+		for _, p := range slices.Clone(w.m.pending) {
+			out = append(out, w.m.Step(w.now, Committed{ID: p.ID, Err: failed})...)
 		}
 		return append(out, w.m.Step(w.now, ConfigChanged{head})...)
 	case "cleanup":
