@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
@@ -21,15 +22,12 @@ type toDC struct {
 	snaps     *snapshots
 	client    func(node string) *ipc.Client
 	once      *once
-	forwarded bool   // the request comes from another node, and is not passed on
-	request   string // names a change, so that it is not made twice; "" for what may be repeated
+	forwarded bool     // the request comes from another node, and is not passed on
+	request   *request // of a change, so that it is not made twice; nil for what may be repeated
 }
 
 // dcWait is how long a command waits for a DC while one is being elected.
 const dcWait = 10 * time.Second
-
-// requestParam is how another node names its change to the DC.
-const requestParam = "request"
 
 // do does something on the DC: here when this node is it, else by passing the request on. While the DC changes, it tries
 // again. What must not be done twice needs change.
@@ -47,10 +45,10 @@ func (t toDC) do(r *http.Request, body, out any, here func(ctx context.Context) 
 			return v, err
 		case t.forwarded && end == unknown:
 			return nil, ipc.Errorf(api.CodeIndeterminate, "%v", err)
-		case t.forwarded:
+		case t.forwarded && end == undone:
 			return nil, ipc.Errorf(api.CodeNotConnected, "%v", err)
 		case end == unknown && doubt == nil:
-			doubt, give = err, time.Now().Add(dcWait) // only the next DC can tell
+			doubt, give, t.request.repeated = err, time.Now().Add(dcWait), true // only the next DC can tell
 		}
 		if time.Now().After(give) || r.Context().Err() != nil {
 			if doubt != nil {
@@ -70,7 +68,7 @@ func unanswered(doubt error) *ipc.Error {
 	if doubt == nil {
 		return nil
 	}
-	return ipc.Errorf(api.CodeTimeout, "the DC was lost before it answered, and no other one could be asked. The change may have been made: look before you repeat it (%v)", doubt)
+	return ipc.Errorf(api.CodeTimeout, "the DC was lost before it answered, and no other one could tell what it has done. The change may have been made: look before you repeat it (%v)", doubt)
 }
 
 // ending is how a try has ended.
@@ -78,17 +76,20 @@ type ending int
 
 const (
 	settled ending = iota // with an answer
-	undone                // nothing was done
+	undone                // nothing was done, and another node has to be asked
+	early                 // nothing was done, and the same node can do it in a moment
 	unknown               // nobody knows whether the change was made
 )
 
 func (t toDC) try(r *http.Request, s *snapshot, body, out any, here func(ctx context.Context) (any, error)) (v any, end ending, err error) {
-	named := t.request != ""
+	named := t.named()
 	if s.leads {
 		v, err = here(r.Context())
 		switch {
 		case named && (errors.Is(err, store.ErrUncertain) || errors.Is(err, errStopping)):
 			return nil, unknown, err
+		case errors.As(err, new(controller.Temporary)):
+			return nil, early, err
 		case !s.acting && isNotLeader(err):
 			return nil, undone, err
 		}
@@ -110,12 +111,14 @@ func (t toDC) try(r *http.Request, s *snapshot, body, out any, here func(ctx con
 	return out, settled, err
 }
 
+func (t toDC) named() bool { return t.request != nil && t.request.name != "" }
+
 func (t toDC) uri(u *url.URL) string {
-	if t.request == "" {
+	if !t.named() {
 		return u.RequestURI()
 	}
 	named, q := *u, u.Query()
-	q.Set(requestParam, t.request)
+	t.request.encode(q)
 	named.RawQuery = q.Encode()
 	return named.RequestURI()
 }
@@ -123,10 +126,12 @@ func (t toDC) uri(u *url.URL) string {
 // change is do for what is written to the configuration log. make gets the name of the request. If an earlier try has made the change already,
 // made answers instead, and gets the version of the CIB that came of it.
 func (t toDC) change(r *http.Request, body, out any, make func(ctx context.Context, request string) (any, error), made func(version string) any) (any, error) {
-	if t.request = rand.Text(); t.forwarded {
-		t.request = r.URL.Query().Get(requestParam) // a node with an older version does not name it
+	if t.forwarded {
+		t.request = decodeRequest(r.URL.Query())
+	} else {
+		t.request = &request{name: rand.Text(), sent: t.once.log.Point()}
 	}
-	return t.do(r, body, out, func(ctx context.Context) (any, error) { return t.once.do(ctx, t.request, make, made) })
+	return t.do(r, body, out, func(ctx context.Context) (any, error) { return t.once.do(ctx, *t.request, make, made) })
 }
 
 // nothing is what a change without a value answers.

@@ -2,33 +2,76 @@ package crmd
 
 import (
 	"context"
+	"fmt"
+	"net/url"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/crmd/store"
 )
 
+// requestLog is the store, as far as it knows of requests.
+type requestLog interface {
+	Point() store.Point
+	Made(request string) (version string, made bool)
+	Fate(ctx context.Context, request string, sent store.Point) (version string, made bool, err error)
+}
+
 // once keeps a change from being made twice. Who has lost the DC before it answered repeats his request to the next DC, or to the same one.
 type once struct {
-	store *store.Store
+	log requestLog
 
 	mu   sync.Mutex
 	open map[string]chan struct{} // what is being done here, by request; closed with its end
 }
 
+// request names a change on its way to the DC.
+type request struct {
+	name string      // "" when it comes from a node with an older version
+	sent store.Point // of the log, before the first try
+	// repeated is set after a try that may have been carried out. From then on only a DC that knows what became of that one may answer.
+	repeated bool
+}
+
+// How another node tells the DC of a request.
+const (
+	requestParam = "request"
+	repeatsParam = "repeats-since"
+	pointFormat  = "%d.%d"
+)
+
+func (r request) encode(q url.Values) {
+	q.Set(requestParam, r.name)
+	if r.repeated {
+		q.Set(repeatsParam, fmt.Sprintf(pointFormat, r.sent.Epoch, r.sent.Index))
+	}
+}
+
+func decodeRequest(q url.Values) *request {
+	r := &request{name: q.Get(requestParam), repeated: q.Has(repeatsParam)}
+	_, _ = fmt.Sscanf(q.Get(repeatsParam), pointFormat, &r.sent.Epoch, &r.sent.Index) // else it may be anywhere in the log
+	return r
+}
+
 // do makes the change of a request, or finds that it is made. A request without a name is one of its own.
-func (o *once) do(ctx context.Context, request string, make func(ctx context.Context, request string) (any, error), made func(version string) any) (any, error) {
-	if request == "" {
+func (o *once) do(ctx context.Context, r request, make func(ctx context.Context, request string) (any, error), made func(version string) any) (any, error) {
+	if r.name == "" {
 		return make(ctx, "")
 	}
-	end, err := o.begin(ctx, request)
+	end, err := o.begin(ctx, r.name)
 	if err != nil {
 		return nil, err
 	}
 	defer end()
-	if version, is := o.store.Made(request); is {
+	version, is := o.log.Made(r.name)
+	if !is && r.repeated {
+		if version, is, err = o.log.Fate(ctx, r.name, r.sent); err != nil {
+			return nil, err
+		}
+	}
+	if is {
 		return made(version), nil
 	}
-	return make(context.WithoutCancel(ctx), request) // whoever repeats the request has to learn how it has ended
+	return make(context.WithoutCancel(ctx), r.name) // whoever repeats the request has to learn how it has ended
 }
 
 // begin waits for the end of an earlier try.

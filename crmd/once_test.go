@@ -1,6 +1,7 @@
 package crmd
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -9,6 +10,8 @@ import (
 	"testing/synctest"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -70,7 +73,7 @@ func TestChange_SaysThatItMayHaveBeenMade(t *testing.T) {
 		snaps := &snapshots{}
 		snaps.latest.Store(&snapshot{dc: "n1", next: make(chan struct{})})
 		silent := &lossy{to: http.NotFoundHandler}
-		dc := toDC{node: "n2", snaps: snaps, client: func(node string) *ipc.Client {
+		dc := toDC{node: "n2", snaps: snaps, once: &once{log: &doubtful{}}, client: func(node string) *ipc.Client {
 			silent.lost = func() {}
 			return ipc.NewClientOn(node, silent)
 		}}
@@ -79,4 +82,79 @@ func TestChange_SaysThatItMayHaveBeenMade(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	})
+}
+
+// doubtful is the log of a node that has not applied a request, and says what became of it only when it is asked for certain.
+type doubtful struct {
+	version string
+	err     error
+	asked   store.Point
+}
+
+func (*doubtful) Point() store.Point { return store.Point{Epoch: 3, Index: 70} }
+
+func (*doubtful) Made(string) (string, bool) { return "", false }
+
+func (d *doubtful) Fate(_ context.Context, _ string, sent store.Point) (string, bool, error) {
+	d.asked = sent
+	return d.version, d.version != "", d.err
+}
+
+// twoNodes is n2, which passes changes on to n1. There they are made by a function.
+func twoNodes(log requestLog, way *lossy, change func(context.Context, string) (any, error)) toDC {
+	here, there := &snapshots{}, &snapshots{}
+	here.latest.Store(&snapshot{dc: "n1", next: make(chan struct{})})
+	there.latest.Store(&snapshot{dc: "n1", leads: true, next: make(chan struct{})})
+	n1 := toDC{node: "n1", snaps: there, forwarded: true, once: &once{log: log, open: make(map[string]chan struct{})}}
+	way.to = func() http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			v, err := n1.change(r, nil, nil, change, nothing)
+			finish(w, v, err)
+		})
+	}
+	return toDC{node: "n2", snaps: here, once: &once{log: log}, client: func(node string) *ipc.Client { return ipc.NewClientOn(node, way) }}
+}
+
+// A repetition is refused just because the first try was made. So a refusal counts only from a DC that knows that it was not.
+func TestChange_IsNotRefusedWhileItMayHaveBeenMade(t *testing.T) {
+	for name, c := range map[string]struct {
+		log  doubtful
+		code int
+	}{
+		"it is committed late":       {doubtful{version: "0.5.0"}, 0},
+		"the DC cannot tell":         {doubtful{err: store.ErrUncertain}, api.CodeTimeout},
+		"it is known to have failed": {doubtful{}, api.CodeNoSuchObject},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n2 := twoNodes(&c.log, &lossy{lost: func() {}}, func(context.Context, string) (any, error) {
+					return nil, ipc.Errorf(api.CodeNoSuchObject, "no such object")
+				})
+				_, err := n2.change(httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil, nil, nil, nothing)
+				if ipcCode(err) != c.code || c.code == 0 && err != nil {
+					t.Errorf("the answer is %v, and should have the code %d", err, c.code)
+				}
+				if c.log.asked != c.log.Point() {
+					t.Errorf("the DC has looked for the request after %v", c.log.asked)
+				}
+			})
+		})
+	}
+}
+
+func TestChange_OutlastsATemporaryRefusal(t *testing.T) {
+	for refusals, code := range map[int]int{3: 0, 1 << 30: api.CodeNoQuorum} {
+		synctest.Test(t, func(t *testing.T) {
+			n2 := twoNodes(&doubtful{}, &lossy{}, func(context.Context, string) (any, error) {
+				if refusals--; refusals < 0 {
+					return nil, nil
+				}
+				return nil, controller.Temporary{Err: ipc.Errorf(api.CodeNoQuorum, "read-only")}
+			})
+			_, err := n2.change(httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil, nil, nil, nothing)
+			if ipcCode(err) != code || code == 0 && err != nil {
+				t.Errorf("the answer is %v, and should have the code %d", err, code)
+			}
+		})
+	}
 }

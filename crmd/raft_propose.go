@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
@@ -37,7 +36,7 @@ func (t together) batch(cib content.Change) content.Change {
 	return content.Batch{Changes: all}
 }
 
-// propose hands a change of the CIB to the log, in the order of the calls, and reports its result.
+// propose hands a change of the CIB to the log, and reports its result.
 func (r *raft) propose(o controller.Propose) {
 	var change content.Change
 	if patch := cib.Diff(o.Old, o.New, cib.DiffOptions{AttributeOrder: true}); patch != nil {
@@ -60,15 +59,6 @@ func (r *raft) propose(o controller.Propose) {
 	p := r.store.SubmitFor(o.Request, change)
 	// An end of ctx is the end of the daemon; nobody waits for the result then.
 	r.tasks.spawn(func(ctx context.Context) { r.control.report(controller.Committed{ID: o.ID, Err: p.Wait(ctx)}) })
-}
-
-// applyPatch is how every node applies a change from the log.
-func applyPatch(doc *cibxml.Element, text string) (*cibxml.Element, error) {
-	diff, err := cibxml.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	return cib.ApplyPatch(doc, diff, true)
 }
 
 // proposeAnywhere makes a change of the replicated content through the leader of the log, whichever node that is.

@@ -2,11 +2,13 @@ package crmd
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
@@ -56,10 +58,11 @@ func (r *reconfiguration) takeBack(ctx context.Context, t *content.Trial, reques
 	whole := false
 	for {
 		err := r.takeBackOnce(ctx, t, whole, request)
-		switch {
-		case err == nil || whole && ipcCode(clientError(err)) != api.CodeOld:
+		switch code := ipcCode(clientError(err)); {
+		case code == api.CodeOld, errors.Is(err, content.ErrStale), errors.As(err, new(controller.Temporary)): // something has changed in this moment
+		case whole || code == 0 || code == api.CodeNoQuorum:
 			return err
-		case ipcCode(clientError(err)) != api.CodeOld: // else somebody has changed the CIB in this moment
+		default: // the configuration is refused
 			whole = true
 		}
 		select {

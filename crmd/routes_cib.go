@@ -2,6 +2,7 @@ package crmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/upgrade"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/rights"
+	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -107,6 +109,9 @@ func (c cibRoutes) write(ctx context.Context, cmd cib.Command, request string) (
 	v, err := c.control.ask(ctx, func(ticket int) controller.Input {
 		return controller.CIBCommand{Ticket: ticket, Command: cmd, Request: request}
 	})
+	if errors.Is(err, content.ErrStale) { // the controller had not heard of the last change yet
+		err = controller.Temporary{Err: err}
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -31,6 +31,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/planner"
 	"github.com/holdfast-ha/holdfast/crmd/started"
 	"github.com/holdfast-ha/holdfast/crmd/store"
+	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/crmd/supervision"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
@@ -135,7 +136,7 @@ func (d *Daemon) open(file *config) (err error) {
 	d.certificates = certificates{node: d.node, dir: dirs.PKI(), keeper: d.identity, view: d.views.Load, client: d.peers.Client, log: d.log}
 	d.store, err = store.Open(store.Config{
 		Dir: dirs.State("crmd") + "/raft", Node: d.node, Cluster: file.Cluster.Name + " " + pki.Hash(d.identity.Identity().CA), Network: d.peers.RaftLayer(),
-		Heartbeat: raftHeartbeat(file), Patch: applyPatch, OnApply: d.raft.applied, OnStatus: func(store.Status) { d.raft.changed() }, Log: d.log})
+		Heartbeat: raftHeartbeat(file), Patch: content.ApplyPatch, OnApply: d.raft.applied, OnStatus: func(store.Status) { d.raft.changed() }, Log: d.log})
 	if err != nil {
 		return err
 	}
@@ -195,7 +196,7 @@ func (d *Daemon) wireConfiguration(file *config) {
 	d.raft = raft{node: d.node, id: d.id, store: d.store, control: &d.control, tasks: &d.tasks, snaps: &d.snaps, view: d.views.Load, client: d.peers.Client,
 		timeline: &d.timeline, keep: d.planner.Keep, keepFile: d.file.keep, file: d.file.poke, log: d.log}
 	d.raft.branch.Store(&branch{epoch: d.store.Epoch()})
-	d.once = once{store: d.store, open: make(map[string]chan struct{})}
+	d.once = once{log: d.store, open: make(map[string]chan struct{})}
 	d.reconfiguration = reconfiguration{node: d.node, store: d.store, control: &d.control, snaps: &d.snaps, abilities: &d.abilities, log: d.log}
 	d.abilities = abilities{path: d.cfg.Dirs.State("crmd") + "/abilities.json", node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks, log: d.log}
 	if err := d.abilities.load(); err != nil {

@@ -22,11 +22,10 @@ type machine struct {
 	onApply func(Applied)
 	poke    func()
 
-	current atomic.Pointer[content.Content]
-	mark    atomic.Pointer[disk.Mark] // where the index of the last applied entry is stored; nil means nowhere
-	bytes   atomic.Int64              // size of the entries applied since the last snapshot
-
-	requests *requests // the same for a recovery, which takes in what was not applied yet
+	current  atomic.Pointer[content.Content]
+	mark     atomic.Pointer[disk.Mark] // where the index of the last applied entry is stored; nil means nowhere
+	bytes    atomic.Int64              // size of the entries applied since the last snapshot
+	requests atomic.Pointer[requests]
 
 	mu   sync.Mutex
 	halt error // why this node cannot follow the log any further
@@ -66,6 +65,7 @@ func (m *machine) prime(d *disk.Disk) error {
 			return err
 		}
 		snapshot = meta.Index
+		m.requests.Load().skip(c)
 	}
 	last, err := d.Log.LastIndex()
 	if err != nil {
@@ -83,9 +83,7 @@ func (m *machine) prime(d *disk.Disk) error {
 		if err != nil {
 			return fmt.Errorf("log entry %d: %w", i, err)
 		}
-		if c, err = c.Apply(i, change, m.patch); err == nil { // else that was the result that the proposer got
-			m.requests.note(entry.Extensions, c)
-		}
+		c, _ = m.apply(c, &entry, change) // an error was the result that the proposer got
 	}
 	m.current.Store(c)
 	return nil
@@ -93,7 +91,7 @@ func (m *machine) prime(d *disk.Disk) error {
 
 // reset deletes the content, because the log starts anew.
 func (m *machine) reset() {
-	m.requests.forget()
+	m.requests.Store(newRequests())
 	m.show(nil, &content.Content{})
 }
 
@@ -118,10 +116,7 @@ func (m *machine) Apply(entry *raft.Log) any {
 		return m.fail(fmt.Errorf("log entry %d: %w", entry.Index, err))
 	}
 	m.bytes.Add(int64(len(entry.Data)))
-	next, err := before.Apply(entry.Index, change, m.patch)
-	if err == nil {
-		m.requests.note(entry.Extensions, next)
-	}
+	next, err := m.apply(before, entry, change)
 	_, epoch := change.(content.SetEpoch)
 	if err != nil || epoch && next.Epoch == before.Epoch { // every leader proposes the epoch, but it is seldom a new one
 		m.current.Store(next)
@@ -135,6 +130,17 @@ func (m *machine) Apply(entry *raft.Log) any {
 		m.poke()
 	}
 	return err
+}
+
+// apply makes the content after an entry, and remembers whose change that was.
+func (m *machine) apply(before *content.Content, entry *raft.Log, change content.Change) (*content.Content, error) {
+	next, err := before.Apply(entry.Index, change, m.patch)
+	request := entry.Extensions
+	if err != nil {
+		request = nil
+	}
+	m.requests.Load().note(request, next)
+	return next, err
 }
 
 // StoreConfiguration makes raft count changes of its members as applied. Without it, raft refuses to take a snapshot after
@@ -151,6 +157,7 @@ func (m *machine) Restore(r io.ReadCloser) error {
 	if now := m.content(); c.Epoch <= now.Epoch && c.Index <= now.Index {
 		return nil
 	}
+	m.requests.Load().skip(c)
 	m.show(nil, c)
 	return nil
 }

@@ -121,10 +121,6 @@ func (s *Store) ProposeFor(ctx context.Context, request string, change content.C
 	return s.SubmitFor(request, change).Wait(ctx)
 }
 
-// Made tells whether a request's change is in the log, and which version of the configuration it has led to. It knows the latest 1024. On a leader
-// that is Ready, a change that is not there will never be, unless it is on its way on this node.
-func (s *Store) Made(request string) (version string, made bool) { return s.fsm.requests.find(request) }
-
 func (s *Store) handOver(request string, raw []byte) *Proposal {
 	s.order.Lock()
 	defer s.order.Unlock()

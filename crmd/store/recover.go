@@ -75,11 +75,16 @@ func (s *Store) Recover(ctx context.Context, epoch uint64) error {
 // recoverDisk writes a snapshot of the whole log, with the new epoch and with this node as the only server, and empties the
 // log. The snapshot is put in place by a rename. From then on, the log before it does not count.
 func (s *Store) recoverDisk(epoch uint64) error {
-	fsm := &recovery{machine: &machine{patch: s.cfg.Patch, poke: func() {}, requests: s.fsm.requests}, epoch: epoch}
+	fsm := &recovery{machine: &machine{patch: s.cfg.Patch, poke: func() {}}, epoch: epoch}
+	fsm.requests.Store(newRequests())
 	fsm.current.Store(&content.Content{})
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.cfg.Node)) // only encodes names, and sends nothing
 	self := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(s.cfg.Node), Address: raft.ServerAddress(s.cfg.Node)}}}
-	return raft.RecoverCluster(raftConfig(&s.cfg), fsm, s.disk.Log, s.disk.Terms.Impatient(), s.disk.Snapshots, trans, self)
+	if err := raft.RecoverCluster(raftConfig(&s.cfg), fsm, s.disk.Log, s.disk.Terms.Impatient(), s.disk.Snapshots, trans, self); err != nil {
+		return err
+	}
+	s.fsm.requests.Store(fsm.requests.Load()) // with those that were not applied yet
+	return nil
 }
 
 // recovery is a state machine that is used only once, to make the snapshot of a new epoch.

@@ -341,37 +341,3 @@ func TestRecover_GivesUpWithItsContext(t *testing.T) {
 		}
 	})
 }
-
-// Who repeats a request after the leader is lost is told that it is done already, also when the survivor has not heard yet that it was committed.
-func TestMade_FindsRequestsAfterTheLeaderIsLost(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *cluster) {
-		c.form(2)
-		n1, n2 := c.nodes["n1"], c.nodes["n2"]
-		c.same()
-		c.must(n1.ProposeFor(t.Context(), "mine", add(n1.Document(), "a")))
-		if _, heard := n2.Made("mine"); heard {
-			t.Fatal("the follower knows at once what is committed: this test shows nothing")
-		}
-		c.powerCut("n1")
-		c.must(n2.Recover(t.Context(), 2))
-		if version, made := n2.Made("mine"); !made || version != "0.0.1" {
-			t.Errorf("the survivor says %q, %v", version, made)
-		}
-		if err := n2.ProposeFor(t.Context(), "late", add(emptyDoc(), "b")); err == nil {
-			t.Error("a change of an old version was made")
-		}
-		if _, made := n2.Made("late"); made {
-			t.Error("a change that was refused counts as made")
-		}
-		c.must(n2.ProposeFor(t.Context(), "next", add(n2.Document(), "c")))
-		c.stop("n2")
-		n2 = c.start("n2")
-		if _, made := n2.Made("next"); !made {
-			t.Error("a restart has forgotten what is in the log")
-		}
-		c.must(n2.Reset(t.Context()))
-		if _, made := n2.Made("next"); made {
-			t.Error("what was discarded counts as made")
-		}
-	})
-}

@@ -117,7 +117,8 @@ func Open(cfg Config) (*Store, error) {
 		return nil, err
 	}
 	s.disk = d
-	s.fsm = &machine{patch: cfg.Patch, onApply: cfg.OnApply, poke: s.poke, requests: newRequests()}
+	s.fsm = &machine{patch: cfg.Patch, onApply: cfg.OnApply, poke: s.poke}
+	s.fsm.requests.Store(newRequests())
 	if err := s.fsm.prime(d); err != nil {
 		d.Close()
 		return nil, err
