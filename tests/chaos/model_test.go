@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/anishathalye/porcupine"
@@ -26,5 +27,18 @@ func TestModel_FindsALostChange(t *testing.T) {
 		if got := porcupine.CheckOperations(model, history); got != c.want || len(history) != c.made {
 			t.Errorf("%s: %d changes, possible: %v", c.name, len(history), got)
 		}
+	}
+}
+
+func TestSuspects_NameTheChangesThatContradictEachOther(t *testing.T) {
+	var history []porcupine.Operation
+	var answers []answer
+	for _, s := range []swap{{0, "first", "a"}, {0, "a", "b"}, {0, "a", "c"}, {0, "d", "e"}} {
+		history, answers = append(history, porcupine.Operation{Input: s}), append(answers, answer{swap: s})
+	}
+	answers = append(answers, answer{swap: swap{0, "c", "d"}}, answer{swap: swap{0, "c", "x"}}) // refused
+	got := suspects(history, answers)
+	if len(got) != 3 || !strings.Contains(got[0], "from a to b") || !strings.Contains(got[1], "from a to c") || !strings.Contains(got[2], "refused, but made: mark-0 from c to d") {
+		t.Errorf("%q", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,6 +25,8 @@ type writers struct {
 	all  sync.WaitGroup
 	mu   sync.Mutex
 	done []porcupine.Operation
+	// answers are those to all changes, also to the refused ones.
+	answers []answer
 }
 
 const (
@@ -84,6 +87,9 @@ func (x *writers) change(ctx context.Context, n *lab.Node, writer int, s swap) {
 	_, err := holdfast.CIB(ctx, n, api.CIBRequest{Op: "replace", XPath: fmt.Sprintf("//nvpair[@id='%s'][@value='%s']", name(s.setting), s.from),
 		Input: fmt.Sprintf(`<nvpair id="%[1]s" name="%[1]s" value="%[2]s"/>`, name(s.setting), s.to)})
 	op.Return = time.Now().UnixNano()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.answers = append(x.answers, answer{s, n.Name, time.Unix(0, op.Call), time.Unix(0, op.Return), err})
 	var refused *ipc.Error
 	switch {
 	case err == nil:
@@ -91,8 +97,6 @@ func (x *writers) change(ctx context.Context, n *lab.Node, writer int, s swap) {
 	case errors.As(err, &refused) && refused.Code == api.CodeNoSuchObject:
 		return // the setting has another value, or had one that a DC knows which is about to be deposed
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
 	x.done = append(x.done, op)
 }
 
@@ -123,12 +127,42 @@ func (x *writers) check() {
 	}
 	history := made(x.done)
 	if result := porcupine.CheckOperationsTimeout(model, history, time.Minute); result != porcupine.Ok {
-		t.Errorf("the answers to %d changes contradict each other: %s", len(history), result)
-		for _, op := range history {
-			t.Logf("%+v", op)
-		}
+		t.Errorf("the answers to %d changes contradict each other (%s); first look at these:\n%s", len(history), result, strings.Join(suspects(history, x.answers), "\n"))
+		return
 	}
 	t.Logf("%d changes were made, and there is an order of them that explains every answer", len(history))
+}
+
+// answer is what a client was told.
+type answer struct {
+	swap
+	node        string
+	asked, told time.Time
+	err         error
+}
+
+func (a answer) String() string {
+	const clock = "15:04:05.000"
+	return fmt.Sprintf("%s from %s to %s, asked of %s at %s, answered at %s: %v", name(a.setting), a.from, a.to, a.node, a.asked.Format(clock), a.told.Format(clock), a.err)
+}
+
+// suspects picks out of thousands of answers those to changes that were made from the same value, and to changes that were refused and whose value was found.
+func suspects(history []porcupine.Operation, answers []answer) (out []string) {
+	made, found := map[swap]bool{}, map[swap]int{}
+	for _, op := range history {
+		s := op.Input.(swap)
+		made[s] = true
+		found[swap{setting: s.setting, from: s.from}]++
+	}
+	for _, a := range answers {
+		switch {
+		case made[a.swap] && found[swap{setting: a.setting, from: a.from}] > 1:
+			out = append(out, "made, as another one from that value was: "+a.String())
+		case !made[a.swap] && found[swap{setting: a.setting, from: a.to}] > 0:
+			out = append(out, "refused, but made: "+a.String())
+		}
+	}
+	return out
 }
 
 // made leaves out the changes without an answer whose value nobody has found, because they need not have been made. The others were made before
