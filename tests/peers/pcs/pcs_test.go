@@ -93,6 +93,7 @@ func TestWords_MeanWhatTheyMeanToPcs(t *testing.T) {
 	for name, lines := range stories {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			needAgents(t, lines)
 			dir := t.TempDir()
 			theirs, ours := filepath.Join(dir, "pcs.xml"), filepath.Join(dir, "hcs.xml")
 			for _, path := range []string{theirs, ours} {
@@ -111,6 +112,18 @@ func TestWords_MeanWhatTheyMeanToPcs(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// needAgents skips a story whose fence agents are not installed. pcs can be installed without them, and then refuses their names.
+func needAgents(t *testing.T, lines []string) {
+	for _, word := range strings.Fields(strings.Join(lines, " ")) {
+		if !strings.HasPrefix(word, "fence_") {
+			continue
+		}
+		if _, err := os.Stat(filepath.Join("/usr/sbin", word)); err != nil {
+			t.Skipf("%s is not installed", word)
+		}
 	}
 }
 
