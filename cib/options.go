@@ -2,6 +2,7 @@ package cib
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -123,4 +124,15 @@ func Sets(e *cibxml.Element, tag string) []*cibxml.Element {
 func UniqueByDefault(doc *cibxml.Element, nodeMax string) bool {
 	n, _ := strconv.Atoi(strings.TrimSpace(nodeMax))
 	return n > 1 && doc.Get("validate-with") == schema.Pacemaker3
+}
+
+// CloneMeta returns the meta-attributes of a clone of a CIB: its own, and for the others the defaults of all resources. globally-unique is always
+// among them.
+func CloneMeta(doc, clone *cibxml.Element) map[string]string {
+	meta := Values(doc.Child("configuration").Child("rsc_defaults"), "meta_attributes")
+	maps.Copy(meta, Values(clone, "meta_attributes"))
+	if _, set := meta["globally-unique"]; !set {
+		meta["globally-unique"] = strconv.FormatBool(UniqueByDefault(doc, meta["clone-node-max"]))
+	}
+	return meta
 }

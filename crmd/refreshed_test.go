@@ -99,7 +99,17 @@ func TestRefresh_WhatGetsAnotherNameBeforeItWasFoundIsStopped(t *testing.T) {
 	}
 }
 
-// The same, on a machine that is so busy that the next plan takes longer than probes are waited for.
+// The defaults of all resources can make a clone unique too.
+func TestRefresh_WhatDefaultsGiveAnotherNameIsStopped(t *testing.T) {
+	const defaults = `<rsc_defaults><meta_attributes id="dm"><nvpair id="du" name="globally-unique" value="true"/><nvpair id="dx" name="clone-max" value="1"/></meta_attributes></rsc_defaults>`
+	s := simulate(t, "<resources>"+service("a", 0)+"</resources>")
+	s.refresh("a", "<resources>"+service("a", 0)+service("slow", 0)+"</resources>", `<resources><clone id="c">`+service("a", 0)+"</clone>"+service("slow", 0)+"</resources>"+defaults)
+	if len(s.where("a")) != 0 || len(s.where("a:0")) != 1 {
+		t.Errorf("a runs on %v, a:0 on %v", s.where("a"), s.where("a:0"))
+	}
+}
+
+// A refresh on a machine that is so busy that the next plan takes longer than probes are waited for.
 func TestRefresh_ProbesAreWaitedForAlsoWhenThePlanTookLong(t *testing.T) {
 	s := onFileSystem(t)
 	s.thinks = true

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -45,20 +44,28 @@ func To(doc *cibxml.Element, name string) (*cibxml.Element, error) {
 	return out, nil
 }
 
-// keepDefaults writes into the clones of a converted CIB whether they are unique, where the other schema has another default.
+// keepDefaults writes out in a converted CIB what the other schema has another default for: whether clones are unique, and that Pacemaker 3 fences
+// several nodes at once. That Pacemaker 2 does not is left unsaid, because the option is on its way out.
 func keepDefaults(doc, out *cibxml.Element) {
 	conf := out.Child("configuration")
-	defaults := cib.Values(conf.Child("rsc_defaults"), "meta_attributes")
 	for clone := range conf.Child("resources").Tags("clone", "master") {
-		meta := cib.Values(clone, "meta_attributes")
-		nodeMax := cmp.Or(meta["clone-node-max"], defaults["clone-node-max"])
-		was := cib.UniqueByDefault(doc, nodeMax)
-		if meta["globally-unique"] == "" && defaults["globally-unique"] == "" && was != cib.UniqueByDefault(out, nodeMax) {
+		if was := cib.CloneMeta(doc, clone)["globally-unique"]; was != cib.CloneMeta(out, clone)["globally-unique"] {
 			id := clone.ID() + "-globally-unique"
-			block := cibxml.New("meta_attributes", "id", id).Append(cibxml.New("nvpair", "id", id+"-value", "name", "globally-unique", "value", strconv.FormatBool(was)))
+			block := cibxml.New("meta_attributes", "id", id).Append(cibxml.New("nvpair", "id", id+"-value", "name", "globally-unique", "value", was))
 			clone.Children = slices.Insert(slices.Clone(clone.Children), 0, block)
 		}
 	}
+	const concurrent = "concurrent-fencing"
+	options := conf.Child("crm_config")
+	if doc.Get("validate-with") != schema.Pacemaker3 || cib.Option(options, concurrent) != "" {
+		return
+	}
+	set := options.Find(cib.OptionSet, cib.BootstrapOptions)
+	if set == nil {
+		set = cibxml.New(cib.OptionSet, "id", cib.BootstrapOptions)
+		options.Append(set)
+	}
+	set.Append(cibxml.New("nvpair", "id", set.ID()+"-"+concurrent, "name", concurrent, "value", "true"))
 }
 
 // successors are the options that have another name in Pacemaker 3, which does not know the old one any more.

@@ -26,9 +26,10 @@ func document(t *testing.T, name, options, nodes, resources, constraints string)
 const dummy = `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>`
 
 func TestTo_Pacemaker3AndBack(t *testing.T) {
-	old := document(t, "pacemaker-3.9", `<nvpair id="o1" name="stonith-enabled" value="false"/><nvpair id="o2" name="no-quorum-policy" value="freeze"/>`,
+	const others = `<nvpair id="o2" name="no-quorum-policy" value="freeze"/><nvpair id="o3" name="concurrent-fencing" value="false"/>`
+	old := document(t, "pacemaker-3.9", `<nvpair id="o1" name="stonith-enabled" value="false"/>`+others,
 		`<node id="1" uname="n1"/>`, dummy, "").WithAttr("crm_feature_set", cib.FeatureSet)
-	want := document(t, "pacemaker-4.0", `<nvpair id="o1" name="fencing-enabled" value="false"/><nvpair id="o2" name="no-quorum-policy" value="freeze"/>`,
+	want := document(t, "pacemaker-4.0", `<nvpair id="o1" name="fencing-enabled" value="false"/>`+others,
 		`<node id="1" uname="n1"/>`, dummy, "").WithAttr("crm_feature_set", cib.FeatureSet)
 	text := old.String()
 	got, err := To(old, schema.Pacemaker3)
@@ -89,6 +90,20 @@ func TestTo_KeepsWhetherAClonesInstancesDiffer(t *testing.T) {
 		}
 		if unique := cib.Values(cib.Section(got, "resources").Child("clone"), "meta_attributes")["globally-unique"]; unique != c.want {
 			t.Errorf("%+v: globally-unique=%q", c, unique)
+		}
+	}
+}
+
+func TestTo_KeepsThatPacemaker3FencesNodesAtOnce(t *testing.T) {
+	for _, c := range []struct{ from, options, want string }{
+		{schema.Pacemaker3, "", "true"}, {schema.Pacemaker3, `<nvpair id="o" name="concurrent-fencing" value="false"/>`, "false"}, {"pacemaker-3.10", "", ""},
+	} {
+		got, err := To(document(t, c.from, c.options, "", dummy, ""), schema.Newest)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if is := cib.Option(cib.Section(got, "crm_config"), "concurrent-fencing"); is != c.want {
+			t.Errorf("%+v: concurrent-fencing=%q", c, is)
 		}
 	}
 }

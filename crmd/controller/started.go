@@ -156,16 +156,23 @@ func (m *Machine) hasResource(rsc string) bool {
 	return false
 }
 
+// unique reports whether a resource is a clone whose instances differ. Only OCF agents and fence agents can tell theirs apart.
 func (m *Machine) unique(top *cibxml.Element) bool {
-	meta := cib.Values(top, "meta_attributes")
-	is, _ := value.Bool(meta["globally-unique"])
-	is = is || meta["globally-unique"] == "" && cib.UniqueByDefault(m.config, meta["clone-node-max"])
-	return is && (top.Name == "clone" || top.Name == "master")
+	if top.Name != "clone" && top.Name != "master" {
+		return false
+	}
+	is := value.IsTrue(cib.CloneMeta(m.config, top)["globally-unique"])
+	top.Walk(func(e *cibxml.Element) bool {
+		class := strings.ToLower(e.Get("class"))
+		is = is && (class == "" || class == "ocf" || class == "stonith")
+		return is
+	})
+	return is
 }
 
 // instances is how many a clone has.
 func (m *Machine) instances(clone *cibxml.Element) int {
-	if n, err := strconv.Atoi(cib.Values(clone, "meta_attributes")["clone-max"]); err == nil {
+	if n, err := strconv.Atoi(cib.CloneMeta(m.config, clone)["clone-max"]); err == nil {
 		return n
 	}
 	return len(slices.Collect(m.configSection("nodes").Tags("node")))

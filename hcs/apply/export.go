@@ -110,6 +110,9 @@ func exported(ctx context.Context, s *session.Session) (string, error) {
 	if err != nil {
 		membership, _ := export.Membership(conf)
 		file.Text = "# The CIB has no addresses. Those in 2001:db8::/32 stand for them: fill them in.\n" + membership
+		if len(export.Members(conf)) == 0 {
+			file.Text = "# The CIB has no nodes. " + export.BlankName(1) + " and " + export.BlankName(2) + " stand for them: write their names, and add the others.\n" + file.Text
+		}
 		if f, err = clusterfile.Parse("the cluster's file", []byte(file.Text)); err != nil {
 			return "", session.Fail(api.CodeConfig, "the nodes of the CIB cannot be written as a cluster file:\n%v", err)
 		}
