@@ -254,7 +254,7 @@ func (r *reader) orderSets(e, first, then *cibxml.Element, k kind, s symmetry) b
 	if !ok || op1 == "stop" || op1 == "demote" {
 		all = true // one instance is enough to start something, but not to stop what others depend on
 	}
-	f := flags(k, op2, s)
+	f := flags(k, op1, s)
 	if !all {
 		return r.orderAnyOf(e, first, then, op1, op2, f)
 	}
