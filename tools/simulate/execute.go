@@ -168,7 +168,7 @@ func (x *executor) operation(a *graph.Action) (failed bool) {
 		x.out.pretending(a.ID, rc)
 		x.abort = graph.Infinity
 		failed = true
-		fail(x.out, s, match, r)
+		fail(x.out, x.m, s, match, r)
 	}
 	if !x.all && !failed && r.foundNothing() && !s.knows(name, configured) {
 		return false

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/compile"
+	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
 
@@ -101,13 +102,17 @@ func (r *result) fill(e *cibxml.Element, values [][2]string) {
 }
 
 // fail counts a failure of an operation against its node and tells about it. Probes that found nothing do not
-// count.
-func fail(out reporter, s *state, rsc string, r *result) {
+// count. As in a cluster, one failure of a stop is enough to keep the resource away, and by default one of a start.
+func fail(out reporter, m *model.Model, s *state, rsc string, r *result) {
 	if r.rc == 0 || r.rc == int(lrm.RCNotRunning) && r.intervalMs == 0 {
 		return
 	}
 	suffix := rsc + "#" + r.task + "_" + strconv.FormatInt(r.intervalMs, 10)
-	for _, v := range [][2]string{{"fail-count-" + suffix, "value++"}, {"last-failure-" + suffix, strconv.FormatInt(r.now, 10)}} {
+	count := "value++"
+	if r.task == "stop" || r.task == "start" && m.Options.StartFatal {
+		count = "INFINITY"
+	}
+	for _, v := range [][2]string{{"fail-count-" + suffix, count}, {"last-failure-" + suffix, strconv.FormatInt(r.now, 10)}} {
 		out.attribute(v[0], v[1], "/node_state", cmp.Or(s.xml.ID(), "(null)"))
 		s.setAttribute(v[0], v[1])
 	}

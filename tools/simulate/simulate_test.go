@@ -35,3 +35,19 @@ func TestSimulation_ShowsTheSameWhenItSaves(t *testing.T) {
 		t.Errorf("only %d probes were simulated", probes)
 	}
 }
+
+func TestInjection_CountsAFailureAsAClusterDoes(t *testing.T) {
+	const cib = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config><cluster_property_set id="o">` +
+		`<nvpair id="f" name="start-failure-is-fatal" value="FATAL"/></cluster_property_set></crm_config><nodes><node id="1" uname="n1"/></nodes>` +
+		`<resources><primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/></resources><constraints/></configuration><status/></cib>`
+	for _, c := range []struct{ op, fatal, count string }{
+		{"start_0", "true", "INFINITY"}, {"start_0", "false", "value++"}, {"stop_0", "false", "INFINITY"}, {"monitor_10000", "true", "value++"},
+	} {
+		var out bytes.Buffer
+		Run(t.Context(), &cli.Env{Name: "crm_simulate", Args: []string{"-p", "-u", "n1", "-i", "a_" + c.op + "@n1=1"},
+			Stdin: strings.NewReader(strings.Replace(cib, "FATAL", c.fatal, 1)), Stdout: &out, Stderr: &out, Getenv: func(string) string { return "" }})
+		if want := "fail-count-a#" + c.op + "=" + c.count; !strings.Contains(out.String(), want) {
+			t.Errorf("with start-failure-is-fatal=%s there is no %s in\n%s", c.fatal, want, &out)
+		}
+	}
+}

@@ -41,9 +41,11 @@ var Accepted = []Deliberate{
 	},
 	{
 		Name: "what Pacemaker 3 decides in another way than the installed 2.1.5",
-		Reason: "colocations, the instances of clones, groups that are active in part, failures that have expired, degraded results and scores from attributes: " +
-			"there the cases of 3.0.2 in tests/peers/scheduler are the measure.",
-		shows: func(o Outcome) bool { return !o.Newer && o.Input.Doc != nil && decidedAnew(o.Input.Doc) },
+		Reason: "colocations, the instances of clones, groups that are active in part, failures that have expired, degraded results, scores from attributes, " +
+			"orders of sets with other actions than start, and injected failures of starts and stops: there the cases of 3.0.2 in tests/peers/scheduler are the measure.",
+		shows: func(o Outcome) bool {
+			return !o.Newer && o.Input.Doc != nil && (decidedAnew(o.Input.Doc) || slices.ContainsFunc(o.Input.Args, fatal))
+		},
 	},
 }
 
@@ -63,6 +65,8 @@ func decidedAnew(doc *cibxml.Element) bool {
 			found = found || rc == "190" || rc == "191" || e.Get("op-status") == "-1"
 		case "node_state":
 			found = found || e.Get("uname") == ""
+		case "resource_set":
+			found = found || e.Get("action") != "" && e.Get("action") != "start"
 		case "rule":
 			found = found || e.Get("score-attribute") != ""
 		}
@@ -71,13 +75,20 @@ func decidedAnew(doc *cibxml.Element) bool {
 	return found
 }
 
+// fatal reports whether an argument of crm_simulate names a start or a stop on a node, to let it fail.
+func fatal(arg string) bool {
+	return strings.Contains(arg, "_start_0@") || strings.Contains(arg, "_stop_0@")
+}
+
 // outdated reports whether a cluster has something that Pacemaker 3 no longer reads, or that only 2.1.5 is the measure for, because no Holdfast
-// cluster runs it.
+// cluster has it.
 func outdated(doc *cibxml.Element) bool {
 	found := false
 	doc.Walk(func(e *cibxml.Element) bool {
 		name := e.Get("name")
 		switch e.Name {
+		case "node_state":
+			found = found || forged(e)
 		case "bundle":
 			found = true
 		case "primitive":
@@ -86,6 +97,18 @@ func outdated(doc *cibxml.Element) bool {
 			found = found || name == "remote-node" || name == "container" || name == "probe_complete" ||
 				strings.HasPrefix(name, "fail-count-") && !strings.Contains(name, "#")
 		}
+		return !found
+	})
+	return found
+}
+
+// forged reports whether the history of a node has records that no cluster writes, and that the two Pacemakers read in different ways: of a
+// cancellation, or of another node.
+func forged(node *cibxml.Element) bool {
+	found := false
+	node.Walk(func(e *cibxml.Element) bool {
+		task, on := e.Get("operation"), e.Get("on_node")
+		found = found || task == "cancel" || on != "" && on != node.Get("uname") && task != "migrate_from"
 		return !found
 	})
 	return found
