@@ -49,12 +49,14 @@ func (m *Machine) propose(doc *cibxml.Element, of CIBCommand) {
 // tell gives the answer to a write that changes nothing, or is refused. If that follows from a change which is not committed yet, the answer waits for
 // it: the change may still be lost.
 func (m *Machine) tell(a Answer) {
-	if len(m.pending) == 0 {
+	switch last := len(m.pending) - 1; {
+	case last < 0:
 		m.emit(a)
-		return
+	case m.pending[last].New != m.head: // it was judged without a change that may be in force already
+		m.emit(Answer{Ticket: a.Ticket, Err: errOffice})
+	default:
+		m.pending[last].told = append(m.pending[last].told, a)
 	}
-	last := &m.pending[len(m.pending)-1]
-	last.told = append(last.told, a)
 }
 
 // committed takes the result of a proposal, and hands the next one to the log.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,40 @@ func TestWrite_IsAppliedOnlyToWhatItWasJudgedBy(t *testing.T) {
 	}
 	if raised < 100 {
 		t.Errorf("only %d writes were acknowledged", raised)
+	}
+}
+
+// The first write may be committed, and may have been read on another node. The second one, which takes it back, only seems to change nothing.
+func TestWrite_IsNotAcknowledgedUnmadeWhileAnEarlierOneIsInDoubt(t *testing.T) {
+	c := newCounting(t)
+	c.raise(0)
+	c.verb(strings.Fields("view ring=2 members=n1 lost=n2,n3 quorate=no"))
+	c.verb(strings.Fields("view ring=3 members=n1,n2,n3"))
+	out := c.verb(strings.Fields(`cib modify crm_config <nvpair id="o-x0" name="x0" value="0"/>`))
+	out = append(out, c.m.Step(c.now, c.commit())...)
+	if !slices.ContainsFunc(out, func(o Output) bool {
+		a, ok := o.(Answer)
+		return ok && a.Ticket == 9 && errors.As(a.Err, new(Temporary))
+	}) {
+		t.Errorf("the second write is not to be repeated: %v", out)
+	}
+}
+
+func TestWrite_IsRefusedWhenTooManyWait(t *testing.T) {
+	c := newCounting(t)
+	for len(c.m.pending) < maxProposals {
+		c.raise(0)
+	}
+	refused := func() bool {
+		out := c.verb([]string{"property", "maintenance-mode", "true"})
+		return slices.ContainsFunc(out, func(o Output) bool { a, ok := o.(Answer); return ok && errors.Is(a.Err, errBusy) })
+	}
+	if !refused() {
+		t.Error("one more write is taken")
+	}
+	c.take(c.m.Step(c.now, c.commit()))
+	if refused() {
+		t.Error("a write is refused although there is room again")
 	}
 }
 
