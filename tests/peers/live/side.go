@@ -261,7 +261,7 @@ func (s *side) settle(ctx context.Context) (now state, odd string, err error) {
 			if waited == nil {
 				waited = &found
 			}
-			if last != nil && last.equal(found) && s.idle(ctx, found.dc) {
+			if last != nil && last.equal(found) && s.idle(ctx, found.dc) && s.still(ctx, found) {
 				if early := changed(settled(waited.where), settled(found.where)); len(early) > 0 && !returned {
 					odd = fmt.Sprintf("crm_resource --wait ended before %s did", strings.Join(early, " "))
 				}
@@ -330,4 +330,11 @@ func (s *side) complete(now state) bool {
 func (s *side) idle(ctx context.Context, dc string) bool {
 	said, err := s.Node(dc).Exec(ctx, "crmadmin", "-S", dc)
 	return err == nil && strings.Contains(said, "S_IDLE")
+}
+
+// still tells whether a state holds. On a busy machine a transition can begin and end between a look and the question whether the DC is idle.
+func (s *side) still(ctx context.Context, was state) bool {
+	now, ok := s.look(ctx)
+	now.fenced = s.fenced()
+	return ok && was.equal(now)
 }
