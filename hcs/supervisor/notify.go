@@ -7,7 +7,7 @@ import (
 	"net"
 	"os"
 	"strings"
-	"sync/atomic"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -19,7 +19,8 @@ import (
 type notifySocket struct {
 	path string
 	conn *net.UnixConn
-	pid  atomic.Int64
+	mu   sync.Mutex // guards pid, and is held while the daemon is being started
+	pid  int
 }
 
 // maxNotify bounds one message.
@@ -49,8 +50,20 @@ func listenNotify(path string) (*notifySocket, error) {
 	return &notifySocket{path: path, conn: conn}, nil
 }
 
-// follow names the process that is the daemon.
-func (n *notifySocket) follow(pid int) { n.pid.Store(int64(pid)) }
+// follow calls start, and from then on accepts messages of the process that it returns. The daemon may report READY=1
+// before start has returned, and sends it only once, so the reader waits until the pid is known.
+func (n *notifySocket) follow(start func() (pid int, err error)) (err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.pid, err = start()
+	return err
+}
+
+func (n *notifySocket) isDaemon(pid int32) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return pid != 0 && int(pid) == n.pid
+}
 
 // run reads messages until ctx ends.
 func (n *notifySocket) run(ctx context.Context, name string, post func(policy.Input)) {
@@ -63,7 +76,7 @@ func (n *notifySocket) run(ctx context.Context, name string, post func(policy.In
 		if err != nil {
 			return
 		}
-		if int64(sender(oob[:oobSize])) != n.pid.Load() {
+		if !n.isDaemon(sender(oob[:oobSize])) {
 			continue
 		}
 		for line := range strings.Lines(string(buf[:size])) {

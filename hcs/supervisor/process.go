@@ -23,17 +23,17 @@ type processes struct {
 	list map[string]*os.Process
 }
 
-func (p *processes) start(name string, cmd *exec.Cmd) error {
+func (p *processes) start(name string, cmd *exec.Cmd) (pid int, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := cmd.Start(); err != nil {
-		return err
+		return 0, err
 	}
 	if p.list == nil {
 		p.list = map[string]*os.Process{}
 	}
 	p.list[name] = cmd.Process
-	return nil
+	return cmd.Process.Pid, nil
 }
 
 func (p *processes) forget(name string) {

@@ -196,13 +196,12 @@ func (s *Supervisor) start(inner context.Context, name string) policy.Input {
 		return policy.Failed{Name: name, Reason: err.Error()}
 	}
 	cmd.Stdout, cmd.Stderr = write, write
-	if err := s.known.start(name, cmd); err != nil {
+	if err := s.sockets[name].follow(func() (int, error) { return s.known.start(name, cmd) }); err != nil {
 		read.Close()
 		write.Close()
 		return policy.Failed{Name: name, Reason: err.Error()}
 	}
 	write.Close()
-	s.sockets[name].follow(cmd.Process.Pid)
 	post := s.post(inner)
 	s.tasks.Go(func() { s.log.follow(inner, name, read) })
 	s.tasks.Go(func() {
