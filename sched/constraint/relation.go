@@ -45,9 +45,20 @@ func (end Side) Join(s *model.State, list []*Colocation, more ...*Colocation) []
 
 // Add adds a colocation to the lists of both its ends. Its place in the lists depends on the present priorities.
 func (set *Set) Add(s *model.State, c *Colocation) {
-	dependent, primary := &set.By[c.Dependent.Index], &set.By[c.Primary.Index]
-	dependent.This = Dependent.insert(s, dependent.This, c)
-	primary.With = Primary.insert(s, primary.With, c)
+	set.AddThis(s, c.Dependent, c)
+	set.AddWith(s, c.Primary, c)
+}
+
+// AddThis adds a colocation to those in which a resource is the dependent.
+func (set *Set) AddThis(s *model.State, r *model.Resource, c *Colocation) {
+	of := &set.By[r.Index]
+	of.This = Dependent.insert(s, of.This, c)
+}
+
+// AddWith adds a colocation to those in which a resource is the primary.
+func (set *Set) AddWith(s *model.State, r *model.Resource, c *Colocation) {
+	of := &set.By[r.Index]
+	of.With = Primary.insert(s, of.With, c)
 }
 
 // insert puts a colocation before the first one whose other end does not rank higher.
