@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
 
-// world is a cluster that an administrator made with the first version.
+// world is a cluster that an administrator made with a baseline version.
 type world struct{ *trial.Trial }
 
 var joins = regexp.MustCompile(`--token (\S+) --ca-hash (\S+)`)
@@ -28,10 +28,9 @@ func machines(t *testing.T, nodes int, software *lab.Layer) *world {
 }
 
 // form makes a cluster as the README does: init on one machine, join on the others.
-func form(t *testing.T, nodes int) *world {
+func form(t *testing.T, baseline string, nodes int) *world {
 	t.Helper()
-	needFirst(t)
-	software, err := holdfast.Versions(first, map[string]string{first: firstDir})
+	software, err := holdfast.Versions(baseline, map[string]string{baseline: baselineDir(baseline)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,8 +62,10 @@ func (w *world) write(n *lab.Node, mark string) {
 }
 
 // A cluster is upgraded node by node, with a step back on the way, while a client asks its service.
-func TestRolling_NothingIsLostButForTheMoves(t *testing.T) {
-	w := form(t, 3)
+func TestRolling_NothingIsLostButForTheMoves(t *testing.T) { forEachBaseline(t, testRollingUpgrade) }
+
+func testRollingUpgrade(t *testing.T, baseline string) {
+	w := form(t, baseline, 3)
 	w.service()
 	ctx, stop := context.WithCancel(w.Ctx)
 	browser := probe.NewBrowser(w.Net.Float(0).String()+":80", 20*time.Millisecond)
@@ -71,7 +73,7 @@ func TestRolling_NothingIsLostButForTheMoves(t *testing.T) {
 	go func() { done <- browser.Run(ctx) }()
 	defer func() { stop(); <-done }()
 	for i, step := range []struct{ node, version string }{
-		{"n1", holdfast.Present}, {"n2", holdfast.Present}, {"n2", first}, {"n2", holdfast.Present}, {"n3", holdfast.Present},
+		{"n1", holdfast.Present}, {"n2", holdfast.Present}, {"n2", baseline}, {"n2", holdfast.Present}, {"n3", holdfast.Present},
 	} {
 		began, at := time.Now(), w.Running(w.Ctx)["site"]
 		n := w.Node(step.node)
@@ -92,10 +94,12 @@ func TestRolling_NothingIsLostButForTheMoves(t *testing.T) {
 }
 
 // Two versions work in one cluster for as long as it takes: each leads, each is lost and fenced, each writes.
-func TestMixed_EachVersionLeadsAndFencesTheOther(t *testing.T) {
+func TestMixed_EachVersionLeadsAndFencesTheOther(t *testing.T) { forEachBaseline(t, testMixedVersions) }
+
+func testMixedVersions(t *testing.T, baseline string) {
 	for _, nodes := range []int{3, 2} {
 		t.Run(fmt.Sprintf("%d nodes", nodes), func(t *testing.T) {
-			w := form(t, nodes)
+			w := form(t, baseline, nodes)
 			w.service()
 			w.upgrade(w.Node("n2"), holdfast.Present)
 			for i, c := range []struct{ dc, victim string }{{"n1", "n2"}, {"n2", "n1"}, {"n1", "n1"}, {"n2", "n2"}} {
@@ -125,9 +129,13 @@ func TestMixed_EachVersionLeadsAndFencesTheOther(t *testing.T) {
 	}
 }
 
-// A node that is down while the others are upgraded and changed comes back with the first version, and follows.
+// A node that is down while the others are upgraded and changed comes back with the old version, and follows.
 func TestMixed_ANodeThatWasDownFollowsWhatWasAppliedMeanwhile(t *testing.T) {
-	w := form(t, 3)
+	forEachBaseline(t, testLateNode)
+}
+
+func testLateNode(t *testing.T, baseline string) {
+	w := form(t, baseline, 3)
 	w.service()
 	n1, n2 := w.Node("n1"), w.Node("n2")
 	w.upgrade(n2, holdfast.Present)

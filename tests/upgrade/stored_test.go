@@ -109,8 +109,10 @@ func (w *world) opens(was memory) {
 	w.Once()
 }
 
-// What the first version has stored, the present one opens whole: after an orderly stop, and after a power cut of all nodes.
-func TestStored_EverythingIsThere(t *testing.T) {
+// What a baseline has stored, the present one opens whole: after an orderly stop, and after a power cut of all nodes.
+func TestStored_EverythingIsThere(t *testing.T) { forEachBaseline(t, testStoredState) }
+
+func testStoredState(t *testing.T, baseline string) {
 	for _, c := range []struct {
 		name  string
 		nodes int
@@ -125,7 +127,7 @@ func TestStored_EverythingIsThere(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := form(t, c.nodes)
+			w := form(t, baseline, c.nodes)
 			w.service()
 			victim := w.Nodes()[c.nodes-1]
 			w.Must(victim.PowerOff())
@@ -138,7 +140,7 @@ func TestStored_EverythingIsThere(t *testing.T) {
 				t.Fatalf("n1 remembers only %v", was.Events["n1"])
 			}
 			c.stop(w)
-			if dir := os.Getenv("HOLDFAST_STORE"); dir != "" && c.nodes == 2 {
+			if dir := os.Getenv("HOLDFAST_STORE"); dir != "" && c.nodes == 2 && baseline == baselines[0] {
 				w.store(dir, was)
 			}
 			w.opens(was)
