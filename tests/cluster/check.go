@@ -143,31 +143,3 @@ func (c *Cluster) elected(r *raft) {
 	}
 	c.leaders[o] = r.n.name
 }
-
-// deposed checks that a leader keeps its office if all is well with it, and its successor has not lost it. A node that has hung, been filtered or lost a member a moment ago
-// may stand for election, or hand over a lead that it has no longer. So may one whose disk is full, which here hears nothing of the log.
-func (c *Cluster) deposed(r *raft, by *node) {
-	hung := func(n *node) bool {
-		return n.crm != nil && c.now().Sub(n.crm.woke) < token && (n == by || n.crm.leaves)
-	}
-	if d := r.n.crm; d != nil && d.serves() && by.crm != nil && !by.full && by.crm.view.Has(r.n.id) && c.now().Sub(by.filtered) > token && c.now().Sub(by.crm.bereft) > token && !slices.ContainsFunc(c.nodes, hung) {
-		c.fail("%s takes the lead of the log from %s, with which all is well", by.name, r.n.name)
-	}
-}
-
-// serves reports whether a leader is there for a majority of the voters, and does not leave.
-func (d *crm) serves() bool {
-	if d.stands() || d.n.c.now().Sub(d.woke) < token || !d.raft.ready() || len(d.n.c.wires) > 0 || d.leaves {
-		return false
-	}
-	if d.n.c.now().Sub(d.raft.elected) < raftBeat/5 { // another one may have stood at the same moment
-		return false
-	}
-	voters, here := d.raft.disk.servers().voters, 0
-	for _, v := range voters {
-		if v == d.n.name || d.n.c.now().Sub(d.raft.seen[v]) < token {
-			here++
-		}
-	}
-	return 2*here > len(voters)
-}

@@ -31,8 +31,6 @@ type crm struct {
 	received *api.View // from corosyncd
 	view     *api.View // in force
 	doubt    bool      // the node stood still, so that the view may be over
-	bereft   time.Time // when it last lost a member
-	leaves   bool      // it hands over what it leads
 
 	obeys     api.Generation // of the DC that has enlisted it
 	couriers  map[string]*courier

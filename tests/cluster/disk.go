@@ -27,7 +27,7 @@ func (r *raft) abdicates() bool {
 	if len(others) > 0 {
 		next := slices.MaxFunc(others, func(a, b string) int { return r.has[a] - r.has[b] })
 		callRaft(r, next, func(o *raft, reply func(struct{}, error)) {
-			o.stand(false, true)
+			o.acceptTransfer()
 			reply(struct{}{}, nil)
 		}, func(struct{}, error) {})
 	}

@@ -55,7 +55,11 @@ func TestHistories(t *testing.T) {
 		return
 	}
 	first := number(t, "SIMULATE_FIRST", 0)
-	seeds := first + number(t, "SIMULATE_SEEDS", 100)
+	count := uint64(100)
+	if testing.Short() {
+		count = 25
+	}
+	seeds := first + number(t, "SIMULATE_SEEDS", count)
 	var next, failed atomic.Uint64
 	next.Store(first)
 	var all sync.WaitGroup

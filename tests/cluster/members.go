@@ -21,7 +21,8 @@ func (r *raft) perform(o controller.Output) {
 	always := func() bool { return true }
 	switch o := o.(type) {
 	case controller.Campaign:
-		r.stand(o.Ask, !o.Ask)
+		preVote := o.Ask && r.n.c.mistake != skippedPreVote
+		r.stand(preVote, !preVote)
 	case controller.AddVoter:
 		r.change(until, always, func(s servers) servers {
 			if slices.Contains(s.all(), o.Node) {
@@ -87,7 +88,7 @@ func (r *raft) handOver(then func()) {
 		for _, name := range r.n.crm.members() {
 			if slices.Contains(r.disk.servers().voters, name) && r.has[name] == len(r.disk.entries) {
 				callRaft(r, name, func(o *raft, reply func(struct{}, error)) {
-					o.stand(false, true)
+					o.acceptTransfer()
 					o.after(10*time.Millisecond, func() { reply(struct{}{}, nil) })
 				}, func(struct{}, error) { then() })
 				return

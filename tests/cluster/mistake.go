@@ -52,11 +52,15 @@ const (
 	earlyAnew   mistake = "the log is started anew without a proof"
 	oldLog      mistake = "an old log is kept"
 	freshVote   mistake = "a node without log votes"
+
+	skippedPreVote   mistake = "a returning node skips the pre-vote"
+	needlessElection mistake = "the loss of a follower starts an election"
 )
 
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,
 	falseSuccess, lostReport, lostFailure, overtaking, lostAbort, doubleVote, earlyCommit, earlyAnew, oldMirror, oldOrders, oldLog, freshVote,
+	skippedPreVote, needlessElection,
 }
 
 // proofTooMuch reports whether a fence counts without having been made, or although it has failed.

@@ -159,7 +159,6 @@ type process struct {
 	skew    time.Duration // of its wall clock
 	hangs   bool          // it stands still, and its machine does not
 	waiting []func()      // what has come while it stood still
-	woke    time.Time     // when it last went on
 }
 
 func (n *node) process() *process { return &process{n: n, skew: n.net.Skew} }
@@ -208,7 +207,7 @@ func (p *process) after(d time.Duration, f func()) { p.n.c.net.At(d, func() { p.
 // catchUp does what has waited.
 func (p *process) catchUp() {
 	waiting := p.waiting
-	p.waiting, p.woke = nil, p.n.c.now()
+	p.waiting = nil
 	for _, f := range waiting {
 		p.do(f)
 	}

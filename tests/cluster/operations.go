@@ -95,7 +95,6 @@ func (d *crm) part(give time.Time) {
 		d.after(5*time.Millisecond, func() { d.part(give) })
 		return
 	}
-	d.leaves = true
 	d.raft.handOver(func() { d.post(d.n.leave) })
 }
 

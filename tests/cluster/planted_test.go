@@ -10,7 +10,7 @@ const plantedSeeds = 500
 
 // TestPlanted plants mistakes and looks for them. `make planted` looks for all of them, and shows what is seen of each.
 func TestPlanted(t *testing.T) {
-	some := []mistake{earlyProof, presentStop, lostFailure}
+	some := []mistake{earlyProof, presentStop, lostFailure, skippedPreVote, needlessElection}
 	if os.Getenv("SIMULATE_PLANTED") != "" {
 		some = mistakes
 	}

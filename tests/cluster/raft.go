@@ -24,9 +24,9 @@ type raft struct {
 	disk   *replica
 	leader string // "" when this node knows of none
 	leads  bool
+	known  knownLeader
 	// opened is the entry with which the leader has begun its term.
 	opened  int
-	elected time.Time
 	heard   time.Time // from the leader, or when this node last stood for election
 	patient time.Duration
 	has     map[string]int       // the last entry that is known to be on a node
@@ -126,6 +126,7 @@ type ballot struct {
 	lastTerm      uint64
 	last          int
 	trial, urgent bool
+	cause         candidacy
 }
 
 // vote is the answer.
@@ -136,11 +137,18 @@ type vote struct {
 
 // stand makes this node a candidate.
 func (r *raft) stand(trial, urgent bool) {
+	r.standFor(candidacy{members: r.n.crm.listView(), survivors: r.known.survivors}, trial, urgent)
+}
+
+// acceptTransfer makes this node a candidate at the request of a leader.
+func (r *raft) acceptTransfer() { r.standFor(candidacy{transfer: true}, false, true) }
+
+func (r *raft) standFor(cause candidacy, trial, urgent bool) {
 	voters := r.disk.servers().voters
 	if r.leads || !slices.Contains(voters, r.n.name) {
 		return
 	}
-	b := ballot{term: r.disk.term + 1, candidate: r.n.name, trial: trial, urgent: urgent}
+	b := ballot{term: r.disk.term + 1, candidate: r.n.name, trial: trial, urgent: urgent, cause: cause}
 	b.lastTerm, b.last = r.disk.last()
 	if !trial {
 		r.disk.term, r.disk.voted, r.leader, r.heard = b.term, r.n.name, "", r.n.c.now()
@@ -187,7 +195,7 @@ func (r *raft) judge(b ballot) vote {
 		return vote{term: r.disk.term, granted: newer}
 	}
 	if b.term > r.disk.term {
-		r.n.c.deposed(r, r.n.c.node(b.candidate))
+		r.n.c.checkDeposition(r, b)
 		r.follow(b.term, "")
 	}
 	twice := r.disk.voted != "" && r.disk.voted != b.candidate && r.n.c.mistake != doubleVote
@@ -200,7 +208,8 @@ func (r *raft) judge(b ballot) vote {
 
 // lead begins a term with an entry of its own, because only entries of its term show a leader what is committed.
 func (r *raft) lead() {
-	r.leads, r.leader, r.elected = true, r.n.name, r.n.c.now()
+	r.leads, r.leader = true, r.n.name
+	r.known.follow(r.n.name, r.n.crm.listView())
 	r.has, r.busy, r.seen = make(map[string]int), make(map[string]bool), make(map[string]time.Time)
 	for _, v := range r.disk.servers().all() {
 		r.seen[v] = r.n.c.now()
@@ -298,6 +307,7 @@ func (r *raft) take(in letter) uint64 {
 	}
 	before := *r.disk
 	r.heard = r.n.c.now()
+	r.known.follow(in.leader, r.n.crm.listView())
 	if r.disk.term != in.term || r.leader != in.leader || r.leads {
 		r.follow(in.term, in.leader)
 	}

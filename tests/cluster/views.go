@@ -15,11 +15,12 @@ const renewPause = 20 * time.Millisecond
 
 // seen takes a view of corosyncd.
 func (d *crm) seen(v *api.View) {
-	if d.received != nil && len(v.Members) < len(d.received.Members) {
-		d.bereft = d.n.c.now()
-	}
+	shrunk := d.received != nil && len(v.Members) < len(d.received.Members)
 	d.received = v
 	d.adopt(*v)
+	if shrunk && d.n.c.mistake == needlessElection {
+		d.raft.stand(false, true)
+	}
 }
 
 // adopt puts a view in force.
@@ -27,6 +28,7 @@ func (d *crm) adopt(v api.View) {
 	v.Stale = (v.Stale || d.doubt) && d.n.c.mistake != oldView
 	v.Quorum.Quorate = v.Quorum.Quorate || d.n.c.mistake == falseQuorum
 	d.view = &v
+	d.raft.known.observe(d.listView())
 	d.meet()
 	d.step(controller.ViewChanged{View: v})
 	d.execute(opqueue.Freeze{On: d.doubt && d.n.c.mistake != oldView})
