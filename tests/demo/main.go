@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -33,12 +34,14 @@ func work() int {
 	if room.Mapped() {
 		fmt.Println("Without root: the cluster runs in a user namespace, and its heartbeat without realtime priority.")
 	}
+	var timelines strings.Builder // printed last, so that they stay on the screen
 	for _, nodes := range []int{3, 2} {
-		if err := show(ctx, os.Stdout, nodes); err != nil {
+		if err := show(ctx, os.Stdout, &timelines, nodes); err != nil {
 			fmt.Fprintf(os.Stderr, "\nThe demo with %d nodes FAILED: %v\n", nodes, err)
 			return 1
 		}
 	}
-	fmt.Println("\nBoth clusters did what they should. Nothing of them is left on this machine.")
+	fmt.Println("\nBoth clusters recovered, and have been removed from this machine.")
+	fmt.Print(timelines.String())
 	return 0
 }

@@ -49,8 +49,9 @@ const (
 	askEvery     = 5 * time.Millisecond
 )
 
-// show runs one cluster, cuts the power of the node that runs the service, and tells the story.
-func show(ctx context.Context, out io.Writer, nodes int) (err error) {
+// show runs one cluster, cuts the power of the node that runs the service, and reports its progress to out. It
+// writes the timeline of the failover to timeline.
+func show(ctx context.Context, out, timeline io.Writer, nodes int) (err error) {
 	fmt.Fprintf(out, "\n== A cluster of %d nodes ==\n", nodes)
 	c, err := holdfast.New(holdfast.Options{Options: lab.Options{Nodes: nodes, Log: slog.New(slog.DiscardHandler)}})
 	if err != nil {
@@ -91,8 +92,9 @@ func show(ctx context.Context, out io.Writer, nodes int) (err error) {
 	if err != nil {
 		return err
 	}
-	write(out, steps)
-	fmt.Fprintf(out, "Nobody answered for %d ms.\n", f.first.At.Sub(f.last.At).Milliseconds())
+	outage := f.first.At.Sub(f.last.At)
+	fmt.Fprintf(timeline, "\nFailover with %d nodes: the service was down for %d ms\n", nodes, outage.Milliseconds())
+	write(timeline, steps)
 	return explain(ctx, out, c)
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -8,7 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 )
 
-func TestMain(m *testing.M) { holdfast.Main(m.Run) }
+func TestMain(m *testing.M) {
+	if os.Getenv(playEnv) != "" {
+		main()
+	}
+	holdfast.Main(m.Run)
+}
 
 // TestDesk_DoesWhatItsHelpSays types at the prompt of a room without a cluster, as `make play` opens it.
 func TestDesk_DoesWhatItsHelpSays(t *testing.T) {

@@ -79,6 +79,10 @@ func run(nodes, links int, k kind) error {
 	fmt.Printf("%s %s.\n`n1# COMMAND` runs a command on n1. Their power hangs on the fence agent fence_lab; %s is a free address. `help` lists what else can be done.\n",
 		strings.Join(names, ", "), k.what, c.Net.Float(0))
 	d := desk{c: c, out: os.Stdout}
+	var interrupts interruptGuard
+	if isTerminal(os.Stdin) {
+		defer interrupts.install()()
+	}
 	lines := bufio.NewScanner(os.Stdin)
 	for prompt(); lines.Scan() && ctx.Err() == nil; prompt() {
 		words := strings.Fields(lines.Text())
@@ -88,7 +92,10 @@ func run(nodes, links int, k kind) error {
 		if words[0] == "down" {
 			return nil
 		}
-		if err := d.do(ctx, words); err != nil {
+		interrupts.busy.Store(true)
+		err := d.do(ctx, words)
+		interrupts.busy.Store(false)
+		if err != nil {
 			fmt.Fprintln(os.Stderr, "lab:", err)
 		}
 	}

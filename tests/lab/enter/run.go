@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -38,10 +39,10 @@ func (j *Job) Wait() error {
 	return j.err
 }
 
-// Start starts a command in all namespaces of a process. Its name is looked up there.
+// Start starts a command in all namespaces of a process. Its name is looked up there, in the PATH of cmd.Env.
 func Start(pid int, cmd *exec.Cmd) (*Job, error) {
 	err := Do(pid, Whole, func() error {
-		path, err := exec.LookPath(cmd.Args[0])
+		path, err := lookPath(cmd.Args[0], cmd.Environ())
 		if err != nil {
 			return err
 		}
@@ -60,6 +61,26 @@ func Start(pid int, cmd *exec.Cmd) (*Job, error) {
 		close(j.done)
 	}()
 	return j, nil
+}
+
+// lookPath is exec.LookPath with the PATH of an environment. This process may have another one: an ordinary user's has
+// no /usr/sbin.
+func lookPath(name string, env []string) (string, error) {
+	if strings.Contains(name, "/") {
+		return exec.LookPath(name)
+	}
+	var dirs string
+	for _, variable := range env {
+		if value, ok := strings.CutPrefix(variable, "PATH="); ok {
+			dirs = value
+		}
+	}
+	for _, dir := range filepath.SplitList(dirs) {
+		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
+			return path, nil
+		}
+	}
+	return "", &exec.Error{Name: name, Err: exec.ErrNotFound}
 }
 
 // Run runs a command in all namespaces of a process and returns its result, whatever its exit status. An error means that

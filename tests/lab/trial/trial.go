@@ -150,7 +150,7 @@ func Others(all []*lab.Node, gone ...*lab.Node) []*lab.Node {
 	return slices.DeleteFunc(slices.Clone(all), func(n *lab.Node) bool { return slices.Contains(gone, n) })
 }
 
-// Runs is how often something is repeated: a few times in `make test`, or as often as HOLDFAST_RUNS says.
+// Runs is how often something is repeated: a few times in `make test-all`, or as often as HOLDFAST_RUNS says.
 func Runs(few int) int {
 	if n, err := strconv.Atoi(os.Getenv("HOLDFAST_RUNS")); err == nil {
 		return n
