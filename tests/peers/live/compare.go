@@ -135,7 +135,7 @@ func (f *findings) answers(step Step, theirs, ours result) {
 		f.all = append(f.all, Difference{Kind: refusedKind, Text: tail(ours.output)})
 		return
 	}
-	if slices.Equal(ours.codes, []int{api.CodeNoQuorum}) {
+	if slices.Equal(ours.codes, []int{api.CodeNoQuorum}) && ours.minority {
 		f.all = append(f.all, Difference{Kind: inquorateKind, Text: tail(ours.output), Parted: true})
 		return
 	}

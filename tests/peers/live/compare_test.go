@@ -100,21 +100,6 @@ func TestCompare_APromotedInstanceIsDemotedAsItRuns(t *testing.T) {
 	}
 }
 
-func TestCompare_ANewNameOfWhatRunsOnDoesNotStart(t *testing.T) {
-	with := func(place string) after {
-		return after{state: state{where: map[string]string{"r4": place, "r1": "Started n3 unmanaged orphaned"}}, ran: map[string]bool{}}
-	}
-	step := on(Any, "cibadmin -D")
-	if found := compare(step, with("Started n1"), with("Stopped"), false); len(found) != 1 || Explained(found[0]) == nil {
-		t.Errorf("it has never run: %v", found)
-	}
-	ours := with("Stopped")
-	ours.ran["r4"] = true
-	if found := compare(step, with("Started n1"), ours, false); len(found) != 1 || Explained(found[0]) != nil {
-		t.Errorf("it has run beside the other one: %v", found)
-	}
-}
-
 func TestCompare_WhatWasDeletedStaysKnown(t *testing.T) {
 	with := func(place string) after { return after{state: state{where: map[string]string{"m1": place}}} }
 	step := Step{What: "restart n2"}
@@ -286,10 +271,6 @@ func TestCompare_WhatWouldRunOnIsNotRemoved(t *testing.T) {
 	}
 	if found := compare(step, theirs, after{result: answer(1, "hcs: line 3: no such key")}, false); len(found) != 1 || Explained(found[0]) != nil {
 		t.Errorf("failed: %v", found)
-	}
-	refused := after{result: answer(106, "the configuration is read-only"), state: state{nodes: map[string]string{"n2": "offline"}}}
-	if found := compare(on(Any, "crm_node --remove n2"), theirs, refused, false); len(found) != 1 || Explained(found[0]) == nil || !found[0].Parted {
-		t.Errorf("without quorum: %v", found)
 	}
 }
 

@@ -44,17 +44,29 @@ func parted(step Step, theirs, ours after) *Difference {
 
 const sparedKind = "the stop of what never ran"
 
-// spared is a resource that Holdfast has blocked where Pacemaker has fenced a node, although it never ran; "" when there is none.
+// spared returns a resource that never ran and that Holdfast has blocked on a node which only Pacemaker has fenced, or
+// "" if there is none. A fence that only Holdfast has made is never excused.
 func spared(theirs, ours after) string {
-	if maps.Equal(theirs.state.fenced, ours.state.fenced) {
+	fenced := changed(theirs.state.fenced, ours.state.fenced)
+	if slices.ContainsFunc(fenced, func(event string) bool { return theirs.state.fenced[event] == "" }) {
 		return ""
 	}
-	for _, id := range slices.Sorted(maps.Keys(ours.state.where)) {
-		if strings.Contains(ours.state.where[id], " blocked") && !ours.ran[id] {
-			return id
+	for _, event := range fenced {
+		node, _, _ := strings.Cut(event, " ")
+		for _, id := range slices.Sorted(maps.Keys(ours.state.where)) {
+			if !ours.ran[id] && isBlockedOn(ours.state.where[id], node) {
+				return id
+			}
 		}
 	}
 	return ""
+}
+
+func isBlockedOn(instances, node string) bool {
+	return slices.ContainsFunc(strings.Split(instances, ", "), func(instance string) bool {
+		words := strings.Fields(instance)
+		return slices.Contains(words, "blocked") && slices.Contains(words, node)
+	})
 }
 
 const forgottenKind = "a deleted resource that is known after a restart"
@@ -74,20 +86,33 @@ func forgotten(theirs, ours map[string]string) string {
 
 const withheldKind = "a new resource that equals one which cannot be stopped"
 
-// withheld is a resource that has never run, and that only Pacemaker starts while another one runs that may not be stopped, although it was deleted
-// or has other parameters now; "" when there is none.
+// withheld returns a resource that only Pacemaker has started, because Holdfast takes it for a new name of a resource
+// that it may not stop, or "" if there is none. The other resource must be running with the same agent and parameters
+// as Pacemaker gave the new one.
 func withheld(theirs, ours after) string {
-	left := func(id string) bool {
-		at := ours.state.where[id]
-		return strings.HasPrefix(at, "Started") && (strings.Contains(at, " unmanaged orphaned") || strings.Contains(at, " blocked"))
-	}
-	ids := slices.Sorted(maps.Keys(ours.state.where))
-	for _, id := range ids {
-		if ours.state.where[id] == "Stopped" && strings.HasPrefix(theirs.state.where[id], "Started") && !ours.ran[id] && slices.ContainsFunc(ids, left) {
-			return id
+	for _, start := range theirs.calls {
+		id := plain(start.Instance)
+		if start.Action != "start" || ours.state.where[id] != "Stopped" || ours.ran[id] {
+			continue
+		}
+		for at, running := range ours.began {
+			if at.instance != id && isUnstoppable(ours.state.where[at.instance], at.node) && isSameService(start, running) {
+				return id
+			}
 		}
 	}
 	return ""
+}
+
+// isUnstoppable reports whether a resource runs on a node where the cluster may not stop it.
+func isUnstoppable(place, node string) bool {
+	return strings.HasPrefix(place, "Started "+node+" ") &&
+		(strings.Contains(place, " unmanaged orphaned") || strings.Contains(place, " blocked"))
+}
+
+func isSameService(a, b journal.Call) bool {
+	const agent = "OCF_RESOURCE_TYPE"
+	return a.Env[agent] == b.Env[agent] && maps.Equal(parameters(a), parameters(b))
 }
 
 const unheededKind = "a changed parameter that Pacemaker forgets"

@@ -142,6 +142,20 @@ func (s *side) up() []*lab.Node {
 type result struct {
 	codes  []int // exit statuses, each once
 	output string
+	// minority is set if the stack ran on at most half of the nodes when the step began or ended. The lab knows this
+	// without asking the cluster.
+	minority bool
+}
+
+// inMinority reports whether the stack runs on at most half of the nodes.
+func (s *side) inMinority() bool {
+	running := 0
+	for _, n := range s.up() {
+		if s.runs[n.Name] == n.Boot() {
+			running++
+		}
+	}
+	return 2*running <= len(nodes)
 }
 
 // do carries a step out.
@@ -160,6 +174,7 @@ func (s *side) do(ctx context.Context, step Step) (result, error) {
 		where = []*lab.Node{s.Node(step.Where)}
 	}
 	codes, said, errs := make([]int, len(where)), make([]string, len(where)), make([]error, len(where))
+	minority := s.inMinority()
 	var all sync.WaitGroup
 	for i, n := range where { // at once: what takes a service away must not take away its recovery too
 		all.Go(func() {
@@ -175,7 +190,8 @@ func (s *side) do(ctx context.Context, step Step) (result, error) {
 	}
 	all.Wait()
 	slices.Sort(codes)
-	return result{codes: slices.Compact(codes), output: strings.Join(said, "\n")}, errors.Join(errs...)
+	minority = minority || s.inMinority()
+	return result{codes: slices.Compact(codes), output: strings.Join(said, "\n"), minority: minority}, errors.Join(errs...)
 }
 
 // machine does to a node what the verb says.
