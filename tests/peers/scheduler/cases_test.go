@@ -15,12 +15,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 	"github.com/holdfast-ha/holdfast/tools/simulate"
 )
-
-// peers is where the cases are; a user's clone does not have them.
-const peers = "../../../../shared/peers/scheduler"
 
 // ratchet is the file with the counts that may only rise.
 const ratchet = "testdata/ratchet.json"
@@ -34,14 +33,7 @@ var present = time.Date(2026, 11, 22, 0, 0, 0, 0, time.UTC)
 type counts struct{ Total, Passed, Exact int }
 
 func TestCases_AreDecidedAsPacemakerDoes(t *testing.T) {
-	inputs, err := filepath.Glob(peers + "/xml/*.xml")
-	if err != nil || len(inputs) == 0 {
-		t.Skip("there are no cases in " + peers)
-	}
-	var extra map[string][]string
-	if err := json.Unmarshal([]byte(read(t, peers+"/args.json")), &extra); err != nil {
-		t.Fatalf("args.json: %v", err)
-	}
+	inputs := testcorpus.Scheduler.Require(t)
 	old := readSuperseded(t)
 	var mu sync.Mutex
 	var reached counts
@@ -51,7 +43,7 @@ func TestCases_AreDecidedAsPacemakerDoes(t *testing.T) {
 			name := strings.TrimSuffix(filepath.Base(input), ".xml")
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				got, want := ask(t, input, extra[name]), recorded(t, name)
+				got, want := ask(t, input, testcorpus.SimulateArgs(name)), recorded(t, name)
 				j := judge(got, want)
 				if cause := old[name]; cause != "" {
 					checkSuperseded(t, cause, j, got, want)
@@ -134,7 +126,9 @@ func command(t *testing.T, args []string) string {
 // recorded is Pacemaker's answer to a case.
 func recorded(t *testing.T, name string) answer {
 	t.Helper()
-	part := func(kind string) string { return read(t, fmt.Sprintf("%s/%s/%s.%s", peers, kind, name, kind)) }
+	part := func(kind string) string {
+		return read(t, filepath.Join(testcorpus.Scheduler.Dir(), kind, name+"."+kind))
+	}
 	return answer{dot: part("dot"), exp: part("exp"), scores: part("scores"), summary: part("summary")}
 }
 

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -9,19 +10,21 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 )
 
-// newer is where the cases are that Pacemaker 3.0.2 decides in another way than 2.1.5.
-const newer = peers + "-3.0"
+// newerCases lists the cases of Pacemaker 3.0.2 that are checked, by name.
+const newerCases = "testdata/pacemaker-3.txt"
+
+var comment = regexp.MustCompile(`(?m)^#.*$`)
 
 // The graph is what counts: the texts stay those of 2.1.5.
 func TestCases_AreDecidedAsPacemaker3Does(t *testing.T) {
-	inputs, err := filepath.Glob(newer + "/xml/*.xml")
-	if err != nil || len(inputs) == 0 {
-		t.Skip("there are no cases in " + newer)
-	}
-	for _, input := range inputs {
-		name := strings.TrimSuffix(filepath.Base(input), ".xml")
+	testcorpus.Scheduler3.Require(t)
+	newer := testcorpus.Scheduler3.Dir()
+	for _, name := range strings.Fields(comment.ReplaceAllString(read(t, newerCases), "")) {
+		input := filepath.Join(newer, "xml", name+".xml")
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			drawing := filepath.Join(t.TempDir(), "dot")

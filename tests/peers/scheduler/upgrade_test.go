@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/upgrade"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 )
 
 // oldSchemas are claimed by the cases in turn: from the first one that Pacemaker 2.1 still knows to the last one
@@ -21,10 +22,7 @@ const sample = 160
 
 func TestUpgrade_MakesOfOldConfigurationsWhatPacemakerMakes(t *testing.T) {
 	needPacemaker(t)
-	inputs, err := filepath.Glob(peers + "/xml/*.xml")
-	if err != nil || len(inputs) == 0 {
-		t.Skip("there are no cases in " + peers)
-	}
+	inputs := testcorpus.Scheduler.Require(t)
 	step := sample
 	if os.Getenv("HOLDFAST_PEERS") == "all" {
 		step = 1

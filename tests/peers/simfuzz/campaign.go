@@ -21,8 +21,8 @@ type Outcome struct {
 	Refused, PeerCrashed bool
 	// Unstable tells that the peer gives different answers to the same input.
 	Unstable bool
-	// Newer tells that the peer is of Pacemaker 3.
-	Newer bool
+	// Superseded is set if the answers agree once the input lacks what Pacemaker 3 decides differently from 2.1.5.
+	Superseded bool
 }
 
 // Judge asks both programs and compares.
@@ -49,8 +49,27 @@ func (j *Judge) compare(peer, ours Answer) Difference {
 	return Compare(peer, ours)
 }
 
-// Try compares the answers to one input. What breaks the peer must not break Holdfast.
+// Try compares the answers to one input. If they differ from those of 2.1.5, it compares again without the parts that
+// Pacemaker 3 decides differently. A difference that remains is returned with that reduced input.
 func (j *Judge) Try(ctx context.Context, in Input) (Outcome, error) {
+	o, err := j.tryOnce(ctx, in)
+	if err != nil || j.Newer || o.Same() || o.has("crash") || o.Refused || Explained(o) != nil {
+		return o, err
+	}
+	reduced := withoutSuperseded(in)
+	if reduced.Doc.Equal(in.Doc) && slices.Equal(reduced.Args, in.Args) {
+		return o, nil
+	}
+	r, err := j.tryOnce(ctx, reduced)
+	if err != nil || !r.Same() || r.PeerCrashed {
+		return r, err
+	}
+	o.Superseded = !r.Refused
+	return o, nil
+}
+
+// tryOnce compares the answers to one input. What breaks the peer must not break Holdfast.
+func (j *Judge) tryOnce(ctx context.Context, in Input) (Outcome, error) {
 	if j.Newer {
 		doc, err := upgrade.To(in.Doc, schema.Pacemaker3) // some defaults depend on the schema
 		if err != nil || outdated(doc) {
@@ -62,7 +81,7 @@ func (j *Judge) Try(ctx context.Context, in Input) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	o := Outcome{Input: in, Refused: peer.Exit == 78, PeerCrashed: cannot(peer) || j.Newer && peer.Exit != 0, Newer: j.Newer}
+	o := Outcome{Input: in, Refused: peer.Exit == 78, PeerCrashed: cannot(peer) || j.Newer && peer.Exit != 0}
 	ours, err := Ask(ctx, j.Ours, in, j.Dir)
 	if err != nil {
 		return Outcome{}, err
@@ -111,7 +130,7 @@ func (j *Judge) Smallest(ctx context.Context, o Outcome, steps int) (Outcome, er
 			failed = errors.Join(failed, err)
 			return false
 		}
-		if n.Same() || n.PeerCrashed != o.PeerCrashed || n.Unstable != o.Unstable || !n.has(o.Parts[0]) {
+		if n.Same() || n.Superseded != o.Superseded || n.PeerCrashed != o.PeerCrashed || n.Unstable != o.Unstable || !n.has(o.Parts[0]) {
 			return false
 		}
 		best = n

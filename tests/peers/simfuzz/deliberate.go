@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
 
 // Deliberate is a difference that stays.
@@ -41,43 +40,10 @@ var Accepted = []Deliberate{
 	},
 	{
 		Name: "what Pacemaker 3 decides in another way than the installed 2.1.5",
-		Reason: "colocations, the instances of clones, groups that are active in part, failures that have expired, degraded results, scores from attributes, " +
-			"orders of sets with other actions than start, and injected failures of starts and stops: there the cases of 3.0.2 in tests/peers/scheduler are the measure.",
-		shows: func(o Outcome) bool {
-			return !o.Newer && o.Input.Doc != nil && (decidedAnew(o.Input.Doc) || slices.ContainsFunc(o.Input.Args, fatal))
-		},
+		Reason: "the difference is gone without the parts of the input that withoutSuperseded removes. For those, the cases " +
+			"of 3.0.2 in tests/peers/scheduler are the reference.",
+		shows: func(o Outcome) bool { return o.Superseded },
 	},
-}
-
-// decidedAnew reports whether a cluster has something that Pacemaker decides in another way since version 3.
-func decidedAnew(doc *cibxml.Element) bool {
-	found := false
-	old := scalar.CompareVersions(doc.Get("crm_feature_set"), "3.0.13") < 0 // 2.1.5 reads over the failures of single operations then
-	doc.Walk(func(e *cibxml.Element) bool {
-		switch e.Name {
-		case "rsc_colocation", "group", "clone", "master", "bundle":
-			found = true
-		case "nvpair":
-			name := e.Get("name")
-			found = found || name == "failure-timeout" || old && strings.HasPrefix(name, "fail-count-") && strings.Contains(name, "#")
-		case "lrm_rsc_op":
-			rc := e.Get("rc-code")
-			found = found || rc == "190" || rc == "191" || e.Get("op-status") == "-1"
-		case "node_state":
-			found = found || e.Get("uname") == ""
-		case "resource_set":
-			found = found || e.Get("action") != "" && e.Get("action") != "start"
-		case "rule":
-			found = found || e.Get("score-attribute") != ""
-		}
-		return !found
-	})
-	return found
-}
-
-// fatal reports whether an argument of crm_simulate names a start or a stop on a node, to let it fail.
-func fatal(arg string) bool {
-	return strings.Contains(arg, "_start_0@") || strings.Contains(arg, "_stop_0@")
 }
 
 // outdated reports whether a cluster has something that Pacemaker 3 no longer reads, or that only 2.1.5 is the measure for, because no Holdfast

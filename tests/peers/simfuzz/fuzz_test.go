@@ -10,20 +10,14 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 	"github.com/holdfast-ha/holdfast/tests/peers/simfuzz/gen"
 )
 
-// sharedCases are Pacemaker's own inputs. A user's clone does not have them.
-const sharedCases = "../../../../shared/peers/scheduler/xml"
-
-// short is how long the default run may take, and how many inputs it tries at most.
-const (
-	short       = 7 * time.Second
-	shortInputs = 80
-)
+// shortInputs is how many inputs of each kind the default run tries.
+const shortInputs = 40
 
 func find() (string, error) { return exec.LookPath("crm_simulate") }
 
@@ -41,20 +35,18 @@ func firstSeed(t *testing.T) uint64 {
 	return seed
 }
 
-// wanted is how many inputs of each kind are to be tried, and for how long.
-func wanted(t *testing.T) (int, context.Context) {
+// wanted is how many inputs of each kind are to be tried.
+func wanted(t *testing.T) int {
 	t.Helper()
 	text := os.Getenv("HOLDFAST_FUZZ")
 	if text == "" {
-		ctx, stop := context.WithTimeout(t.Context(), short)
-		t.Cleanup(stop)
-		return shortInputs, ctx
+		return shortInputs
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
 		t.Fatalf("HOLDFAST_FUZZ is %q, not a number of inputs", text)
 	}
-	return n, t.Context()
+	return n
 }
 
 // run tries n inputs and reports every difference that is not accepted.
@@ -64,13 +56,13 @@ func run(t *testing.T, source func(j *Judge, ctx context.Context, seed uint64) (
 	if err != nil {
 		t.Skip("crm_simulate is not installed: there is nothing to compare with")
 	}
-	n, ctx := wanted(t)
+	n := wanted(t)
 	first := firstSeed(t)
 	j := NewJudge(t.Context(), path, t.TempDir())
 	var made atomic.Uint64
 	next := func() (uint64, bool) {
 		i := made.Add(1) - 1
-		return first + i, i < uint64(n) && ctx.Err() == nil
+		return first + i, i < uint64(n)
 	}
 	var compared, refused, unanswered, accepted int
 	err = j.Each(t.Context(), 2, next, func(seed uint64) (Input, error) { return source(j, t.Context(), seed) }, func(o Outcome) error {
@@ -105,10 +97,7 @@ func TestRandomClusters_AreAnsweredAlike(t *testing.T) {
 }
 
 func TestMutatedCases_AreAnsweredAlike(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(sharedCases, "*.xml"))
-	if err != nil || len(files) == 0 {
-		t.Skip("Pacemaker's own cases are not here")
-	}
+	files := testcorpus.Scheduler.Require(t)
 	run(t, func(j *Judge, ctx context.Context, seed uint64) (Input, error) { return j.Mutated(ctx, files, seed) })
 }
 

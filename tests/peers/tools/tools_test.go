@@ -17,7 +17,10 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 	"github.com/holdfast-ha/holdfast/tests/peers/tools/script"
 	"github.com/holdfast-ha/holdfast/tools"
 )
@@ -27,8 +30,8 @@ var only = flag.String("only", "", "run only the command lines that match this r
 // everything runs every command line over every CIB that it is listed with, instead of a sample.
 var everything = os.Getenv("HOLDFAST_PEERS") == "all"
 
-// peers is where the CIBs are; a user's clone does not have them.
-const peers = "../../../../shared/peers"
+// corpora are the directories of the CIBs, by the first element of a CIB's path in a script.
+var corpora = map[string]testcorpus.Corpus{"scheduler": testcorpus.Scheduler, "live-cibs": testcorpus.LiveCIBs}
 
 // sbin is where Pacemaker's commands are.
 var sbin = func() string {
@@ -40,9 +43,6 @@ func TestCommands_AgreeWithPacemakers(t *testing.T) {
 	version, err := exec.Command(sbin+"/crm_mon", "--version").Output()
 	if err != nil || !strings.Contains(string(version), "Beekhof") {
 		t.Skip("Pacemaker's own commands are not installed")
-	}
-	if _, err := os.Stat(peers); err != nil {
-		t.Skip("there are no CIBs in " + peers)
 	}
 	ours := build(t)
 	files, err := filepath.Glob("testdata/*.txt")
@@ -75,9 +75,8 @@ func TestCommands_AgreeWithPacemakers(t *testing.T) {
 func build(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	cmd := exec.Command("go", "build", "-o", dir+"/", "../../../cmd/holdfast-tools", "../../../cmd/holdfast-offline")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build our commands: %v\n%s", err, out)
+	if err := testbuild.Compile(dir+"/", "../../../cmd/holdfast-tools", "../../../cmd/holdfast-offline"); err != nil {
+		t.Fatal(err)
 	}
 	for name, program := range tools.Links() {
 		if err := os.Symlink(program, filepath.Join(dir, name)); err != nil {
@@ -131,7 +130,9 @@ func run(t *testing.T, bin, dir string, c script.Case) result {
 	file := filepath.Join(dir, "cib.xml")
 	environ := []string{"PATH=" + bin + ":/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "TZ=UTC", "HOLDFAST_RUN_DIR=" + dir, "DIR=" + dir, "HOME=" + dir}
 	if c.CIB != "" {
-		raw, err := os.ReadFile(filepath.Join(peers, c.CIB))
+		corpus, path, _ := strings.Cut(c.CIB, "/")
+		corpora[corpus].Require(t)
+		raw, err := os.ReadFile(filepath.Join(corpora[corpus].Dir(), path))
 		if err != nil {
 			t.Fatal(err)
 		}
