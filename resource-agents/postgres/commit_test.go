@@ -171,6 +171,7 @@ func TestPresent_WhileMuchIsWritten(t *testing.T) {
 		if err := replica.Process.Signal(syscall.SIGSTOP); err != nil {
 			return err
 		}
+		defer replica.Process.Kill() // or the server's shutdown waits for it until wal_sender_timeout
 		p.run("psql", "-XAtqw", "-h", p.sockets(), "-U", "postgres", "-c", "create table many as select generate_series(1, 400000) as n")
 		for counted, want := range map[string]int{"n2": 2, "n3": 1} {
 			if names, err := x.present(ctx, []string{"n2"}, []string{counted}); err != nil || len(names) != want {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -15,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/testport"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -37,6 +38,7 @@ const serverLog = "/var/log/postgresql/holdfast-test.log"
 // newServer makes the database of a server, with further settings. It does not run.
 func newServer(t *testing.T, port, settings string) *pair {
 	t.Helper()
+	testtier.Full(t)
 	found, _ := filepath.Glob(cmp.Or(os.Getenv("HOLDFAST_POSTGRES"), "/usr/lib/postgresql/*/bin"))
 	u, err := user.Lookup("postgres")
 	if len(found) == 0 || err != nil || os.Getuid() != 0 {
@@ -54,6 +56,7 @@ func newServer(t *testing.T, port, settings string) *pair {
 	}
 	p := &pair{t: t, port: port, own: dir + "/a", other: dir + "/b", programs: found[len(found)-1],
 		credentials: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+	t.Cleanup(p.showLogs)
 	p.run("initdb", "-D", p.own, "-k", "-A", "trust", "-U", "postgres", "--no-sync")
 	if err := appendFile(p.own+"/postgresql.conf", "unix_socket_directories='"+dir+"'\nshared_buffers=8MB\nfsync=off\n"+settings); err != nil {
 		t.Fatal(err)
@@ -61,9 +64,22 @@ func newServer(t *testing.T, port, settings string) *pair {
 	return p
 }
 
+// showLogs adds the servers' logs to the output of a failed test.
+func (p *pair) showLogs() {
+	if !p.t.Failed() {
+		return
+	}
+	for _, path := range []string{p.own + ".log", p.other + ".log", serverLog} {
+		if log, err := os.ReadFile(path); err == nil {
+			p.t.Logf("%s:\n%s", path, log)
+		}
+	}
+}
+
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	p := newServer(t, freePort(t), "listen_addresses='127.0.0.1'\nwal_keep_size=0\nmin_wal_size=32MB\n")
+	port := strconv.Itoa(testport.Reserve(t))
+	p := newServer(t, port, "listen_addresses='127.0.0.1'\nwal_keep_size=0\nmin_wal_size=32MB\n")
 	p.run("cp", "-a", p.own, p.other)
 	p.start(p.other, otherNode)
 	p.ask(otherNode, "create table noted (n int)")
@@ -79,16 +95,6 @@ func newPair(t *testing.T) *pair {
 	p.ask("127.0.0.1", "create table ahead as select generate_series(1, 10000) as n")
 	p.stop(p.own)
 	return p
-}
-
-func freePort(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
 }
 
 func appendFile(path, text string) error {
@@ -153,8 +159,7 @@ func (p *pair) within(limit time.Duration, run func(context.Context, postgreSQL)
 		Env: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
 	p.t.Cleanup(func() { p.stop(p.own) })
 	if code != 0 {
-		log, _ := os.ReadFile(serverLog)
-		p.t.Fatalf("%d: %s\n%s", code, said.String(), log)
+		p.t.Fatalf("%d: %s", code, said.String())
 	}
 	return said.String()
 }
