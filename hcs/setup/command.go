@@ -45,7 +45,7 @@ starts and enables nothing.
 
 What is right already stays as it is, so the command can be repeated, and it installs a new version over an older one. Files of packages and of other programs
 are never replaced: if one is in the way, nothing is changed. A node that runs uses the new version after hcs cluster stop and hcs cluster start.`,
-		Examples: `  go install github.com/holdfast-ha/holdfast/cmd/...@latest
+		Examples: `  go install ./cmd/...          # in a clone of the repository
   sudo $(go env GOPATH)/bin/hcs node setup`,
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&o.commands, "commands", "", "install the drop-in commands too, such as crm_mon and cibadmin, under the names that Pacemaker and Corosync give them; with =`only` nothing else")
@@ -164,14 +164,14 @@ func complete(bin string) error {
 		case err != nil || built.Main.Path != module:
 			missing = append(missing, name)
 		case version != "" && built.Main.Version != version:
-			return session.Fail(api.CodeConfig, "the programs in %s are of different versions: %s is of %s, others are of %s. Install all of one: go install %s/cmd/...@latest",
-				bin, name, built.Main.Version, version, module)
+			return session.Fail(api.CodeConfig, "the programs in %s are of different versions: %s is of %s, others are of %s. Install all from one clone: go install ./cmd/...",
+				bin, name, built.Main.Version, version)
 		default:
 			version = built.Main.Version
 		}
 	}
 	if len(missing) > 0 {
-		return session.Fail(api.CodeNoInput, "%s has no %s. Install all programs: go install %s/cmd/...@latest", bin, strings.Join(missing, ", "), module)
+		return session.Fail(api.CodeNoInput, "%s has no %s. Install all programs from a clone: go install ./cmd/...", bin, strings.Join(missing, ", "))
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func TestSetup_NeedsEveryProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused(t, t.TempDir(), api.CodeNoInput, []string{"has no corosyncd, crmd, fenced, holdfast-agents, holdfast-offline, holdfast-tools",
-		"go install github.com/holdfast-ha/holdfast/cmd/...@latest"}, "--bin-dir", bin)
+		"go install ./cmd/..."}, "--bin-dir", bin)
 }
 
 // When the disk is full, or a directory cannot be made, the node keeps what it has.

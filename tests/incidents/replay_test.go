@@ -24,6 +24,13 @@ import (
 
 var update = flag.Bool("update", false, "write docs/incidents anew")
 
+// pageFormat takes the title of an incident, its name and the output of hcs explain.
+const pageFormat = "# %s\n\n" +
+	"This is a reconstruction, not a recording of a real failure. The kernel's figures are scripted in\n" +
+	"`tests/incidents/testdata/%s.txtar`, and the times of fencing and recovery are constants of the test.\n" +
+	"The real detectors and `hcs explain` make the output below of them: `go test ./tests/incidents -update`.\n\n" +
+	"```\n%s```\n"
+
 // told compares what hcs explain says with the documentation.
 func (w *watched) told(name, title string, in api.Incident, want ...string) {
 	w.t.Helper()
@@ -35,7 +42,7 @@ func (w *watched) told(name, title string, in api.Incident, want ...string) {
 			w.t.Errorf("the story lacks %q", x)
 		}
 	}
-	doc := fmt.Sprintf("# %s\n\nWhat `hcs explain` says of it; made by `go test ./tests/incidents -update` from the recording\n`tests/incidents/testdata/%s.txtar`.\n\n```\n%s```\n", title, name, text.String())
+	doc := fmt.Sprintf(pageFormat, title, name, text.String())
 	path := filepath.Join("..", "..", "docs", "incidents", name+".md")
 	if *update {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
