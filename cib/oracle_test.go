@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 // documents draws CIBs whose content is free: with validate-with="none" nothing is refused for its form.
@@ -110,6 +112,7 @@ func commands(t *rapid.T) (Command, []string) {
 
 // The real cibadmin does the same to a file, except where Apply's comment says that it does not.
 func TestApply_DoesWhatCibadminDoes(t *testing.T) {
+	testtier.Full(t)
 	tool, err := exec.LookPath("cibadmin")
 	if err != nil {
 		t.Skip("cibadmin is not installed")

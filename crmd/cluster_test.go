@@ -19,6 +19,7 @@ func (c *testCluster) configure(t *testing.T, from *testNode) {
 }
 
 func TestCluster_FailsOverWithAFenceInBetween(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n2")) // a follower passes it on
@@ -32,6 +33,7 @@ func TestCluster_FailsOverWithAFenceInBetween(t *testing.T) {
 }
 
 func TestCluster_LosesItsDC(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))
@@ -60,6 +62,7 @@ func TestCluster_LosesItsDC(t *testing.T) {
 }
 
 func TestCluster_TwoNodesRecoverAndTakeTheOtherBack(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	c.up()
 	c.configure(t, c.node("n1"))
@@ -87,6 +90,7 @@ func TestCluster_TwoNodesRecoverAndTakeTheOtherBack(t *testing.T) {
 }
 
 func TestCluster_FailedFencingStartsNothingAndSaysWhy(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))
@@ -114,6 +118,7 @@ func TestCluster_FailedFencingStartsNothingAndSaysWhy(t *testing.T) {
 }
 
 func TestCluster_CRMDRestartsWithoutTouchingResources(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))
@@ -145,6 +150,7 @@ func TestCluster_CRMDRestartsWithoutTouchingResources(t *testing.T) {
 }
 
 func TestCluster_EveryNodeHasTheSameCIB(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n3"))
@@ -174,6 +180,7 @@ func TestCluster_EveryNodeHasTheSameCIB(t *testing.T) {
 }
 
 func TestCluster_WritesAreReadableWhereTheyWereMade(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	for i := range 20 {
@@ -192,6 +199,7 @@ func TestCluster_WritesAreReadableWhereTheyWereMade(t *testing.T) {
 // A node had led for a moment, and its demand to obey reached the real DC late. From then on the results of the DC's own operations went to that node, and
 // the cluster waited for them until they counted as lost.
 func TestCluster_TheDCKeepsItsOwnNode(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	dc := c.dc()

@@ -30,6 +30,7 @@ func (n *testNode) put(text string) error {
 }
 
 func TestFile_DisksAreProbedAsSoonAsTheFileSaysSo(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	c.up()
 	n, dir := c.node("n1"), t.TempDir()
@@ -45,6 +46,7 @@ func TestFile_DisksAreProbedAsSoonAsTheFileSaysSo(t *testing.T) {
 // corosyncd refuses a file as long as it has a member that is not in it. Without another try it would keep the old file until the
 // next change, and count with other votes than the rest of the cluster.
 func TestFile_CorosyncdIsAskedAgainWhenItRefuses(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	c.up()
 	n := c.node("n1")
@@ -99,6 +101,7 @@ func TestFile_ComesIntoEffectWithItsThrottle(t *testing.T) {
 
 // A token that has become longer while crmd runs: corosyncd's signs of life come as seldom as its heartbeats.
 func TestStill_TheTokenInForceCounts(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	c.up()
 	n := c.node("n1")
@@ -117,6 +120,7 @@ func TestStill_TheTokenInForceCounts(t *testing.T) {
 }
 
 func TestFile_RefusesWhatCannotComeIntoEffect(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	c.up()
 	n := c.node("n2")
@@ -150,6 +154,7 @@ func TestFile_RefusesWhatCannotComeIntoEffect(t *testing.T) {
 
 // Ports change in the files of nodes that are stopped, and the cluster must not bring the old ones back.
 func TestFile_PortsOfStoppedNodesAreTakenOver(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	c.up()
 	c.until("there is a cluster file", func() bool { return c.node("n2").d.store.File().Text != "" })

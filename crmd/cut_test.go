@@ -44,6 +44,7 @@ func (c *testCluster) together() {
 
 // After a short cut of every link each node has obeyed itself. The DC had them fenced because they refused it.
 func TestCluster_NodesThatMeetAgainAreNotFenced(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.schedule = planner.Schedule
 	c.up()
@@ -69,6 +70,7 @@ func TestCluster_NodesThatMeetAgainAreNotFenced(t *testing.T) {
 
 // n3 was alone for a moment that the others have not noticed, and obeys itself since: the DC thought that it still had it.
 func TestCluster_NodeThatWasAloneUnnoticedTakesPartAgain(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.schedule = planner.Schedule
 	c.up()
@@ -81,6 +83,7 @@ func TestCluster_NodeThatWasAloneUnnoticedTakesPartAgain(t *testing.T) {
 
 // Without fencing a node that was cut off comes back in the same incarnation.
 func TestCluster_NodeThatWasCutOffTakesPartAgain(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.schedule = planner.Schedule
 	c.up()
@@ -117,6 +120,7 @@ func (c *testCluster) connected() func() bool {
 
 // A switch restarts. The ping agents see no change, so that nobody but the nodes themselves can repeat what they have set.
 func TestCluster_AttributesAreThereAfterACut(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.schedule = planner.Schedule
 	c.up()
@@ -136,6 +140,7 @@ func TestCluster_AttributesAreThereAfterACut(t *testing.T) {
 // An upgrade restarts the crmd of all nodes at once. Nobody else knows the promotion scores, and without them a database would
 // be demoted.
 func TestCluster_AttributesAreThereAfterARestartOfAll(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	c.schedule = planner.Schedule
 	c.up()
@@ -152,6 +157,7 @@ func TestCluster_AttributesAreThereAfterARestartOfAll(t *testing.T) {
 
 // The crmd of the DC restarts, and its node leads again, because the other one has no majority. It has forgotten everything.
 func TestCluster_AttributesAreThereAfterARestartOfTheDC(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	c.schedule = planner.Schedule
 	c.up()

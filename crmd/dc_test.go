@@ -9,6 +9,7 @@ import (
 
 // A machine that stands still and then loses its power neither answers nor closes a connection. Commands waited for it for ever.
 func TestChange_DoesNotWaitForADCThatIsLost(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	n1, n2 := c.node("n1"), c.node("n2")

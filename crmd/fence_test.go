@@ -12,6 +12,7 @@ import (
 // n3 hangs and is fenced by reservations: it runs all the same, and is heard again in the same incarnation. It lets go by itself,
 // without touching d1, which runs on n2 by then; that is no second failure. Started anew it takes part as any other node.
 func TestCluster_ANodeThatWasFencedAndRunsLetsGo(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))

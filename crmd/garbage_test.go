@@ -64,6 +64,7 @@ func made[T any](g garbage) (v T) {
 
 // A node with a valid certificate sends nonsense to the others. None of them ends, and when that node is lost they fence it and go on.
 func TestPeers_GarbageOfAMemberEndsNoDaemon(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/pki"
+	"github.com/holdfast-ha/holdfast/internal/testport"
 	"github.com/holdfast-ha/holdfast/vitals"
 )
 
@@ -90,7 +90,7 @@ func newCluster(t *testing.T, n int, sections ...string) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t, dir: t.TempDir(), schedule: simplePlan}
 	c.journal = filepath.Join(c.dir, "journal")
-	file := fmt.Sprintf("[cluster]\nname = \"test\"\ncrmd_port = %d\n[totem]\ntoken = 1000\n", freePort(t))
+	file := fmt.Sprintf("[cluster]\nname = \"test\"\ncrmd_port = %d\n[totem]\ntoken = 1000\n", testport.Reserve(t))
 	for i := range n {
 		file += fmt.Sprintf("[[node]]\nname = \"n%d\"\nid = %d\nlinks = [\"127.0.%d.1\"]\n", i+1, i+1, i+1)
 	}
@@ -131,15 +131,6 @@ func newCluster(t *testing.T, n int, sections ...string) *testCluster {
 		}
 	})
 	return c
-}
-
-func freePort(t *testing.T) int {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 func (n *testNode) write(name, text string, mode os.FileMode) {

@@ -58,6 +58,7 @@ func (c *testCluster) text(name string) string {
 }
 
 func TestAlarm_ReachesEveryNodeActsAndOutlivesItsNode(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c := newCluster(t, 3, fmt.Sprintf("[detector.\"memory.exhaustion\"]\nfor = \"300ms\"\nclear_after = \"300ms\"\nattribute = \"#health-memory\"\nhook = \"%s/hook\"\neverywhere = true\n", dir))
 	for name, text := range map[string]string{"hook": hookScript, "alert": alertScript} {
@@ -121,6 +122,7 @@ func TestAlarm_ReachesEveryNodeActsAndOutlivesItsNode(t *testing.T) {
 
 // What fenced finds by probing its devices is alarmed by crmd, which has alarms, alert agents and incidents.
 func TestAlarm_AFenceDeviceThatFencedFoundBroken(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "[detector.\"fence-path.broken\"]\nfor = \"0s\"\nclear_after = \"0s\"\n")
 	n1 := c.node("n1")
 	since := time.Now().Add(-time.Minute).UnixMilli()

@@ -17,6 +17,7 @@ func (n *testNode) incidents(kind string) []api.Incident {
 }
 
 func TestIncidents_LieOnTheSurvivorsBeforeTheVictimIsShot(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))
@@ -62,6 +63,7 @@ func TestIncidents_LieOnTheSurvivorsBeforeTheVictimIsShot(t *testing.T) {
 }
 
 func TestIncidents_TheNextDCEndsWhatTheLastBegan(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	for _, n := range c.nodes {

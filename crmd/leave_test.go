@@ -11,6 +11,7 @@ import (
 // The DC runs the primary of a database and leaves. Another instance is promoted, and all that are left are told so: replicas begin
 // to follow the new primary then.
 func TestLeave_TheDCEndsWhatItHasBegun(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.schedule = planner.Schedule
 	c.up()

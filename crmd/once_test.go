@@ -34,6 +34,7 @@ func (l *lossy) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // A command does not say that a resource exists already because the DC has made it, and was lost before it could say so.
 func TestChange_IsMadeOnceAlthoughItsAnswerIsLost(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name string
 		lost func(c *testCluster)

@@ -34,6 +34,7 @@ const monitored = `<configuration><crm_config><cluster_property_set id="o"><nvpa
 	`<resources><primitive id="d1" class="ocf" provider="test" type="Journal"><operations><op id="d1m" name="monitor" interval="200ms" timeout="1s"/></operations></primitive></resources></configuration>`
 
 func TestMonitor_NoAnswerOnAStarvedHostIsConfirmedFirst(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "[monitor]\nfailures = 90\ntries = 90\ndeadline = \"2min\"\n")
 	c.schedule = planner.Schedule
 	n1 := c.node("n1")

@@ -35,6 +35,7 @@ func (n *testNode) apply(cib *api.CIBRequest, text string, within time.Duration)
 }
 
 func TestApply_ChangesBothOrNothing(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 2)
 	c.up()
 	n := c.node("n2")
@@ -59,6 +60,7 @@ func TestApply_ChangesBothOrNothing(t *testing.T) {
 }
 
 func TestApply_IsTakenBackWhenNobodyConfirms(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	n := c.node("n2")
@@ -114,6 +116,7 @@ func TestApply_IsTakenBackWhenNobodyConfirms(t *testing.T) {
 }
 
 func TestApply_IsTakenBackOnDemand(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	c.up()
 	n := c.node("n1")
@@ -133,6 +136,7 @@ func TestApply_IsTakenBackOnDemand(t *testing.T) {
 
 // A node that is down comes back with the version that it had, and could not read the log after a change in one step.
 func TestApply_MindsNodesThatMayComeBackWithAnOlderVersion(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	n := c.node("n1")

@@ -54,6 +54,7 @@ func (n *testNode) supervised() api.Supervision {
 }
 
 func TestSupervision_KillsNothingThatTheClusterWouldNotBringBack(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "[detector.\"process.hung\"]\nstopped = 1\n")
 	c.schedule, c.proc = planner.Schedule, "/proc"
 	n1 := c.node("n1")

@@ -8,6 +8,7 @@ import (
 )
 
 func TestCluster_LastOfThreeNodesGoesOnWithTheConfiguration(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.lastMan = true
 	c.up()
@@ -36,6 +37,7 @@ func (n *testNode) survives() {
 
 // n3 comes back when the others, which have written without it, are gone.
 func TestCluster_NodeThatMissedWritesWaitsForThem(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.lastMan = true
 	c.up()
@@ -62,6 +64,7 @@ func TestCluster_NodeThatMissedWritesWaitsForThem(t *testing.T) {
 
 // n1 and n2 acknowledge a change and are lost before n3 has heard of it.
 func TestCluster_ChangeThatTheSurvivorNeverHeardOfIsNamed(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.up()
 	n1, n3 := c.node("n1"), c.node("n3")

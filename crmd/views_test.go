@@ -15,6 +15,7 @@ func (n *testNode) hang(yes bool) {
 // A corosyncd that hangs tells its node nothing of the others having lost it. Its crmd finds that out itself, and
 // neither plans, where it leads, nor obeys.
 func TestSilence_NothingStartsOnANodeWhoseCorosyncdHangs(t *testing.T) {
+	t.Parallel()
 	for name, role := range map[string]string{"n1": "the DC", "n2": "where d1 belongs"} {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()

@@ -58,8 +58,8 @@ func decided(r *sched.Result) string {
 // order that depends on anything but the input would show in the results.
 func TestPlan_LeavesModelAndDocumentAlone(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txtar")
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || len(files) == 0 {
+		t.Fatal("no cases in testdata", err)
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {

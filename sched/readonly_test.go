@@ -69,7 +69,8 @@ type goPackage struct {
 // import.
 func listPackages(t *testing.T) ([]goPackage, map[string]string) {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles", "./...")
+	cmd := exec.Command("go", "list", "-trimpath", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles", "./...")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as for a release, so that nothing is compiled again
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

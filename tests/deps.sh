@@ -1,15 +1,20 @@
 #!/bin/sh
-# deps.sh [demo|test|bench|adopt|vm] - make sure that this machine has what the Makefile's targets need. What is there
-# already is left alone, so it costs nothing to run it every time.
+# deps.sh [demo|test|lab|all|bench|adopt|vm] - install what a target of the Makefile needs and this machine lacks.
 #
-# demo: Go. test: a C compiler for the race detector, the agents that tests run, PostgreSQL without a database of its own, and Corosync
-# and Pacemaker, which are unpacked below .tools/peer and not installed, so that their services do not run on this machine. bench: also the peers,
-# Pacemaker itself, if its lab is beside the repository, and Patroni with etcd; with BENCH=databases only what that one needs. adopt: also Corosync's quorum device and sbd, below .tools/extra. vm: also qemu, what virtual machines run, and Debian's kernel
-# and a Debian with systemd, which are unpacked below .tools/vm and not installed. Packages are installed by apt-get
-# where that is there and we are root; else they are named, and what needs them skips itself.
+#   demo   Go
+#   test   also PostgreSQL, without a database of its own, and the tools that the lab's nodes use
+#   lab    also a C compiler for the race detector, resource agents, and Corosync and Pacemaker unpacked in .tools/peer
+#   all    also the peers and tools that any test of `make test-all` runs: Pacemaker, pcs, crmsh, sbd, ipmi_sim, ...
+#   bench  the peers to measure; with BENCH=databases, Patroni and etcd
+#   adopt  Corosync's quorum device and sbd, unpacked in .tools/extra
+#   vm     qemu, what the virtual machines run, and Debian's kernel and a Debian with systemd in .tools/vm
+#
+# Only root can install packages, with apt-get. Their services are neither started nor enabled. For other users the
+# missing packages are listed, and the tests that need them are skipped.
 set -eu
 cd "$(dirname "$0")/.."
 what=${1:-test}
+PATH=$PATH:/usr/sbin:/sbin # apt-get needs them, and root lacks them after su
 
 packages= need_go=
 have() { command -v "$1" >/dev/null 2>&1; }
@@ -36,11 +41,13 @@ if [ "$need_go" ]; then
 fi
 
 if [ "$what" != demo ]; then
+	need ip iproute2
+	need ps procps
+fi
+if [ "$what" != demo ] && [ "$what" != test ]; then
 	need gcc gcc
 	need /usr/include/stdlib.h libc6-dev
-	need ip iproute2
 	need ping iputils-ping
-	need ps procps
 	need /usr/lib/ocf/resource.d/heartbeat/IPaddr2 resource-agents
 	need /usr/lib/ocf/resource.d/pacemaker/Dummy pacemaker-resource-agents
 	need mkfs.ext4 e2fsprogs # for disks that hang
@@ -51,12 +58,38 @@ if [ "$what" != demo ]; then
 	need dbus-daemon dbus-daemon
 	need unshare util-linux
 fi
-# The tests have databases and a peer that is not installed, and so has this benchmark.
-unpacked=
-[ "$what" != test ] || unpacked=yes
+if [ "$what" = all ]; then
+	need /usr/sbin/corosync corosync
+	need /usr/sbin/pacemakerd pacemaker
+	need /usr/sbin/crm_mon pacemaker-cli-utils
+	need /usr/sbin/corosync-qdevice corosync-qdevice
+	need corosync-qnetd corosync-qnetd
+	need certutil libnss3-tools
+	need corosync-vqsim corosync-vqsim
+	need /usr/sbin/pcs pcs
+	need /usr/sbin/crm crmsh
+	need /usr/sbin/sbd sbd
+	need /usr/sbin/fence_ipmilan fence-agents
+	need /usr/lib/python3/dist-packages/requests python3-requests # for fence_redfish
+	need ipmi_sim openipmi
+	need ipmitool ipmitool
+	need promtool prometheus
+	need ha_cluster_exporter prometheus-hacluster-exporter
+	need stress-ng stress-ng
+	need systemctl systemd
+	need man man-db
+	need groff groff-base
+	need bzip2 bzip2
+	need python3 python3
+fi
+database= unpacked=
+case $what in
+test | all) database=yes ;;
+lab) database=yes unpacked=yes ;;
+esac
 if [ "$what" = bench ]; then
 	case ${BENCH:-} in *databases*)
-		unpacked=yes
+		database=yes unpacked=yes
 		need patroni patroni
 		need etcd etcd-server
 		need /usr/lib/python3/dist-packages/etcd python3-etcd
@@ -87,26 +120,28 @@ if [ "$what" = vm ]; then
 	need mkfs.ext4 e2fsprogs
 	need fuser psmisc
 	need mmdebstrap mmdebstrap
+	need /usr/sbin/sbd sbd
 fi
 
 updated=
 install() { # packages
 	echo "installing: $*"
-	# Services of the peer must not start on this machine.
-	policy=
+	# Their services must neither start now nor be enabled for the next boot.
+	temporary=/etc/systemd/system-preset/00-holdfast-deps.preset
+	trap 'rm -f $temporary' EXIT
+	trap 'exit 130' INT TERM HUP
+	mkdir -p /etc/systemd/system-preset
+	echo 'disable *' >$temporary
 	if ! [ -e /usr/sbin/policy-rc.d ]; then
-		policy=/usr/sbin/policy-rc.d
-		printf '#!/bin/sh\nexit 101\n' >$policy
-		chmod 755 $policy
-		trap 'rm -f $policy' EXIT
+		temporary="$temporary /usr/sbin/policy-rc.d"
+		printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+		chmod 755 /usr/sbin/policy-rc.d
 	fi
 	[ "$updated" ] || DEBIAN_FRONTEND=noninteractive apt-get update -qq || true
 	updated=yes
-	DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "$@" >/dev/null
-	if [ "$policy" ]; then
-		rm -f $policy
-		trap - EXIT
-	fi
+	DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends --no-remove "$@" >/dev/null
+	# shellcheck disable=SC2086 # a list of names
+	rm -f $temporary
 }
 
 libraries() { # that packages need which are unpacked, not installed
@@ -124,7 +159,7 @@ if [ "$packages" ]; then
 fi
 
 # PostgreSQL's package would make a database, and start it with this machine.
-if [ "$unpacked" ] && ! ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1; then
+if [ "$database" ] && ! ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1; then
 	conf=/etc/postgresql-common/createcluster.conf
 	if ! have apt-get || [ "$(id -u)" != 0 ]; then
 		echo "missing, and only root can install it: postgresql" >&2

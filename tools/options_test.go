@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 )
 
@@ -33,6 +34,7 @@ var listedOption = regexp.MustCompile(`(?m)^ +(?:(-[^ -])(?:, |[ =]))?(--[a-zA-Z
 // TestOptions_AreAllThatPacemakerHas gives each option in the help of Pacemaker's commands to ours, with unknown ones behind it, so
 // that nothing is done.
 func TestOptions_AreAllThatPacemakerHas(t *testing.T) {
+	testtier.Full(t)
 	compared := 0
 	for _, c := range program.Commands {
 		path := peerCommand(c.Name)

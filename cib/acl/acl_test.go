@@ -8,9 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"pgregory.net/rapid"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 // guarded is a CIB with these permissions for the user bob, written KIND WHAT, and others through the group ops.
@@ -169,6 +171,7 @@ func TestModes_NearestPermissionDecides(t *testing.T) {
 
 // The real cibadmin shows the same to a user, and permits nothing that we refuse but what Check's comments say.
 func TestFilter_ShowsWhatCibadminShows(t *testing.T) {
+	testtier.Full(t)
 	tool, err := exec.LookPath("cibadmin")
 	if err != nil {
 		t.Skip("cibadmin is not installed")

@@ -4,9 +4,11 @@ import (
 	"encoding/xml"
 	"io"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 )
 
 func TestParse_WriteGivesTheSameTree(t *testing.T) {
@@ -96,12 +98,7 @@ func TestWithChild_LeavesTheOriginalAlone(t *testing.T) {
 
 // The peers' real files: every one must survive a round trip, and mean the same as encoding/xml reads.
 func TestParse_SharedCIBsRoundTrip(t *testing.T) {
-	files, _ := filepath.Glob("../../../shared/peers/*/*.xml")
-	more, _ := filepath.Glob("../../../shared/peers/scheduler/xml/*.xml")
-	files = append(files, more...)
-	if len(files) == 0 {
-		t.Skip("../shared is not here")
-	}
+	files := slices.Concat(testcorpus.Scheduler.Require(t), testcorpus.LiveCIBs.List(), testcorpus.RemoteCIBs.List())
 	for _, f := range files {
 		raw, err := os.ReadFile(f)
 		if err != nil {
@@ -183,9 +180,10 @@ func FuzzParse(f *testing.F) {
 }
 
 func BenchmarkParse(b *testing.B) {
-	raw, err := os.ReadFile("../../../shared/peers/scheduler/xml/load-stopped-loop.xml")
+	testcorpus.Scheduler.Require(b)
+	raw, err := os.ReadFile(testcorpus.Scheduler.Dir() + "/xml/load-stopped-loop.xml")
 	if err != nil {
-		b.Skip("../shared is not here")
+		b.Fatal(err)
 	}
 	b.SetBytes(int64(len(raw)))
 	for b.Loop() {

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 const grammars = "/usr/share/pacemaker"
@@ -22,15 +24,7 @@ var installed = names[:v39+1]
 
 // sharedCIBs are the peers' files, where they are.
 func sharedCIBs(t testing.TB) []string {
-	var files []string
-	for _, dir := range []string{"scheduler/xml", "live-cibs"} {
-		more, _ := filepath.Glob("../../../shared/peers/" + dir + "/*.xml")
-		files = append(files, more...)
-	}
-	if len(files) == 0 {
-		t.Skip("../shared is not here")
-	}
-	return files
+	return append(testcorpus.Scheduler.Require(t), testcorpus.LiveCIBs.List()...)
 }
 
 func load(t testing.TB, file string) *cibxml.Element {
@@ -49,6 +43,7 @@ func load(t testing.TB, file string) *cibxml.Element {
 // verdicts asks xmllint which of these documents are valid by the schema that they name.
 func verdicts(t *testing.T, docs []*cibxml.Element) []string {
 	t.Helper()
+	testtier.Full(t)
 	if _, err := exec.LookPath("xmllint"); err != nil {
 		t.Skip("xmllint is not installed")
 	}
@@ -122,7 +117,7 @@ func compare(t *testing.T, docs []*cibxml.Element, complaints []string) {
 func TestCheck_AgreesWithXmllintOnMutations(t *testing.T) {
 	r := rand.New(rand.NewPCG(uint64(*seed), 2))
 	files := []string{"testdata/everything.xml", "testdata/everything.xml", "testdata/old-acls.xml"}
-	if shared, _ := filepath.Glob("../../../shared/peers/scheduler/xml/*.xml"); len(shared) > 0 {
+	if shared := testcorpus.Scheduler.List(); len(shared) > 0 {
 		r.Shuffle(len(shared), func(i, j int) { shared[i], shared[j] = shared[j], shared[i] })
 		files = append(files, shared[:3]...)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/schema"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 func load(t *testing.T, file string) *cibxml.Element {
@@ -69,6 +70,7 @@ func TestToNewest_Golden(t *testing.T) {
 
 // What people have is what Pacemaker's own upgrade makes of their configuration.
 func TestToNewest_AsPacemaker(t *testing.T) {
+	testtier.Full(t)
 	cibadmin, err := exec.LookPath("cibadmin")
 	if err != nil {
 		t.Skip("cibadmin is not installed")

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 )
 
 // expressions draws location paths with predicates over the names of the sample.
@@ -105,9 +107,10 @@ func TestFind_AgreesWithLibxml2(t *testing.T) {
 }
 
 func BenchmarkFind(b *testing.B) {
-	raw, err := os.ReadFile("../../../shared/peers/scheduler/xml/load-stopped-loop.xml")
+	testcorpus.Scheduler.Require(b)
+	raw, err := os.ReadFile(testcorpus.Scheduler.Dir() + "/xml/load-stopped-loop.xml")
 	if err != nil {
-		b.Skip("../shared is not here")
+		b.Fatal(err)
 	}
 	doc, err := cibxml.Parse(string(raw))
 	if err != nil {

@@ -1,11 +1,14 @@
 package agent
 
 import (
+	"errors"
+	"io/fs"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 )
@@ -61,9 +64,12 @@ func TestCheckParams_DescriptionsAreTrustedMoreThanTypes(t *testing.T) {
 
 // The operations of a new resource must be the same as with pcs.
 func TestDefaultOps_AsPcsAddsThem(t *testing.T) {
+	t.Setenv("OCF_ROOT", "/usr/lib/ocf")
 	out, err := exec.Command("/usr/lib/ocf/resource.d/pacemaker/Stateful", "meta-data").Output()
-	if err != nil {
-		t.Skipf("the agent is not installed: %v", err)
+	if errors.Is(err, fs.ErrNotExist) {
+		t.Skip("ocf:pacemaker:Stateful is not installed")
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	a, err := metadata.Parse(string(out))
 	if err != nil {

@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/crm"
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -211,6 +213,7 @@ func TestSections_NamesTheFilesOfSecrets(t *testing.T) {
 
 // Configurations that pcs has written must not lose anything either.
 func TestFile_OfWhatPcsMade(t *testing.T) {
+	testtier.Full(t)
 	pcs, err := exec.LookPath("pcs")
 	if err != nil {
 		t.Skip("pcs is not installed")

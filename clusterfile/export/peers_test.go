@@ -11,15 +11,13 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/crm"
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 )
 
 // This test uses hundreds of real configurations. Exporting one and applying the result changes nothing, and most of the
 // file is not XML.
 func TestFile_OfPacemakersOwnCases(t *testing.T) {
-	files, _ := filepath.Glob("../../../shared/peers/scheduler/xml/*.xml")
-	if len(files) == 0 {
-		t.Skip("../shared is not there")
-	}
+	files := testcorpus.Scheduler.Require(t)
 	objects, asXML := 0, 0
 	for _, path := range files {
 		raw, err := os.ReadFile(path)

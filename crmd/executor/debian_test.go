@@ -11,12 +11,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/cib/metadata"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 // These tests run the agents of the distribution. They must work as they do with Pacemaker's executor.
 
 func needAgent(t *testing.T, provider, typ string) {
 	t.Helper()
+	testtier.Full(t)
 	if _, err := os.Stat(filepath.Join("/usr/lib/ocf/resource.d", provider, typ)); err != nil {
 		t.Skipf("needs ocf:%s:%s (packages pacemaker and resource-agents)", provider, typ)
 	}
@@ -108,9 +110,6 @@ func TestDebian_IPaddr2InANamespace(t *testing.T) {
 
 func TestDebian_MetadataOfEveryAgent(t *testing.T) {
 	needAgent(t, "heartbeat", "Filesystem")
-	if testing.Short() {
-		t.Skip("runs some 150 agents")
-	}
 	l := newLab(t, nil)
 	var mu sync.Mutex
 	good, reloads, private := 0, 0, 0

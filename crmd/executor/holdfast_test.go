@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
 )
 
 // installAgents builds Holdfast's own agents and links them as make install does.
@@ -17,10 +18,8 @@ func (l *lab) installAgents() {
 		l.t.Fatal(err)
 	}
 	program := filepath.Join(l.dir, "holdfast-agents")
-	cmd := exec.Command("go", "build", "-o", program, "../../cmd/holdfast-agents")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		l.t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Compile(program, "../../cmd/holdfast-agents"); err != nil {
+		l.t.Fatal(err)
 	}
 	for _, name := range []string{"vip", "vg", "script"} {
 		if err := os.Symlink(program, filepath.Join(dir, name)); err != nil {

@@ -2,14 +2,19 @@ package planner
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/rogpeppe/go-internal/txtar"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
+	"github.com/holdfast-ha/holdfast/tests/sketch"
 )
 
 // twoNodes is a CIB in which n2, which runs a group and a primitive of priority 4, is lost.
@@ -64,13 +69,32 @@ func TestSchedule_LoadFollowsPriorityFencingDelay(t *testing.T) {
 }
 
 // Whatever the CIB, the cluster goes on.
+func TestSchedule_SurvivesEveryOwnCase(t *testing.T) {
+	files, err := filepath.Glob("../../sched/testdata/*.txtar")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no cases in sched/testdata", err)
+	}
+	for _, file := range files {
+		archive, err := txtar.ParseFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := sketch.Read(archive)
+		if err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		if p := Schedule(c.CIB, time.Unix(1000000, 0)); p.Err != nil || p.Graph == nil {
+			t.Errorf("%s: %v", file, p.Err)
+		}
+	}
+}
+
 func TestSchedule_SurvivesEveryPeerCIB(t *testing.T) {
-	files, _ := os.ReadDir("../../../shared/peers/scheduler/xml")
-	for i, f := range files {
+	for i, file := range testcorpus.Scheduler.Require(t) {
 		if i%20 != 0 {
 			continue
 		}
-		raw, err := os.ReadFile("../../../shared/peers/scheduler/xml/" + f.Name())
+		raw, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +103,7 @@ func TestSchedule_SurvivesEveryPeerCIB(t *testing.T) {
 			t.Fatal(err)
 		}
 		if p := Schedule(doc, time.Unix(1000000, 0)); p.Err != nil || p.Graph == nil {
-			t.Errorf("%s: %v", f.Name(), p.Err)
+			t.Errorf("%s: %v", file, p.Err)
 		}
 	}
 }

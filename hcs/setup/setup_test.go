@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/hcs/setup"
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
 )
 
 // programs is a directory with what go install puts into one.
@@ -25,10 +26,8 @@ func run(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	programs = dir
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", dir, "../../cmd/hcs", "../../cmd/holdfast-agents")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		panic(string(out))
+	if err := testbuild.Compile(dir, "../../cmd/hcs", "../../cmd/holdfast-agents"); err != nil {
+		panic(err)
 	}
 	// What the others do does not matter here, and to link them takes long.
 	for _, name := range []string{"corosyncd", "crmd", "fenced", "holdfast-offline", "holdfast-tools"} {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 func TestProgram_Lifecycle(t *testing.T) {
@@ -261,6 +263,7 @@ func TestProgram_DamagedStateIsNoGuess(t *testing.T) {
 }
 
 func TestProgram_PassesTheTesterOfResourceAgents(t *testing.T) {
+	testtier.Full(t)
 	tester, err := exec.LookPath("ocf-tester")
 	if err != nil {
 		t.Skip("needs ocf-tester (package resource-agents)")
@@ -271,10 +274,8 @@ func TestProgram_PassesTheTesterOfResourceAgents(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.Command("go", "build", "-o", filepath.Join(dir, "script"), "../../cmd/holdfast-agents")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Compile(filepath.Join(dir, "script"), "../../cmd/holdfast-agents"); err != nil {
+		t.Fatal(err)
 	}
 	for name, params := range map[string][]string{
 		"program":  {"-o", "command='sleep 600'"},

@@ -18,6 +18,7 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -213,10 +214,8 @@ func (s *sniffer) about(ip string) (requests, replies, advertisements int) {
 func buildProgram(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	cmd := exec.Command("go", "build", "-o", filepath.Join(dir, "holdfast-agents"), "../../cmd/holdfast-agents")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Compile(filepath.Join(dir, "holdfast-agents"), "../../cmd/holdfast-agents"); err != nil {
+		t.Fatal(err)
 	}
 	if err := os.Symlink("holdfast-agents", filepath.Join(dir, "vip")); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/sbd/sbdformat"
 	"github.com/holdfast-ha/holdfast/tests/blockdev"
 )
@@ -52,6 +53,7 @@ func file(t *testing.T) *Disk {
 // debian runs Debian's sbd.
 func debian(t *testing.T, args ...string) string {
 	t.Helper()
+	testtier.Full(t)
 	if _, err := os.Stat("/usr/sbin/sbd"); err != nil {
 		t.Skip("Debian's sbd is not installed")
 	}

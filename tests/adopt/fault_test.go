@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 )
 
-// everything is tried by make adopt, a part of it by make test.
+// everything is tried by make adopt, a part of it by make test-all.
 var everything = os.Getenv("HOLDFAST_ADOPT") != ""
 
 // way is a direction of the change.

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -34,12 +35,17 @@ func within(path, tree string) bool {
 	return tree == "" || path == tree || strings.HasPrefix(path, tree+"/")
 }
 
-func packages(t *testing.T) []pkg {
-	t.Helper()
+// listPackages runs go list once for all tests.
+var listPackages = sync.OnceValues(func() ([]byte, error) {
 	cmd := exec.Command("go", "list", "-json", "./...")
 	cmd.Dir = "../.."
 	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
+	return cmd.Output()
+})
+
+func packages(t *testing.T) []pkg {
+	t.Helper()
+	out, err := listPackages()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 	"github.com/holdfast-ha/holdfast/tests/bench/scheduling"
 	"github.com/holdfast-ha/holdfast/tests/lab/room"
 )
@@ -36,10 +37,7 @@ func scheduler(ctx context.Context, what string, withPeer bool, log *slog.Logger
 			log.Warn("measuring without the peer", "why", err)
 		}
 	}
-	cases := filepath.Join(root, "..", "shared", "peers", "scheduler")
-	if _, err := os.Stat(cases); err == nil {
-		b.Cases = cases
-	}
+	b.Cases = testcorpus.Scheduler.List()
 	ours, peer := newSamples(), newSamples()
 	b.Add, b.AddPeer = ours.add, peer.add
 	b.Say = func(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }

@@ -38,7 +38,7 @@ const (
 )
 
 const (
-	// few are the faults that `make test` tries.
+	// few are the faults that `make test-all` tries.
 	few = 4
 	// killEvery is in which rounds a daemon is killed in a state of a transition. A long run lasts until each has been in each.
 	killEvery = 4

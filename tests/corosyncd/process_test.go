@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
 )
 
 // binary is corosyncd as `make build` makes it.
@@ -30,11 +31,8 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	binary = filepath.Join(dir, "corosyncd")
-	cmd := exec.Command("go", "build", "-o", binary, "../../cmd/corosyncd")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	cmd.Stderr = os.Stderr
-	if err := cmd.Run(); err != nil {
-		fmt.Fprintln(os.Stderr, "build corosyncd:", err)
+	if err := testbuild.Compile(binary, "../../cmd/corosyncd"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	code := m.Run()

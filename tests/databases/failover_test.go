@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
 
-// short is how many of them `make test` tries.
+// short is how many of them `make test-all` tries.
 const short = 4
 
-// order is which fault comes when: the first ones for `make test`, else every one as often as the others, mixed by HOLDFAST_SEED. With
+// order is which fault comes when: the first ones for `make test-all`, else every one as often as the others, mixed by HOLDFAST_SEED. With
 // HOLDFAST_FAULT it is only the one of that name.
 func order(t *testing.T, rounds int) (list []fault) {
 	seed, err := strconv.ParseUint(os.Getenv("HOLDFAST_SEED"), 10, 64)

@@ -191,7 +191,7 @@ func TestMemory_AlarmMovesTheServiceBeforeTheNodeIsLost(t *testing.T) {
 
 func TestMemory_WithoutAnActionThePeersKnowWhyTheNodeWasLost(t *testing.T) {
 	if os.Getenv("HOLDFAST_RUNS") == "" {
-		t.Skip("half a minute more; make watch runs it")
+		t.Skip("part of make watch")
 	}
 	w := start(t, holdfast.Options{Options: lab.Options{Nodes: 3}})
 	w.service()

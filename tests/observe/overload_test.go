@@ -25,7 +25,7 @@ type load struct {
 	threshold string
 }
 
-// chosenLoad is 64 CPU hogs for as long as HOLDFAST_LOAD says in `make watch`. In `make test`, where other tests run
+// chosenLoad is 64 CPU hogs for as long as HOLDFAST_LOAD says in `make watch`. In `make test-all`, where other tests run
 // beside this one, a few hogs and a throttle that minds them show the same.
 func chosenLoad() load {
 	if d, err := time.ParseDuration(os.Getenv("HOLDFAST_LOAD")); err == nil {

@@ -177,7 +177,7 @@ func rightSide(t *testing.T, s server) {
 	w, n1, n2 := pair(t, s)
 	for _, c := range []struct {
 		name  string
-		short server // with which server it is part of `make test`
+		short server // with which server it is part of `make test-all`
 		do    func() (winner, loser *lab.Node)
 	}{
 		{"link cut: the lowest id", nil, func() (_, _ *lab.Node) {

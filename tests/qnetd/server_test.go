@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { holdfast.Main(m.Run) }
 // limit bounds what takes a second or two.
 const limit = 40 * time.Second
 
-// runs is how often faults are repeated: few times in `make test`, as often as HOLDFAST_RUNS says in `make qnetd`.
+// runs is how often faults are repeated: few times in `make test-all`, as often as HOLDFAST_RUNS says in `make qnetd`.
 func runs(few int) int {
 	if n, err := strconv.Atoi(os.Getenv("HOLDFAST_RUNS")); err == nil {
 		return n

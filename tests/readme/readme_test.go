@@ -18,9 +18,9 @@ import (
 
 func TestMain(m *testing.M) { holdfast.Main(m.Run) }
 
-// runs are the pages whose commands are typed one after the other on the same machines. The service answers at the end
-// of each page.
-var runs = []struct {
+// run is a list of pages whose commands are typed one after the other on the same machines. The service answers at the
+// end of each page.
+type run struct {
 	name  string
 	nodes int
 	// needs is a file of this machine without which the run is skipped; files are put on n1 before it, and what an old
@@ -29,7 +29,9 @@ var runs = []struct {
 	files map[string]string
 	left  []string
 	pages []string
-}{
+}
+
+var runs = []run{
 	{"three nodes", 3, "", nil, nil, []string{"README.md", "docs/timeouts.md", "docs/monitoring.md", "docs/fencing.md", "docs/compatibility.md",
 		"docs/security.md", "docs/upgrade.md", "docs/recovery.md"}},
 	{"two nodes", 2, "/usr/lib/ocf/resource.d/heartbeat/anything", map[string]string{
@@ -43,7 +45,21 @@ var runs = []struct {
 // agent is what an agent of a resource gets, whose name follows.
 const agent = "export OCF_ROOT=/usr/lib/ocf; OCF_RESOURCE_INSTANCE="
 
+func TestREADME_EveryStepWorks(t *testing.T) {
+	t.Parallel()
+	followPages(t, run{nodes: 3, pages: []string{"README.md"}})
+}
+
 func TestPages_EveryStepWorks(t *testing.T) {
+	for _, r := range runs {
+		t.Run(r.name, func(t *testing.T) {
+			t.Parallel()
+			followPages(t, r)
+		})
+	}
+}
+
+func followPages(t *testing.T, r run) {
 	if why := room.Missing(); why != "" {
 		t.Skipf("no lab on this machine: %s", why)
 	}
@@ -51,39 +67,34 @@ func TestPages_EveryStepWorks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range runs {
-		t.Run(r.name, func(t *testing.T) {
-			t.Parallel()
-			if _, err := os.Stat(r.needs); r.needs != "" && err != nil {
-				t.Skipf("%s is not installed", r.needs)
-			}
-			c := lab.Start(t, lab.Options{Nodes: r.nodes, Software: software})
-			if err := c.PowerOnAll(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			d := desk{t: t, c: c, net: strings.TrimSuffix(c.Node("n1").Addr(0).String(), "1")}
-			for from, to := range r.files {
-				raw, err := os.ReadFile(from)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := c.Node("n1").WriteFile(to, []byte(d.here(string(raw))), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			for _, start := range r.left {
-				if err := d.command("n1# " + start); err != nil {
-					t.Fatal(err)
-				}
-			}
-			left := d.server()
-			for i, page := range r.pages {
-				d.follow(page)
-				if now := d.server(); i == 0 && left != 0 && now != left {
-					t.Errorf("%s: the service on n1 has process %d and not %d any more: it did not keep running", page, now, left)
-				}
-			}
-		})
+	if _, err := os.Stat(r.needs); r.needs != "" && err != nil {
+		t.Skipf("%s is not installed", r.needs)
+	}
+	c := lab.Start(t, lab.Options{Nodes: r.nodes, Software: software})
+	if err := c.PowerOnAll(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	d := desk{t: t, c: c, net: strings.TrimSuffix(c.Node("n1").Addr(0).String(), "1")}
+	for from, to := range r.files {
+		raw, err := os.ReadFile(from)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Node("n1").WriteFile(to, []byte(d.here(string(raw))), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, start := range r.left {
+		if err := d.command("n1# " + start); err != nil {
+			t.Fatal(err)
+		}
+	}
+	left := d.server()
+	for i, page := range r.pages {
+		d.follow(page)
+		if now := d.server(); i == 0 && left != 0 && now != left {
+			t.Errorf("%s: the service on n1 has process %d and not %d any more: it did not keep running", page, now, left)
+		}
 	}
 }
 

@@ -89,7 +89,7 @@ func build(dir string) (err error) {
 func needMachines(t *testing.T) {
 	t.Helper()
 	if os.Getenv(enabled) == "" {
-		t.Skip("virtual machines take minutes: `make vm` runs this test, with " + enabled + "=1")
+		t.Skip("part of make vm, which sets " + enabled + "=1")
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tools/cibtext"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 )
@@ -133,6 +134,7 @@ func files(t *testing.T) string {
 
 // A table of what people and programs do with these commands, each run with the real one and with ours.
 func TestCommands_DoWhatTheRealOnesDo(t *testing.T) {
+	testtier.Full(t)
 	for _, name := range []string{"cibadmin", "crm_diff", "crm_shadow"} {
 		if realCommand(name) == "" {
 			t.Skipf("%s is not installed", name)

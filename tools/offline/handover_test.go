@@ -6,14 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
 )
 
 // Where a command needs the cluster, or a CIB in its place, the program beside this one does it, and nobody sees the difference.
 func TestHandOver_DoesWhatNeedsACIB(t *testing.T) {
 	dir := t.TempDir()
-	build := exec.Command("go", "build", "-o", dir+"/", "../../cmd/holdfast-offline", "../../cmd/holdfast-tools")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Compile(dir+"/", "../../cmd/holdfast-offline", "../../cmd/holdfast-tools"); err != nil {
+		t.Fatal(err)
 	}
 	for _, name := range []string{"crm_shadow", "pacemakerd", "corosync"} {
 		if err := os.Symlink("holdfast-offline", filepath.Join(dir, name)); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/blockdev"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 )
@@ -31,6 +32,7 @@ const debian = "/usr/sbin/sbd"
 // theirs runs Debian's sbd.
 func theirs(t *testing.T, vars map[string]string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
+	testtier.Full(t)
 	if _, err := os.Stat(debian); err != nil {
 		t.Skip("Debian's sbd is not installed")
 	}
@@ -54,6 +56,7 @@ var uuid = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`)
 
 // The same calls on two equal devices must print the same and end the same; ours may say more on stderr.
 func TestCommand_SaysWhatDebiansSays(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	ourDisk, theirDisk := blockdev.New(t, 1<<20, 0), blockdev.New(t, 1<<20, 0)
 	plain := func(s, path string) string { return uuid.ReplaceAllString(strings.ReplaceAll(s, path, "DISK"), "UUID") }

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/testbuild"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/blockdev"
 )
 
@@ -24,9 +26,8 @@ import (
 func program(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	cmd := exec.Command("go", "build", "-o", dir+"/holdfast-tools", "github.com/holdfast-ha/holdfast/cmd/holdfast-tools")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := testbuild.Compile(dir+"/holdfast-tools", "github.com/holdfast-ha/holdfast/cmd/holdfast-tools"); err != nil {
+		t.Fatal(err)
 	}
 	if err := os.Symlink("holdfast-tools", dir+"/sbd"); err != nil {
 		t.Fatal(err)
@@ -94,6 +95,7 @@ func gone(t *testing.T, pid int) {
 }
 
 func TestWatch_LauncherPidFileAndDebiansMessages(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	sbd, loop := program(t), blockdev.New(t, 1<<20, 0)
 	run := func(prog string, args ...string) string {

@@ -17,12 +17,14 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/bmc"
 )
 
 // simulator starts Debian's ipmi_sim; its machine is on while a file exists.
 func simulator(t *testing.T) (*net.UDPAddr, string) {
 	t.Helper()
+	testtier.Full(t)
 	if _, err := exec.LookPath("ipmi_sim"); err != nil {
 		t.Skip("ipmi_sim (package openipmi) is not installed")
 	}

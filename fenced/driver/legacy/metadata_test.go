@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 const plain = `<?xml version="1.0" ?><resource-agent name="fence_t"><parameters><parameter name="plug"/></parameters>
@@ -83,9 +84,10 @@ func TestLearn_AsksOnceForEachProgram(t *testing.T) {
 
 // Every agent that the distribution has installed is understood, all but the one that has no metadata.
 func TestLearn_UnderstandsInstalledAgents(t *testing.T) {
+	testtier.Full(t)
 	agents, _ := filepath.Glob("/usr/sbin/fence_*")
-	if len(agents) == 0 || testing.Short() {
-		t.Skip("no fence agents in /usr/sbin, or -short")
+	if len(agents) == 0 {
+		t.Skip("no fence agents in /usr/sbin")
 	}
 	d := startIn(t, Config{Dirs: []string{"/usr/sbin"}})
 	var mu sync.Mutex

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/driver/catalogue"
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/bmc"
 )
 
@@ -158,6 +159,7 @@ func TestCertificates_PinnedSignedOrNotTrusted(t *testing.T) {
 
 // fence_redfish and the driver have to agree on the state after every step that one of them makes.
 func TestInterop_FenceRedfishAgreesAtEveryStep(t *testing.T) {
+	testtier.Full(t)
 	const program = "/usr/sbin/fence_redfish"
 	if _, err := os.Stat(program); err != nil {
 		t.Skip("fence_redfish is not installed")

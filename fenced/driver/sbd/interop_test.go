@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/sbd/sbddisk"
 	"github.com/holdfast-ha/holdfast/sbd/sbdformat"
 	"github.com/holdfast-ha/holdfast/tests/blockdev"
@@ -21,6 +22,7 @@ import (
 // debian runs a program of Debian's sbd with input, and returns its exit code and output.
 func debian(t *testing.T, input, program string, args ...string) (int, string) {
 	t.Helper()
+	testtier.Full(t)
 	if _, err := os.Stat(program); err != nil {
 		t.Skipf("%s is not installed", program)
 	}

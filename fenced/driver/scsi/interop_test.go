@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/fenced/driver/catalogue"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 // disk is what fence_scsi is given for sg_persist: a disk whose keys and reservation are files.
@@ -38,6 +39,7 @@ esac
 // fence_scsi and the driver have to mean the same node by the same key: both may use one disk. It runs in mount
 // namespaces of its own, because it writes below /var/run.
 func TestInterop_FenceSCSIComputesTheSameKeys(t *testing.T) {
+	testtier.Full(t)
 	if _, err := os.Stat("/usr/sbin/fence_scsi"); err != nil {
 		t.Skip("fence_scsi is not installed")
 	}

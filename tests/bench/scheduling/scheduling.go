@@ -4,16 +4,13 @@ package scheduling
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/testcorpus"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/tools/simulate"
 )
@@ -28,8 +25,8 @@ type Measurement func(name, unit string, value float64)
 type Bench struct {
 	// Ours and Peer are crm_simulate of both; Peer is "" when it is not installed.
 	Ours, Peer string
-	// Cases is the folder with Pacemaker's cases; "" when it is not here.
-	Cases string
+	// Cases are the input files of Pacemaker's cases, if they are available.
+	Cases []string
 	// Scratch is a folder for files.
 	Scratch string
 	// Add and AddPeer take what was measured, Say a line for people.
@@ -39,7 +36,7 @@ type Bench struct {
 
 // Run measures everything.
 func (b *Bench) Run(ctx context.Context) error {
-	if b.Cases == "" {
+	if len(b.Cases) == 0 {
 		b.Say("Pacemaker's cases are not here: only growth is measured")
 	} else {
 		if err := b.processes(ctx); err != nil {
@@ -52,30 +49,11 @@ func (b *Bench) Run(ctx context.Context) error {
 	return b.growth(ctx)
 }
 
-// inputs are the cases, with the arguments that some of them need.
-func (b *Bench) inputs() (files []string, extra map[string][]string, err error) {
-	files, err = filepath.Glob(filepath.Join(b.Cases, "xml", "*.xml"))
-	if err != nil {
-		return nil, nil, err
-	}
-	raw, err := os.ReadFile(filepath.Join(b.Cases, "args.json"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return files, nil, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(raw, &extra)
-	}
-	return files, extra, err
-}
-
 // processes measures whole processes, ours and the peer's in turn.
 func (b *Bench) processes(ctx context.Context) error {
-	files, extra, err := b.inputs()
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
-		args := append([]string{"-x", f, "-S"}, extra[strings.TrimSuffix(filepath.Base(f), ".xml")]...)
+	for _, f := range b.Cases {
+		name := strings.TrimSuffix(filepath.Base(f), ".xml")
+		args := append([]string{"-x", f, "-S"}, testcorpus.SimulateArgs(name)...)
 		var ours, peer []float64
 		for range repeats {
 			ms, err := run(ctx, b.Ours, args...)
@@ -101,11 +79,7 @@ func (b *Bench) processes(ctx context.Context) error {
 
 // alone measures the scheduler without reading, writing and simulating.
 func (b *Bench) alone(ctx context.Context) error {
-	files, _, err := b.inputs()
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
+	for _, f := range b.Cases {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

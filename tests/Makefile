@@ -1,0 +1,92 @@
+# The long-running tests and benchmarks. The Makefile at the root includes this file; `make help-long` lists it.
+ifndef SUITE
+# Called in this directory: the recipes run from the root.
+.DEFAULT_GOAL := help-long
+.PHONY: $(MAKECMDGOALS) help-long
+$(sort $(MAKECMDGOALS) help-long):
+	@$(MAKE) --no-print-directory -C .. $@
+else
+
+FUZZTIME ?= 20s
+SIMFUZZ  ?= 2000
+SEED     ?= 1
+RUNS     ?= 50
+
+.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt upgrade vm
+
+lab: deps ## only the tests with real clusters
+	$(SUITE) lab -race ./tests/lab/... ./tests/demo ./tests/bench
+
+fuzz: ## every fuzz target for FUZZTIME
+	@for pkg in $$(grep -rl '^func Fuzz' --include='*_test.go' . | xargs -n1 dirname | sort -u); do \
+	  for f in $$(grep -ho '^func Fuzz[A-Za-z0-9_]*' $$pkg/*_test.go | sed 's/func //'); do \
+	    echo "== $$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x $$pkg || exit 1; done; done
+
+simfuzz: ## the scheduler beside an installed crm_simulate on SIMFUZZ random clusters and as many changed cases, from seed SEED
+	HOLDFAST_FUZZ=$(SIMFUZZ) HOLDFAST_FUZZ_SEED=$(SEED) $(SUITE) -v simfuzz -timeout 180m -run AreAnsweredAlike ./tests/peers/simfuzz
+
+bench: ## figures as JSON lines, beside real Pacemaker where it is there; BENCH=name for one; BENCH=databases compares replicated databases, with RUNS=5 failures of each
+	@tests/deps.sh bench
+	@BENCH="$(BENCH)" $(GO) run ./tests/bench
+
+stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRESS_LOADS, STRESS_CLASSES, STRESS_FAILURES, STRESS_NICE
+	@tests/deps.sh bench
+	@$(GO) run ./tests/bench stress
+
+histories: ## 10,000 simulated membership histories, and loss for an hour at each rate
+	SIMNET_RUNS=$${SIMNET_RUNS:-10000} SIMNET_LOSS=$${SIMNET_LOSS:-1h} $(SUITE) -v histories -timeout 5h -run 'TestHistories|TestLoss' ./tests/simnet
+
+replicas: ## 20,000 simulated histories of replicated services, from number FIRST on: no acknowledged write is lost
+	HOLDFAST_FIRST=$(FIRST) HOLDFAST_HISTORIES=$${HOLDFAST_HISTORIES:-20000} $(SUITE) -v replicas -timeout 2h -run TestHistories ./resource-agents/arbitration
+
+simulate: SEEDS ?= 20000
+simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on; SEED=n shows one of them, with EVENTS=1,2 only these of its faults, with INPUTS=folder what its schedulers get
+	SIMULATE_SEEDS=$(SEEDS) SIMULATE_FIRST=$(FIRST) SIMULATE_SEED=$(if $(filter command,$(origin SEED)),$(SEED)) SIMULATE_EVENTS=$(EVENTS) SIMULATE_INPUTS=$(abspath $(INPUTS)) $(SUITE) -v simulate -timeout 24h -run 'TestHistories$$' ./tests/cluster
+
+planted: ## mistakes that are planted in simulated clusters, and by which seed each one is found
+	SIMULATE_PLANTED=1 $(SUITE) -v planted -timeout 4h -run 'TestPlanted$$' ./tests/cluster
+
+soak: DAYS ?= 24
+soak: MINUTES ?= 120
+soak: deps ## nothing grows in DAYS=24 simulated days of changes and faults, nor in MINUTES=120 of real daemons
+	SIMULATE_DAYS=$(DAYS) $(SUITE) -v soak -timeout 24h -run TestSoak ./tests/cluster
+	HOLDFAST_SOAK=$(MINUTES) $(SUITE) -v soak -timeout 48h -run TestSoak ./tests/chaos
+
+chaos: deps build ## 50 link cuts of two nodes with each kind of fence device, slow ones too, 50 kills -9 of daemons under load, RUNS=n; with MINUTES=60 random faults for that long while clients write, SEED=n
+	$(if $(MINUTES),HOLDFAST_MINUTES=$(MINUTES) $(if $(filter command,$(origin SEED)),HOLDFAST_SEED=$(SEED)) $(SUITE) -v chaos -race -timeout 48h ./tests/chaos,\
+	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v chaos -race -timeout 4h ./tests/failover)
+
+databases: RUNS = 30
+databases: deps ## RUNS random faults of a real PostgreSQL under writers, from power cuts to hung disks: no acknowledged write is lost
+	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v databases -race -timeout 4h ./tests/databases
+
+qnetd: RUNS = 20
+qnetd: deps build ## two nodes and a quorum device server, every fault RUNS times, with Debian's server and ours
+	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v qnetd -race -timeout 60m ./tests/qnetd
+
+watch: deps build ## what is seen, told apart and throttled on starved nodes, the last beside Pacemaker; RUNS=n, LOAD=5m
+	HOLDFAST_RUNS=$(or $(RUNS),20) HOLDFAST_LOAD=$(or $(LOAD),5m) $(SUITE) -v watch -timeout 60m ./tests/observe
+	BENCH_LOAD=$(or $(LOAD),5m) $(GO) run ./tests/bench overload
+
+live: RUNS = 20
+live: deps build ## the same random steps of an administrator on a Pacemaker cluster and on ours, RUNS=n sequences from seed SEED; each difference with the fewest steps
+	HOLDFAST_LIVE=$(RUNS) HOLDFAST_LIVE_SEED=$(SEED) HOLDFAST_LIVE_SHRINK=3600 $(SUITE) -v live -timeout 48h ./tests/peers/live
+
+peers: ## the drop-in commands beside Pacemaker's own, and under pcs and crmsh, every case
+	@tests/deps.sh all
+	HOLDFAST_PEERS=all $(SUITE) peers -race -timeout 30m ./tests/peers/... ./tests/clients
+
+adopt: RUNS = 20
+adopt: deps ## clusters of two and three nodes change from Pacemaker to Holdfast and back RUNS times under a client, and with a fault in each step
+	@tests/deps.sh adopt
+	HOLDFAST_ADOPT=1 HOLDFAST_RUNS=$(RUNS) $(SUITE) -v adopt -race -timeout 12h ./tests/adopt
+
+upgrade: deps ## clusters of commits a84c57c and 0de2ac97 are upgraded, stopped and node by node, and work with both versions
+	HOLDFAST_UPGRADE=1 $(SUITE) -v upgrade -race -timeout 60m ./tests/upgrade
+
+vm: ## watchdogs, IPMI, reservations, volume groups, the package, systemd and bad networks on virtual machines with Debian's kernel, by qemu; IDLE=5m and LOAD=5m without a reset, LOSS=1m in each network, CUTS=2 of the link with reservations, REBOOTS=2 of an installed node
+	@tests/deps.sh vm
+	@$(MAKE) -s packages ARCHS=amd64 FORMATS=deb
+	HOLDFAST_VM=1 HOLDFAST_VM_REBOOTS=$(REBOOTS) HOLDFAST_VM_CUTS=$(CUTS) HOLDFAST_VM_IDLE=$(IDLE) HOLDFAST_VM_LOAD=$(LOAD) HOLDFAST_VM_LOSS=$(LOSS) $(SUITE) $(STRICT) -v vm -race -timeout 60m -parallel 3 ./tests/vm
+
+endif
