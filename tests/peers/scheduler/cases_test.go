@@ -2,14 +2,10 @@ package scheduler
 
 import (
 	"bytes"
-	"encoding/json"
-	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,77 +17,26 @@ import (
 	"github.com/holdfast-ha/holdfast/tools/simulate"
 )
 
-// ratchet is the file with the counts that may only rise.
-const ratchet = "testdata/ratchet.json"
-
-var update = flag.Bool("update", false, "raise the counts of the ratchet to what is reached")
-
 // present is what the clock shows to the cases that do not say when they were recorded.
 var present = time.Date(2026, 11, 22, 0, 0, 0, 0, time.UTC)
-
-// counts are how many cases there are, how many pass, and how many are equal to the letter.
-type counts struct{ Total, Passed, Exact int }
 
 func TestCases_AreDecidedAsPacemakerDoes(t *testing.T) {
 	inputs := testcorpus.Scheduler.Require(t)
 	old := readSuperseded(t)
-	var mu sync.Mutex
-	var reached counts
-	var differ []string
-	t.Run("case", func(t *testing.T) {
-		for _, input := range inputs {
-			name := strings.TrimSuffix(filepath.Base(input), ".xml")
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				got, want := ask(t, input, testcorpus.SimulateArgs(name)), recorded(t, name)
-				j := judge(got, want)
-				if cause := old[name]; cause != "" {
-					checkSuperseded(t, cause, j, got, want)
-					return
-				}
-				mu.Lock()
-				defer mu.Unlock()
-				reached.Total++
-				if j.passed() {
-					reached.Passed++
-				} else {
-					differ = append(differ, fmt.Sprintf("%s: %s differ%s", name, strings.Join(j.failed(), ", "), difference(j, got, want)))
-				}
-				if j.exact {
-					reached.Exact++
-				}
-			})
-		}
-	})
-	if !t.Failed() && reached.Total == len(inputs)-len(old) {
-		compareCounts(t, reached, differ)
-	}
-}
-
-// compareCounts lets the counts only rise.
-func compareCounts(t *testing.T, reached counts, differ []string) {
-	t.Helper()
-	t.Logf("%d/%d passed, %d exact", reached.Passed, reached.Total, reached.Exact)
-	var kept counts
-	if err := json.Unmarshal([]byte(read(t, ratchet)), &kept); err != nil {
-		t.Fatalf("%s: %v", ratchet, err)
-	}
-	if reached.Passed < kept.Passed || reached.Exact < kept.Exact {
-		t.Errorf("%d cases pass and %d are exact; it has been %d and %d\n%s", reached.Passed, reached.Exact, kept.Passed, kept.Exact, strings.Join(differ, "\n"))
-	}
-	if reached.Passed <= kept.Passed && reached.Exact <= kept.Exact {
-		return
-	}
-	if !*update {
-		t.Errorf("%+v is better than %+v in %s: run with -update so that it stays so", reached, kept, ratchet)
-		return
-	}
-	raw, err := json.Marshal(reached)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(ratchet, append(raw, '\n'), 0o644); err != nil {
-		t.Fatal(err)
+	for _, input := range inputs {
+		name := strings.TrimSuffix(filepath.Base(input), ".xml")
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			got, want := ask(t, input, testcorpus.SimulateArgs(name)), recorded(t, name)
+			switch j := judge(got, want); {
+			case old[name] != "":
+				checkSuperseded(t, old[name], j, got, want)
+			case !j.passed():
+				t.Errorf("%s differ%s", strings.Join(j.failed(), ", "), difference(j, got, want))
+			case !j.exact:
+				t.Error("the answer is equivalent, but not identical")
+			}
+		})
 	}
 }
 
