@@ -8,6 +8,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/holdfast-ha/holdfast/tools/attr"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 	"github.com/holdfast-ha/holdfast/tools/offline"
 )
@@ -24,7 +25,7 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	commands := map[string]func(){}
-	for _, c := range tested {
+	for _, c := range slices.Concat(tested, attr.Commands(nil)) { // one script changes a copy with crm_attribute
 		commands[c.Name] = func() { os.Exit(c.Run(context.Background(), cli.OSEnv())) }
 	}
 	testscript.Main(m, commands)

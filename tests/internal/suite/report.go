@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -138,16 +139,26 @@ func (r *report) replay(output []string) {
 	}
 }
 
+// continuationIndent begins each line of a message after the first.
+const continuationIndent = "        "
+
 var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 
-// findSkipMessage returns the first line of the last message that a test logged.
+// findSkipMessage returns the last message that a test logged. It prefers a message of one line, because cleanup
+// functions may log transcripts after the skip.
 func findSkipMessage(output []string) string {
-	for _, line := range slices.Backward(output) {
-		if m := logLine.FindStringSubmatch(line); m != nil && m[1] != "" {
+	found := ""
+	for i, line := range slices.Backward(output) {
+		m := logLine.FindStringSubmatch(line)
+		if m == nil || m[1] == "" {
+			continue
+		}
+		if i+1 == len(output) || !strings.HasPrefix(output[i+1], continuationIndent) {
 			return m[1]
 		}
+		found = cmp.Or(found, m[1])
 	}
-	return "no reason given"
+	return cmp.Or(found, "no reason given")
 }
 
 // requireRun records a failure for each test that did not run. "go test -run" passes when a name matches nothing.

@@ -32,7 +32,11 @@ func runFixture(t *testing.T, tests string, required []testID, allowed allowlist
 func TestReport_CountsWhatGoTestDid(t *testing.T) {
 	const (
 		passes = "func TestPass(t *testing.T) { t.Log(\"chatter\") }\n"
-		skips  = "func TestSkip(t *testing.T) { t.Log(\"first\"); t.Skip(\"pcs is not installed\") }\n"
+		skips  = `func TestSkip(t *testing.T) {
+			t.Log("first")
+			defer t.Log("a transcript\nof two lines")
+			t.Skip("pcs is not installed")
+		}`
 	)
 	listed := allowlist{{Message: "pcs is not", Packages: []string{"p"}}}
 	for _, c := range []struct {
