@@ -104,8 +104,10 @@ func (s *superseded) keepColocation(e *cibxml.Element) bool {
 	if e.Get("score") != "INFINITY" || e.Get("rsc-role") != "" || e.Get("with-rsc-role") != "" {
 		return false
 	}
-	if slices.ContainsFunc(pair, func(id string) bool { return s.colocated[id] || !slices.Contains(s.primitives, id) }) {
-		return false
+	for _, id := range pair {
+		if s.colocated[id] || !slices.Contains(s.primitives, id) {
+			return false
+		}
 	}
 	s.colocated[pair[0]], s.colocated[pair[1]] = true, true
 	return true
