@@ -93,7 +93,8 @@ func validChar(r rune) bool {
 }
 
 // escapeExact writes an attribute value so that parsing it gives the same value again. Apostrophes need no
-// escape between double quotes.
+// escape between double quotes. XML cannot represent control characters and invalid UTF-8, which agents' output may
+// contain. Their bytes are written as a backslash and three octal digits, so that the document stays readable.
 func escapeExact(b *strings.Builder, s string, apostrophes bool) {
 	last := 0
 	for i := 0; i < len(s); i++ {
@@ -119,7 +120,14 @@ func escapeExact(b *strings.Builder, s string, apostrophes bool) {
 		case '\r':
 			rep = "&#13;"
 		default:
-			continue
+			if c := s[i]; c >= 0x20 && c < utf8.RuneSelf {
+				continue
+			}
+			if r, size := utf8.DecodeRuneInString(s[i:]); size > 1 && validChar(r) {
+				i += size - 1
+				continue
+			}
+			rep = string(appendOctal(nil, s[i]))
 		}
 		b.WriteString(s[last:i])
 		b.WriteString(rep)
@@ -127,6 +135,8 @@ func escapeExact(b *strings.Builder, s string, apostrophes bool) {
 	}
 	b.WriteString(s[last:])
 }
+
+func appendOctal(b []byte, c byte) []byte { return append(b, '\\', '0'+c>>6, '0'+c>>3&7, '0'+c&7) }
 
 // AppendPacemaker appends an attribute value as Pacemaker 2.1 writes it, including that it cannot be read
 // back: a line feed becomes backslash-n, and from the first multi-byte character on nothing is escaped.
@@ -161,7 +171,7 @@ func AppendPacemaker(b []byte, s string) []byte {
 		case '\r':
 			b = append(b, `\r`...)
 		default:
-			b = append(b, '\\', '0'+c>>6, '0'+c>>3&7, '0'+c&7)
+			b = appendOctal(b, c)
 		}
 	}
 	return append(b, s[plain:]...)
