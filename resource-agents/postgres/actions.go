@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -332,7 +333,9 @@ func (x *instance) attend(ctx context.Context) error {
 		x.date(ctx, m, all)
 		return x.tend(ctx, f, m, all)
 	}
-	if err := x.keepRule(ctx, c, f, withMember(all, m)); err != nil {
+	if err := x.keepRule(ctx, c, f, withMember(all, m)); errors.Is(err, errNotApplied) {
+		healthy = ocf.Errorf(ocf.DegradedPromoted, "%v", err)
+	} else if err != nil {
 		x.call.Logf("%v", err)
 	}
 	x.remember(ctx, c, all)

@@ -38,6 +38,14 @@ func (x postgreSQL) signalStandby() error {
 
 func (x postgreSQL) start(ctx context.Context) error { return x.serve(ctx, "", "") }
 
+// noRecoveryTarget overrides what a point-in-time restore has left in the configuration. A primary ignores these
+// settings, but the agent starts every server as a standby. That would stop replaying at the old target, keep
+// confirming commits, and discard them when it is promoted.
+var noRecoveryTarget = []string{
+	"-c", "recovery_target=", "-c", "recovery_target_name=", "-c", "recovery_target_time=",
+	"-c", "recovery_target_xid=", "-c", "recovery_target_lsn=", "-c", "recovery_target_timeline=latest",
+}
+
 // serve starts the server as a replica that receives from a source, or from nobody, and waits until it answers.
 func (x postgreSQL) serve(ctx context.Context, source, slot string) error {
 	if err := x.signalStandby(); err != nil {
@@ -52,6 +60,7 @@ func (x postgreSQL) serve(ctx context.Context, source, slot string) error {
 		}
 	}
 	args := []string{"-D", x.data, "-p", x.call.Text("port"), "-c", "hot_standby=on"}
+	args = append(args, noRecoveryTarget...)
 	if x.major() >= 17 { // that is how the agent says from whom to receive, and for whom commits wait
 		args = append(args, "-c", "allow_alter_system=on")
 	}

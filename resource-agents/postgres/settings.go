@@ -100,7 +100,7 @@ func slot(node string) string {
 	return name
 }
 
-// set changes settings of the running server. They outlast it.
+// set changes settings of the running server, and returns when the server reports them. They outlast it.
 func (x postgreSQL) set(ctx context.Context, pairs ...string) error {
 	var list []string
 	for i := 0; i < len(pairs); i += 2 {
@@ -108,6 +108,11 @@ func (x postgreSQL) set(ctx context.Context, pairs ...string) error {
 	}
 	if _, err := x.sql(ctx, append(list, "select pg_reload_conf()")...); err != nil {
 		return fmt.Errorf("change settings: %w", err)
+	}
+	for i := 0; i < len(pairs); i += 2 {
+		if err := x.awaitSetting(ctx, pairs[i], pairs[i+1]); err != nil {
+			return err
+		}
 	}
 	return nil
 }
