@@ -209,7 +209,6 @@ func (r *raft) judge(b ballot) vote {
 // lead begins a term with an entry of its own, because only entries of its term show a leader what is committed.
 func (r *raft) lead() {
 	r.leads, r.leader = true, r.n.name
-	r.known.follow(r.n.name, r.n.crm.listView())
 	r.has, r.busy, r.seen = make(map[string]int), make(map[string]bool), make(map[string]time.Time)
 	for _, v := range r.disk.servers().all() {
 		r.seen[v] = r.n.c.now()
@@ -217,6 +216,7 @@ func (r *raft) lead() {
 	if r.abdicates() {
 		return
 	}
+	r.known.follow(r.n.name, r.n.crm.listView())
 	r.n.c.note("%s leads the log in term %d", r.n.name, r.disk.term)
 	r.n.c.elected(r)
 	r.opened = r.write(content.SetEpoch{Epoch: max(1, r.disk.content().Epoch)}, r.disk.servers())
