@@ -43,15 +43,21 @@ func startStack(ctx context.Context, s *session.Session, limit time.Duration) er
 	if missing := setup.Missing(s); missing != "" {
 		s.Warn("%s", missing)
 	}
+	launched := false
 	if bySystemd(s) {
 		if err := systemctl(ctx, append([]string{"start", "--no-block", unit}, daemonUnits...)...); err != nil {
 			return err
 		}
-	} else if err := background(s); err != nil {
-		return err
+		launched = true
 	}
-	var last error
+	var last, launchErr error
 	ok := session.Until(ctx, limit, func() bool {
+		// A supervisor that is still shutting down holds the lock, and a new one would exit at once.
+		if !launched && supervisorPID(s) == 0 {
+			if launched, launchErr = true, background(s); launchErr != nil {
+				return true
+			}
+		}
 		if _, last = corosyncStatus(ctx, s); last == nil {
 			_, last = crmStatus(ctx, s)
 		}
@@ -60,7 +66,7 @@ func startStack(ctx context.Context, s *session.Session, limit time.Duration) er
 	if !ok {
 		return session.Fail(api.CodeTimeout, "the stack does not answer after %s: %v\nSee its log: %s", limit, last, logHint(s))
 	}
-	return nil
+	return launchErr
 }
 
 func logHint(s *session.Session) string {

@@ -118,7 +118,12 @@ func testStoredState(t *testing.T, baseline string) {
 		nodes int
 		stop  func(w *world)
 	}{
-		{"three nodes, stopped", 3, func(w *world) { w.sh(w.Node("n1"), "hcs cluster stop --all --yes") }},
+		{"three nodes, stopped", 3, func(w *world) {
+			w.sh(w.Node("n1"), "hcs cluster stop --all --yes") // it waits only for its own node
+			for _, n := range w.Nodes() {
+				w.sh(n, "flock --timeout 60 /run/holdfast/node.lock true")
+			}
+		}},
 		{"two nodes, power cut", 2, func(w *world) {
 			for _, n := range w.Nodes() {
 				w.Must(n.PowerOff())
