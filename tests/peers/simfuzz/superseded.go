@@ -22,7 +22,10 @@ func withoutSuperseded(in Input) Input {
 	for p := range in.Doc.Child("configuration").Child("resources").Tags("primitive") {
 		s.primitives = append(s.primitives, p.ID())
 	}
-	in = in.with(s.prune(in.Doc.Clone()))
+	in = in.with(pruneDanglingConstraints(s.prune(in.Doc.Clone())))
+	if i := slices.Index(in.Args, "-a"); i >= 0 && len(s.bundled) > 0 {
+		in = in.without(i) // it shows the order of a bundle's idle instances
+	}
 	for i := 0; i+1 < len(in.Args); {
 		if s.isInjection(in.Args[i], in.Args[i+1]) {
 			in = in.without(i).without(i)
@@ -122,10 +125,29 @@ func (s *superseded) isMember(name string) bool {
 }
 
 // isInjection reports whether an option of crm_simulate injects history or a fail count that is pruned, or a
-// failed start or stop, which counts as INFINITY.
+// failed start or stop, which counts as INFINITY. An injected demotion has a made-up digest, which only Holdfast
+// compares: see "parameters changed during a demotion" in docs/compatibility.md.
 func (s *superseded) isInjection(option, operation string) bool {
-	fatal := strings.Contains(operation, "_start_0@") || strings.Contains(operation, "_stop_0@")
-	return (option == "-i" || option == "-F") && (fatal || s.old || s.isMember(operation))
+	return (option == "-i" || option == "-F") && (s.old || s.isMember(operation) || injectedTask.MatchString(operation))
+}
+
+var injectedTask = regexp.MustCompile(`_(start|stop|demote)_0@`)
+
+// pruneDanglingConstraints removes the constraints that refer to a set or a rule of a pruned one.
+func pruneDanglingConstraints(doc *cibxml.Element) *cibxml.Element {
+	constraints := doc.Child("configuration").Child("constraints")
+	dangles := func(e *cibxml.Element) bool {
+		id := e.Get("id-ref")
+		return id != "" && !hasDescendant(doc, func(target *cibxml.Element) bool { return target.ID() == id })
+	}
+	for constraints != nil {
+		i := slices.IndexFunc(constraints.Children, func(c *cibxml.Element) bool { return hasDescendant(c, dangles) })
+		if i < 0 {
+			break
+		}
+		constraints.Children = slices.Delete(constraints.Children, i, i+1)
+	}
+	return doc
 }
 
 func hasDescendant(e *cibxml.Element, match func(*cibxml.Element) bool) bool {
