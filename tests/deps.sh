@@ -121,6 +121,7 @@ if [ "$what" = vm ]; then
 	need fuser psmisc
 	need mmdebstrap mmdebstrap
 	need /usr/sbin/sbd sbd
+	need /usr/sbin/fence_scsi fence-agents
 fi
 
 updated=

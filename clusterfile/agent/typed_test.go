@@ -26,8 +26,8 @@ func standIn(words string) *metadata.Agent {
 
 func TestCheckTyped_NamesTheParameterOfATypo(t *testing.T) {
 	raw, err := os.ReadFile("testdata/typos.txt")
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || len(raw) == 0 {
+		t.Fatal("no typos in testdata", err)
 	}
 	pair := func(word string) (name, value string) {
 		name, value, _ = strings.Cut(word, "=")

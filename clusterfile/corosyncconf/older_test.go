@@ -113,10 +113,17 @@ func TestConvert_KnowsTheSectionsOfCorosync1(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	services := 0
 	for _, o := range r.Options {
+		if strings.HasPrefix(o.Key, "service") {
+			services++
+		}
 		if o.Fate == Unknown || strings.HasPrefix(o.Key, "service") && o.Why == "" {
 			t.Errorf("%+v", o)
 		}
+	}
+	if services == 0 {
+		t.Errorf("the section service is not reported: %+v", r.Options)
 	}
 }
 

@@ -77,9 +77,13 @@ func TestEntries_NodesKeepTheirNumberWhenAnotherIsRemoved(t *testing.T) {
 }
 
 func TestStats_ShowLinks(t *testing.T) {
+	got := map[string]string{}
 	for _, e := range Stats(state(t), 7) {
-		if e.Key == "stats.knet.node2.link0.latency_ave" && e.Value != "290" || e.Key == "stats.schedmiss.worst" && e.Value != "7" {
-			t.Errorf("%+v", e)
+		got[e.Key] = e.Value
+	}
+	for key, want := range map[string]string{"stats.knet.node2.link0.latency_ave": "290", "stats.schedmiss.worst": "7"} {
+		if got[key] != want {
+			t.Errorf("%s is %q, want %q", key, got[key], want)
 		}
 	}
 }

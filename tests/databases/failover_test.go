@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
@@ -31,11 +32,11 @@ func order(t *testing.T, rounds int) (list []fault) {
 	some := slices.Clone(faults)
 	only := os.Getenv("HOLDFAST_FAULT")
 	if err := lab.Volumes(); err != nil {
-		t.Logf("no fault of a disk is tried: %v", err)
+		testtier.SkipPart(t, "disk faults", "no volumes in the lab: "+err.Error())
 		some = slices.DeleteFunc(some, fault.ofDisk)
 	}
 	if faketime() == "" {
-		t.Log("no clock jumps: apt-get install libfaketime")
+		testtier.SkipPart(t, "clock jumps", "libfaketime is not installed")
 		some = slices.DeleteFunc(some, fault.ofClock)
 	}
 	some = slices.DeleteFunc(some, func(f fault) bool { return only != "" && f.name != only })

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/room"
@@ -75,6 +76,8 @@ func TestMetrics_TakeTheExportersPlaceAndFitRulesAndDashboard(t *testing.T) {
 			if out, err := cmd.CombinedOutput(); err != nil && cmd.ProcessState.ExitCode() != 3 { // 3 is lint
 				t.Errorf("port %d: %v\n%s", port, err, out)
 			}
+		} else {
+			testtier.SkipPart(t, "promtool", "promtool is not installed")
 		}
 	}
 	for _, want := range []string{

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/vm/machine"
 	"github.com/holdfast-ha/holdfast/tests/vm/order"
 )
@@ -58,7 +59,7 @@ esac
 func newPeerFencer(t *testing.T, m *machine.Machine, disk, stand string) *peerFencer {
 	t.Helper()
 	if _, err := exec.LookPath("fence_scsi"); err != nil {
-		t.Log("fence_scsi is not installed here: no comparison with it")
+		testtier.SkipPart(t, "comparison with fence_scsi", "fence_scsi is not installed")
 		return nil
 	}
 	dir, err := os.MkdirTemp("", "relay") // a test's own directory is too long for a socket's path

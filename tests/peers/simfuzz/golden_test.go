@@ -11,6 +11,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 var update = flag.Bool("update", false, "write what the installed crm_simulate answers into the cases")
@@ -94,6 +95,9 @@ func TestRecordedDifferences_StayRepaired(t *testing.T) {
 		t.Fatal("no cases in testdata", err)
 	}
 	path, missing := find()
+	if missing != nil {
+		testtier.SkipPart(t, "confirmation by Pacemaker", "crm_simulate is not installed")
+	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
