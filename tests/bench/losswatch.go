@@ -74,9 +74,10 @@ func (h *holdfast) watch(ctx context.Context, node string) (viewing, error) {
 		}
 		return nil
 	}
+	n := h.cluster.Node(node) // down clears h.cluster while the goroutine may still run
 	go func() {
 		for ctx.Err() == nil {
-			client := h.cluster.Node(node).Client("corosyncd")
+			client := n.Client("corosyncd")
 			// It ends with the node, which may come back.
 			_ = ipc.Watch(ctx, client, api.PathViews, note)
 			client.Close()
