@@ -45,7 +45,7 @@ test-all: ## every test with the race detector, and the comparisons with the pee
 race: test-all
 
 lint: $(STATICCHECK) $(APIDIFF) ## gofmt, go vet, staticcheck, line width, Go API compatibility
-	@test -z "$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l | tee /dev/stderr)" || { echo "run gofmt on these files"; exit 1; }
+	@files=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l); test -z "$$files" || { echo "run gofmt on:" $$files; exit 1; }
 	tests/linewidth.sh
 	$(RELEASE) $(GO) vet ./...
 	$(RELEASE) $(STATICCHECK) ./...
