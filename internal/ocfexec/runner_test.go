@@ -156,7 +156,7 @@ func TestExec_ChildIsClean(t *testing.T) {
 	r := startRunner(t, "")
 	run(t, r, sh(":"))
 	x := run(t, r, sh(`set -- /proc/$$/fd/*; echo $#; readlink /proc/$$/fd/0; grep SigIgn /proc/$$/status; `+
-		`[ $(ps -o pgid= -p $$) = $$ ] && echo leader; grep flags /proc/$$/fdinfo/1; pwd; env -0 | tr '\0' '\n' | grep -c .`))
+		`[ $(cut -d ' ' -f 5 /proc/$$/stat) = $$ ] && echo leader; grep flags /proc/$$/fdinfo/1; pwd; env -0 | tr '\0' '\n' | grep -c .`))
 	got := strings.Fields(string(x.Stdout))
 	if len(got) > 3 { // signals from 32 on are the C library's; what started the test may have ignored them, and nohup the first
 		ignored, err := strconv.ParseUint(got[3], 16, 64)
