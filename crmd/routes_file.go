@@ -139,6 +139,11 @@ func (f fileRoutes) revert(r *http.Request) (any, error) {
 		if t == nil {
 			return nil, trialError(content.ErrNoTrial)
 		}
-		return nil, trialError(f.reconfiguration.takeBack(ctx, t, request))
+		if err := f.reconfiguration.takeBack(ctx, t, request); err != nil {
+			return nil, trialError(err)
+		}
+		// The loop answers before it publishes, so a read right after the reply could still show the change.
+		f.awaitVersion(ctx, content.Version(f.reconfiguration.store.Content().Doc))
+		return nil, nil
 	}, nothing)
 }
