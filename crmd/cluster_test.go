@@ -112,9 +112,7 @@ func TestCluster_FailedFencingStartsNothingAndSaysWhy(t *testing.T) {
 		n.mu.Unlock()
 	}
 	c.until("d1 runs on n2 once the fence succeeds", func() bool { return c.journalText() == "start d1 n3, start d1 n2" })
-	if len(c.dc().status().Unfenced) != 0 {
-		t.Error("the failure is still shown")
-	}
+	c.until("the failure is no longer shown", func() bool { return len(c.dc().status().Unfenced) == 0 })
 }
 
 func TestCluster_CRMDRestartsWithoutTouchingResources(t *testing.T) {
