@@ -19,8 +19,8 @@ jobs:
     container:
       # The tests compare with the versions of Pacemaker and its tools in Debian 12.
       image: debian:12
-      # The lab needs namespaces and mounts. Its overlay mounts cannot have their upper layer on Docker's overlay.
-      options: --privileged --init --tmpfs /tmp:exec --volume /var/tmp
+      # The lab needs namespaces and mounts.
+      options: --privileged --init
     steps:
       - name: Install git and make
         run: apt-get update -qq && apt-get install -qq -y --no-install-recommends ca-certificates git make
