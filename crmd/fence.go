@@ -43,7 +43,7 @@ func (d *Daemon) fencesMissed(events []api.FenceEvent) error {
 
 // bannedHere tells which fence devices location constraints keep away from this node.
 func (d *Daemon) bannedHere(doc *cibxml.Element) func(device string) bool {
-	banned := d.planner.Preview(doc).Banned
+	banned := d.planner.Preview(doc).Excluded
 	return func(device string) bool { return banned != nil && banned(device, d.node) }
 }
 

@@ -26,6 +26,9 @@ type Plan struct {
 	Changes []incident.Change
 	// Banned tells whether constraints keep a resource away from a node.
 	Banned func(resource, node string) bool
+	// Excluded tells whether location constraints alone keep a resource off a node. Failures, standby and colocations
+	// do not count: they end the monitoring of a fence device, but not its use.
+	Excluded func(resource, node string) bool
 	// Managed tells whether the cluster would act on a resource that is active on a node.
 	Managed func(resource, node string) bool
 	Err     error

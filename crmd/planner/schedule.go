@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/remote"
 	"github.com/holdfast-ha/holdfast/sched/report"
+	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
 
 // Schedule runs the scheduler on a live CIB. A scheduler that breaks on a document must not take the cluster
@@ -44,6 +45,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 		m, r = plan(overridden(doc, ids, "allow-migrate", "false"))
 	}
 	p = Plan{Graph: executable(r), Notes: append(account.Changes(r), waiting...), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
+	p.Excluded = excludedBy(r)
 	for _, log := range []*report.Log{m.World.Log, r.Log} {
 		if log == nil {
 			continue
@@ -132,6 +134,27 @@ func bannedBy(r *sched.Result) func(resource, node string) bool {
 		}
 		score, listed := r.Assignment.S.Rsc(rsc).Allowed.Score(n)
 		return !listed || score < 0
+	}
+}
+
+// excludedBy adds up the location constraints of a resource and of the groups and clones around it.
+func excludedBy(r *sched.Result) func(resource, node string) bool {
+	return func(resource, node string) bool {
+		i := slices.IndexFunc(r.Model.All, func(x *model.Resource) bool { return x.XMLID == resource })
+		if i < 0 || r.Model.NodeNamed(node) == nil {
+			return false
+		}
+		total, allowed := scalar.Score(0), r.Model.Options.Symmetric
+		for x := r.Model.All[i]; x != nil; x = x.Parent {
+			for _, l := range r.Assignment.Set.By[x.Index].Locations {
+				for _, s := range l.Nodes {
+					if s.Node.Name == node && l.Role == model.RoleUnknown {
+						total, allowed = scalar.Add(total, s.Score), true
+					}
+				}
+			}
+		}
+		return !allowed || total < 0
 	}
 }
 

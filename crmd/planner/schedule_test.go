@@ -128,3 +128,34 @@ func TestSchedule_SaysWhyAResourceHasNoNode(t *testing.T) {
 		t.Errorf("changes %+v", p.Changes)
 	}
 }
+
+func TestSchedule_OnlyLocationsExcludeAFenceDevice(t *testing.T) {
+	const (
+		failed = `<transient_attributes id="1"><instance_attributes id="s">
+<nvpair id="f" name="fail-count-power#start_0" value="INFINITY"/></instance_attributes></transient_attributes><lrm id="1">`
+		standby = `<node id="1" uname="n1"><instance_attributes id="a"><nvpair id="b" name="standby" value="on"/>
+</instance_attributes></node>`
+		device = `<primitive id="power" class="stonith" type="fence_lab"/>`
+		optIn  = `<crm_config><cluster_property_set id="o"><nvpair id="p" name="symmetric-cluster" value="false"/>
+</cluster_property_set></crm_config>`
+	)
+	for name, c := range map[string]struct {
+		edits []string
+		want  bool
+	}{
+		"failed start":    {[]string{`<lrm id="1">`, failed}, false},
+		"standby":         {[]string{`<node id="1" uname="n1"/>`, standby}, false},
+		"ban":             {[]string{`rsc="db"`, `rsc="power"`}, true},
+		"ban of a clone":  {[]string{`rsc="db"`, `rsc="c"`, device, `<clone id="c">` + device + `</clone>`}, true},
+		"opt-in, unnamed": {[]string{`<crm_config/>`, optIn}, true},
+		"opt-in, named":   {[]string{`<crm_config/>`, optIn, `rsc="db"`, `rsc="power"`, "-INFINITY", "0"}, false},
+	} {
+		doc, err := cibxml.Parse(strings.NewReplacer(append(c.edits, "RUNS", "")...).Replace(twoNodes))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Schedule(doc, time.Unix(1000000, 0)).Excluded("power", "n1"); got != c.want {
+			t.Errorf("%s: excluded = %v, want %v", name, got, c.want)
+		}
+	}
+}
