@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,10 +73,33 @@ func (s *Stack) Members(ctx context.Context) Verdict {
 		return Verdict{Unhealthy, "this node stood still for longer than the token; the others may have lost it"}
 	}
 	s.togetherOnce = s.togetherOnce || len(v.Members) > 1
+	if v.TwoNode && s.togetherOnce && len(v.Members) == 1 && s.peerIsDown(ctx, v) {
+		s.togetherOnce = false
+	}
 	if v.TwoNode && s.togetherOnce && len(v.Members) == 1 {
 		return Verdict{Unhealthy, "the other node of two is gone, and this one is quorate without it"}
 	}
 	return Verdict{State: Healthy}
+}
+
+// peerIsDown reports whether the other node of two has shut down cleanly or was fenced, so that it cannot be waiting for
+// this node's watchdog. Without wait_for_all it could come back alone and do that.
+func (s *Stack) peerIsDown(ctx context.Context, v *api.View) bool {
+	if len(v.Departed) != 1 || !slices.Contains(v.Quorum.Flags, "WaitForAll") {
+		return false
+	}
+	peer := v.Departed[0]
+	if peer.How == api.DepartureLeft {
+		return true
+	}
+	var events []api.FenceEvent
+	if s.fencer.Call(ctx, http.MethodGet, api.PathFenceHistory+"?target="+url.QueryEscape(peer.Name), nil, &events) != nil {
+		return false
+	}
+	return slices.ContainsFunc(events, func(e api.FenceEvent) bool {
+		return e.State == api.FenceDone && e.Action != "on" && e.Incarnation == peer.Incarnation &&
+			e.Result.Device != "watchdog"
+	})
 }
 
 // Manager asks crmd.

@@ -156,6 +156,36 @@ func TestStack_MembersVerdicts(t *testing.T) {
 	}
 }
 
+func TestStack_OneOfTwoLivesOnWhenTheOtherIsKnownToBeDown(t *testing.T) {
+	t.Parallel()
+	fence := func(device, state string, i api.Incarnation) []api.FenceEvent {
+		return []api.FenceEvent{{Action: "reboot", State: state, Incarnation: i, Result: api.FenceResult{Device: device}}}
+	}
+	for name, c := range map[string]struct {
+		how    api.Departure
+		flag   string
+		fences []api.FenceEvent
+		want   State
+	}{
+		"clean shutdown":            {api.DepartureLeft, "WaitForAll", nil, Healthy},
+		"without wait_for_all":      {api.DepartureLeft, "", nil, Unhealthy},
+		"lost":                      {api.DepartureLost, "WaitForAll", nil, Unhealthy},
+		"fenced":                    {api.DepartureLost, "WaitForAll", fence("power", api.FenceDone, 7), Healthy},
+		"fence in progress":         {api.DepartureLost, "WaitForAll", fence("power", api.FenceExecuting, 7), Unhealthy},
+		"fenced before its restart": {api.DepartureLost, "WaitForAll", fence("power", api.FenceDone, 6), Unhealthy},
+		"watchdog assumed":          {api.DepartureLost, "WaitForAll", fence("watchdog", api.FenceDone, 7), Unhealthy},
+	} {
+		v := view(1)
+		v.TwoNode, v.Quorum.Flags = true, []string{c.flag}
+		v.Departed = []api.Departed{{ID: 2, Name: "n2", Incarnation: 7, How: c.how}}
+		st := serve(t, &stack{corosync: api.CorosyncStatus{View: v}, fences: c.fences})
+		st.togetherOnce = true
+		if got := st.Members(t.Context()); got.State != c.want {
+			t.Errorf("%s: %+v, want %d", name, got, c.want)
+		}
+	}
+}
+
 func TestStack_ManagerVerdicts(t *testing.T) {
 	t.Parallel()
 	lost := view(1)
