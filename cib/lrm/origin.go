@@ -14,3 +14,9 @@ const OriginPromoted = "promoted"
 // OriginMigration marks a part of a live migration that Holdfast has carried out. The other part is looked for under the name that the
 // history has for the resource, which for an instance of an anonymous clone is not its id.
 const OriginMigration = "migration"
+
+// StopDisowned reports whether the exit code of a stop says that the agent never started the resource on the node, and
+// cannot tell whether it runs there. Only Holdfast's own agents give "not configured" that meaning.
+func StopDisowned(provider string, rc RC) bool {
+	return provider == "holdfast" && rc == RCNotConfigured
+}

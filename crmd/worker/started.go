@@ -213,6 +213,9 @@ func (w *Worker) learn(r Result) (*Result, []Output) {
 		}
 	case lrm.Reloads(o.Task) && ok && l.sameAgent(o):
 		return &r, w.adopt(r)
+	case o.Task == "stop" && answered(r) && lrm.StopDisowned(o.Provider, r.RC):
+		l.NeverRan = true // the probe that found it was wrong, so its parameters must not outlive a correction
+		return &r, []Output{Remember{l.Started}}
 	case o.Task == "stop" && ok && !w.starts(o.Rsc):
 		return &r, append(w.ended(o.Rsc), w.renamed(l)...)
 	}

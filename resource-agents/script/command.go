@@ -57,15 +57,28 @@ func present(ctx context.Context, c *ocf.Call, params ...string) error {
 	return err
 }
 
-// stopCommand stops the service. If the service has run on this node, every failure of the commands counts. Otherwise there
-// is no reason to assume that it is running when a command cannot be run at all, or when the stop command fails and the
-// service is not active.
+// stopCommand stops the service. A failure has the node fenced, unless the only evidence for a running service is a
+// status command that has never reported anything else. A wrong one does that on every node.
 func stopCommand(ctx context.Context, c *ocf.Call) error {
 	s, err := loadState(c)
 	if err != nil {
 		return err
 	}
-	started := s != nil && s.Started
+	err = stopService(ctx, c, s != nil && s.Started)
+	if err == nil || s != nil && s.Started && !s.Adopted {
+		return err
+	}
+	if running, _ := status(ctx, c); !running {
+		return err
+	}
+	return ocf.Errorf(ocf.ErrConfigured, "the status command reports a service that the cluster never started here, "+
+		"even after the stop command: check both commands by hand (%v)", err)
+}
+
+// stopService runs the stop command. If the service has run on this node, every failure of the commands counts.
+// Otherwise there is no reason to assume that it is running when a command cannot be run at all, or when the stop
+// command fails and the service is not active.
+func stopService(ctx context.Context, c *ocf.Call, started bool) error {
 	failed := perform(ctx, c)
 	switch {
 	case failed != nil && started:
@@ -78,7 +91,7 @@ func stopCommand(ctx context.Context, c *ocf.Call) error {
 		c.Logf("%v; nothing was started here and nothing runs", failed)
 		return forgetState(c)
 	}
-	err = until(ctx, c, "the stop command has succeeded, but the status command says that the service runs", false)
+	err := until(ctx, c, "the stop command has succeeded, but the status command says that the service runs", false)
 	if err != nil && (started || !unclear(err)) {
 		return err
 	}
@@ -182,7 +195,7 @@ func monitorCommand(ctx context.Context, c *ocf.Call) error {
 		return nil
 	}
 	if !s.Started { // somebody else has started it
-		s.Started = true
+		s.Started, s.Adopted = true, true
 		if err := s.save(c); err != nil {
 			return err
 		}

@@ -61,6 +61,18 @@ func TestCommand_MisspelledVerbs(t *testing.T) {
 }
 
 // This service needs a moment after its start command has ended.
+// The exit code 6 blocks the resource. Any other failure of a stop has the node fenced.
+func TestCommand_StatusThatAlwaysSucceedsIsAConfigurationError(t *testing.T) {
+	l := service(t, "status=true", "timeout=1000")
+	l.want(0, "", "monitor", "interval=0")
+	l.want(6, "never started here", "stop")
+	l.want(6, "the stop command ended with exit code 1", "stop", "stop=false")
+	l.want(0, "", "monitor")
+	l.want(6, "never started here", "stop")
+	l.want(0, "", "start")
+	l.want(1, "the status command says that the service runs", "stop")
+}
+
 func TestCommand_StartWaitsForTheStatus(t *testing.T) {
 	l := service(t, "start=(sleep 0.3; touch DIR/on) >/dev/null 2>&1 &")
 	begin := time.Now()

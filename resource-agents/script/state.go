@@ -26,6 +26,8 @@ type state struct {
 	Silent int `json:"silent,omitempty"`
 	// Started is set when a service with its own commands has run here, according to its status command.
 	Started bool `json:"started,omitempty"`
+	// Adopted is set when only the status command says so: the agent has not run the start command.
+	Adopted bool `json:"adopted,omitempty"`
 }
 
 // markVariable is the environment variable with state.Mark.

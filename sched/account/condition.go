@@ -371,6 +371,9 @@ func neverRan(m *model.Model, p *model.Resource) bool {
 		if o.Task != "stop" || o.Rsc == nil || o.Rsc.XMLID != p.XMLID {
 			continue
 		}
+		if rc := lrm.ParseOp(o.XML).RC; lrm.StopDisowned(p.Agent.Provider, rc) {
+			return false // the cluster did not start it, but somebody else may have
+		}
 		if found = o.XML.Get("crm-debug-origin") == lrm.OriginNeverRan; !found {
 			return false
 		}
