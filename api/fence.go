@@ -55,6 +55,8 @@ type FenceResult struct {
 	// Output and Errors are what the agent wrote, for checks only.
 	Output string `json:"output,omitempty"`
 	Errors string `json:"errors,omitempty"`
+	// Effect is set where devices were to reset the target or cut its power.
+	Effect *FenceEffect `json:"effect,omitempty" older:"omit"`
 }
 
 // Proven reports whether the result proves what was asked for.
@@ -149,6 +151,8 @@ type FenceDevice struct {
 	Unfencing bool `json:"unfencing,omitempty"`
 	// Banned tells that location constraints keep the device away from this node.
 	Banned bool `json:"banned,omitempty"`
+	// SkipVerify is the meta attribute verify-mapping=false: the device is used although its mapping looks wrong.
+	SkipVerify bool `json:"skip_verify,omitempty" older:"omit"`
 }
 
 // FenceLevel is one level of the topology for the targets that it names.

@@ -7,6 +7,8 @@ type FenceHealth struct {
 	Paths []FenceWay `json:"paths"`
 	// Figures are what the history of all nodes says of the devices that were used.
 	Figures []FenceFigure `json:"figures"`
+	// Mappings say for each device and each of its targets whether the one reaches the other.
+	Mappings []FenceMapping `json:"mappings,omitempty"`
 }
 
 // FenceWay is the way from a node to a device.

@@ -27,6 +27,10 @@ type Guard struct {
 	// Reach is for PathGuardedPeer only: how long in ms a shot of this node takes to have its effect, by the target's lower-case name.
 	// "" stands for the targets that no device names. Of two nodes that shoot each other the second one waits for that.
 	Reach map[string]int64 `json:"reach,omitempty"`
+	// Watcher is what the running process does, whereas the fields above are its settings. It is nil without one.
+	Watcher *SBDWatcher `json:"watcher,omitempty"`
+	// Target is for PathGuardedPeer only. Older versions send neither it nor Watcher.
+	Target *FenceTarget `json:"target,omitempty"`
 }
 
 // GuardChange has the guard start with a node from now on, or not any more. What runs goes on as it is.

@@ -256,6 +256,8 @@ type FencePath struct {
 	// Failures of so many Probes since fenced started.
 	Failures uint64 `json:"failures,omitempty"`
 	Probes   uint64 `json:"probes,omitempty"`
+	// Survived tells that a node kept running after the device had reported it fenced.
+	Survived bool `json:"survived,omitempty" older:"omit"`
 }
 
 // ThrottleVitals is the node's throttle mode and what made it.

@@ -44,6 +44,8 @@ with all others.`)
 	r.heading("FILES")
 	r.item("/etc/default/sbd, /etc/sysconfig/sbd", `SBD_DEVICE, SBD_WATCHDOG_DEV, SBD_WATCHDOG_TIMEOUT, SBD_PACEMAKER, SBD_STARTMODE, SBD_DELAY_START, SBD_TIMEOUT_ACTION and SBD_OPTS,
 as for Debian's sbd.`)
+	r.item("/run/sbd.pid.state", `The disks, slot and watchdog of the running watcher, next to its pid file. The other nodes
+check their fence devices against it.`)
 	r.heading("EXIT STATUS")
 	r.text(`0 for success, 1 for an error; the reason is written to standard error. sbd message succeeds when the message was written to more than half of the disks. If
 the message resets the node or switches it off, msgwait must have passed too.`)

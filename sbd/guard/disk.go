@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/sbd/petting"
 	"github.com/holdfast-ha/holdfast/sbd/sbdconf"
 	"github.com/holdfast-ha/holdfast/sbd/sbddisk"
@@ -26,6 +27,7 @@ func (g *guard) watchDisk(ctx context.Context, i int, path string) {
 		}
 		if ctx.Err() == nil {
 			g.Log.Warn("a disk cannot be used", "disk", path, "err", err)
+			g.state.update(func(w *api.SBDWatcher) { w.Disks[i].Error = err.Error() })
 			g.give(ctx, petting.Silent{Watcher: petting.Watcher(i), Why: err.Error()})
 		}
 		if d != nil {
@@ -65,6 +67,11 @@ func (g *guard) readSlot(ctx context.Context, i int, d *sbddisk.Disk, first *boo
 		*first = false
 	}
 	g.Log.Info("watching a disk", "disk", path, "slot", n, "uuid", h.ID())
+	g.state.update(func(w *api.SBDWatcher) {
+		if w.Disks[i] = (api.FenceDisk{Path: path}); h.Minor > 0 {
+			w.Disks[i].ID = h.ID()
+		}
+	})
 	t := time.NewTicker(g.timeouts.Loop)
 	defer t.Stop()
 	for {
@@ -98,7 +105,8 @@ func (g *guard) greet(ctx context.Context, d *sbddisk.Disk, n int) error {
 	switch {
 	case g.Restarted && box.Message.Ends():
 		g.obey(d.Path(), box)
-	case g.Clean && !g.relied.Load() && box.Message != sbdformat.Clear && box.Message != sbdformat.Exit:
+	case g.Clean && !g.relied.Load() && box.Message != sbdformat.Clear && box.Message != sbdformat.Exit &&
+		box.Message != sbdformat.Test:
 		g.quit(fmt.Errorf("%w (%s from %s on %s)", ErrFenced, box.Message, box.From, d.Path()))
 		<-ctx.Done()
 		return ctx.Err()

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/sbd/petting"
 	"github.com/holdfast-ha/holdfast/sbd/sbdconf"
 	"github.com/holdfast-ha/holdfast/sbd/sbddisk"
@@ -90,7 +91,9 @@ type Config struct {
 	Restarted bool
 	// Armed is called once, when others may rely on the guard.
 	Armed func(status string)
-	Log   *slog.Logger
+	// Publish is called with the watcher's state whenever that changes. It may block.
+	Publish func(api.SBDWatcher)
+	Log     *slog.Logger
 
 	// Arm and End replace the kernel's watchdog and the end of the machine in tests.
 	Arm func(path string, s watchdog.Settings) (Dog, error)
@@ -109,6 +112,7 @@ type guard struct {
 	ending   sync.Once
 	over     atomic.Bool // the node is being ended: nobody pets any more
 	relied   atomic.Bool // others may rely on the guard
+	state    *published
 
 	mu  sync.Mutex
 	dog Dog // nil before it is armed and after it was disarmed
@@ -134,11 +138,17 @@ func Run(ctx context.Context, c Config) error {
 	if g.End == nil {
 		g.End = EndMachine
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	defer cancel()
+	if c.Publish != nil {
+		g.state = newPublished(&c)
+		watchers.Go(func() { g.state.run(ctx, c.Publish) })
+	}
 	if err := g.begin(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var watchers sync.WaitGroup
 	for i, path := range g.Devices {
 		watchers.Go(func() { g.watchDisk(ctx, i, path) })
 	}
@@ -149,9 +159,7 @@ func Run(ctx context.Context, c Config) error {
 	err := g.loop(ctx)
 	cancel()
 	// Before the watchers are joined: one of them may be waiting for a disk.
-	err = errors.Join(err, g.disarm())
-	watchers.Wait()
-	return err
+	return errors.Join(err, g.disarm())
 }
 
 // withDog does something with the watchdog, if there is one.
@@ -300,6 +308,7 @@ func (g *guard) perform(o petting.Output) error {
 }
 
 func (g *guard) arm() error {
+	timeout := g.timeouts.Watchdog
 	if g.WatchdogDevice == "" {
 		g.Log.Warn("there is no watchdog: if this process dies, the node goes on without a guard")
 	} else {
@@ -310,7 +319,11 @@ func (g *guard) arm() error {
 		g.mu.Lock()
 		g.dog = dog
 		g.mu.Unlock()
+		if real, ok := dog.(*watchdog.Watchdog); ok {
+			timeout = max(timeout, real.Settings().Timeout)
+		}
 	}
+	g.state.update(func(w *api.SBDWatcher) { w.Watchdog, w.Timeout = g.WatchdogDevice, timeout.Milliseconds() })
 	g.relied.Store(true)
 	if g.Armed != nil {
 		g.Armed(fmt.Sprintf("guarding %s: watchdog %v, %d disks", g.Node, g.timeouts.Watchdog, len(g.Devices)))

@@ -11,9 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -77,18 +75,10 @@ func (h Host) Now() (api.Guard, error) {
 		}
 	}
 	s, _ := sbdconf.From(func(name string) string { return vars[name] }) // what is wrong has its default, also for sbd
-	return api.Guard{File: path, Settings: vars, Watchdog: s.WatchdogDevice, Devices: s.Devices, Timeout: s.WatchdogTimeout.Milliseconds(),
-		Running: h.running(), Unmanaged: h.Systemctl == ""}, nil
-}
-
-// running reports whether the process in the pid file runs.
-func (h Host) running() bool {
-	raw, err := os.ReadFile(h.PidFile)
-	if err != nil {
-		return false
-	}
-	pid, err := strconv.Atoi(strings.TrimSpace(string(raw)))
-	return err == nil && pid > 0 && !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
+	g := api.Guard{File: path, Settings: vars, Watchdog: s.WatchdogDevice, Devices: s.Devices,
+		Timeout: s.WatchdogTimeout.Milliseconds(), Unmanaged: h.Systemctl == ""}
+	g.Watcher, g.Running = h.watcher(&g)
+	return g, nil
 }
 
 // Change has the guard start with the machine under a node's name, or not any more.

@@ -5,12 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/sbd/sbdhost"
 )
 
 // childMark in the environment says that this process is the guard, and which of its files tells the launcher
@@ -106,6 +110,18 @@ func takePidFile(path string) (pidFile, error) {
 func (p pidFile) release() {
 	if p.path != "" {
 		_ = os.Remove(p.path)
+		_ = os.Remove(sbdhost.StateFile(p.path))
+	}
+}
+
+// publish writes the watcher's state next to the pid file, where fenced reads it.
+func (p pidFile) publish(w api.SBDWatcher, log *slog.Logger) {
+	if p.path == "" {
+		return
+	}
+	w.PID = os.Getpid()
+	if err := sbdhost.PublishWatcher(p.path, w); err != nil {
+		log.Warn("cannot publish the watcher's state; other nodes cannot check their disks against it", "err", err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/realtime"
@@ -44,6 +45,7 @@ func (c *call) watch(ctx context.Context, _ []string) error {
 		return err
 	}
 	cfg.Restarted = pid.stale
+	cfg.Publish = func(w api.SBDWatcher) { pid.publish(w, log) }
 	ready := readiness()
 	cfg.Armed = func(status string) {
 		sdnotify.Notify(sdnotify.Ready + "\nSTATUS=" + status)
@@ -63,7 +65,9 @@ func (c *call) watch(ctx context.Context, _ []string) error {
 	if err == nil {
 		unguarded = ok && stack.Manages(context.WithoutCancel(ctx))
 	}
-	if !unguarded {
+	if unguarded {
+		pid.publish(api.SBDWatcher{}, log) // the watchdog is disarmed
+	} else {
 		pid.release()
 	}
 	return err
