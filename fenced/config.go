@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
@@ -32,6 +33,9 @@ func (d *Daemon) restore(now time.Time) {
 	if d.read("config.json", &c) {
 		d.log.Info("using the fencing configuration from before the restart", "version", c.Version, "devices", len(c.Devices))
 	}
+	var saved mapping.Saved
+	d.read("mappings.json", &saved)
+	d.state.mappings.book = mapping.New(saved)
 	d.configure(now, c) // the cluster file's settings are in force without crmd too
 	var paces []device.Pace
 	d.read("pace.json", &paces)
@@ -44,6 +48,7 @@ func (d *Daemon) restore(now time.Time) {
 	var events []api.FenceEvent
 	if d.read("history.json", &events) {
 		d.give(now, plan.Restored{Events: events})
+		d.configureMappings(now)
 	}
 }
 
@@ -65,18 +70,10 @@ func (d *Daemon) read(name string, v any) bool {
 
 // configure makes a configuration the one in force. Only the loop calls it.
 func (d *Daemon) configure(now time.Time, c api.FenceConfig) {
-	d.state.config = c
+	d.state.config, d.state.configuredAt = c, now
 	close(d.state.configured)
 	d.state.configured = make(chan struct{})
-	var found []api.FenceDevice
-	var hosts []string
-	for _, dev := range c.Devices {
-		if dev.ID == watchdogDevice || dev.Agent == watchdogAgent {
-			hosts = append(hosts, devices.Hosts(dev)...)
-			continue
-		}
-		found = append(found, dev)
-	}
+	found, hosts := splitWatchdog(c.Devices)
 	limit, window := c.RateLimit, time.Duration(c.RateWindow)*time.Millisecond
 	if limit == 0 {
 		s := d.file.Load().Fencing
@@ -86,7 +83,21 @@ func (d *Daemon) configure(now time.Time, c api.FenceConfig) {
 		Levels: slices.Concat(c.Levels, d.state.levels), NodeAttrs: c.NodeAttrs, Timeout: time.Duration(c.Timeout) * time.Millisecond,
 		Watchdog: d.watchdog(c.WatchdogTimeout), WatchdogHosts: hosts, Delays: device.Delays(found),
 		RateLimit: limit, RateWindow: window, IOFence: ioFence[d.file.Load().Fencing.IOFence],
+		Heartbeats: true,
 	}})
+	d.configureMappings(now)
+}
+
+// splitWatchdog returns the real devices, and the nodes that the watchdog device names.
+func splitWatchdog(all []api.FenceDevice) (found []api.FenceDevice, hosts []string) {
+	for _, dev := range all {
+		if dev.ID == watchdogDevice || dev.Agent == watchdogAgent {
+			hosts = append(hosts, devices.Hosts(dev)...)
+		} else {
+			found = append(found, dev)
+		}
+	}
+	return found, hosts
 }
 
 // ioFence are the words of the cluster file.

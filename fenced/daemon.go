@@ -15,6 +15,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -23,6 +24,8 @@ import (
 	"github.com/holdfast-ha/holdfast/daemon/node"
 	"github.com/holdfast-ha/holdfast/daemon/views"
 	"github.com/holdfast-ha/holdfast/fenced/driver"
+	"github.com/holdfast-ha/holdfast/fenced/driver/scsi"
+	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/pathhealth"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
@@ -50,6 +53,9 @@ type Config struct {
 	Resolve mesh.Resolve
 	// SBD is where this machine has what its guard needs.
 	SBD sbdhost.Host
+	// DMIDir has the machine's SMBIOS identifiers, by default /sys/class/dmi/id. SCSI replaces the disks in tests.
+	DMIDir string
+	SCSI   scsi.Config
 	// Level, when set, is that of Log and follows the cluster file's [logging] level.
 	Level *slog.LevelVar
 }
@@ -65,6 +71,7 @@ type Daemon struct {
 	identity *pki.Keeper
 	node     string
 	port     int
+	machine  api.MachineID
 
 	socket   net.Listener
 	mesh     *mesh.Listener
@@ -116,6 +123,7 @@ func New(cfg Config) (*Daemon, error) {
 		resolve = d.resolve
 	}
 	d.dialer = mesh.NewDialer(d.identity, resolve)
+	d.machine = readMachineID(cfg.DMIDir)
 	d.state = newState(d.node, seed())
 	if err := d.open(); err != nil {
 		return d, err
@@ -134,6 +142,9 @@ func withDefaults(cfg Config) Config {
 	if cfg.SBD.Files == nil {
 		cfg.SBD = sbdhost.This()
 	}
+	if cfg.DMIDir == "" {
+		cfg.DMIDir = "/sys/class/dmi/id"
+	}
 	if cfg.SecretsDir == "" {
 		cfg.SecretsDir = cibsecret.Dir
 	}
@@ -150,6 +161,7 @@ func seed() uint64 {
 // open opens what holds sockets.
 func (d *Daemon) open() (err error) {
 	d.drivers, err = driver.New(driver.Config{Node: d.node, AgentDirs: d.cfg.AgentDirs, SBDDevices: sbdDevices, Cluster: d.keySource, Member: d.isMember, Alarm: d.alarm,
+		Preempted: d.preempted, SCSI: d.cfg.SCSI,
 		Cache: d.path("agents.json"), SecretsDir: d.cfg.SecretsDir, Log: d.log})
 	if err != nil {
 		return err
@@ -185,6 +197,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	g.Go(func() error { d.keepHistory(ctx); return nil })
 	g.Go(func() error { return scrape.Serve(ctx, d.metricsAddress, d.collect, d.log) })
 	g.Go(func() error { d.probePaths(ctx); return nil })
+	g.Go(func() error { d.watchMappings(ctx); return nil })
 	g.Go(func() error { d.file.Follow(ctx, d.log, d.adoptFile); return nil })
 	g.Go(func() error { d.identity.Follow(ctx, d.log); return nil })
 	g.Go(func() error { sdnotify.Report(ctx, d.calls.Alive); return nil })
@@ -192,7 +205,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.tasks.Wait()
 	d.corosync.Close()
 	// The loop has ended, so that its state is nobody's.
-	if serr := errors.Join(d.saveHistory(d.state.fencer.History("")), d.keep("guards.json", d.state.fencer.Guards()), d.keep("pace.json", d.state.exec.Paces())); serr != nil {
+	if serr := errors.Join(d.saveHistory(d.state.fencer.History("")), d.keep("guards.json", d.state.fencer.Guards()), d.keep("pace.json", d.state.exec.Paces()),
+		d.keep("mappings.json", d.state.mappings.book.Saved())); serr != nil {
 		d.log.Error("the fencing history cannot be saved", "err", serr)
 	}
 	if errors.Is(err, context.Canceled) {
@@ -221,10 +235,12 @@ type state struct {
 	listeners map[chan api.FenceEvent]bool
 	peers     map[string]*peer
 	health    pathhealth.Book
+	mappings  mappings
 	alarms    map[string]string // what is wrong with disks, by disk
 	left      map[string]string // devices that our drivers do not understand, and why
 
-	config api.FenceConfig
+	config       api.FenceConfig
+	configuredAt time.Time
 	// configured is closed when another configuration comes.
 	configured chan struct{}
 	levels     []api.FenceLevel // registered by commands
@@ -237,5 +253,6 @@ func newState(node string, seed uint64) state {
 		replies: map[string][]chan api.FenceResult{}, finished: map[string]func(device.Result){}, offers: map[string]func(device.Offers){},
 		running: map[uint64]context.CancelFunc{}, steps: map[string]func(){}, orders: map[string]string{},
 		listeners: map[chan api.FenceEvent]bool{}, peers: map[string]*peer{}, alarms: map[string]string{}, configured: make(chan struct{}),
+		mappings: mappings{book: mapping.New(mapping.Saved{}), inspecting: map[string]bool{}},
 	}
 }

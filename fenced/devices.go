@@ -1,6 +1,7 @@
 package fenced
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -35,6 +36,7 @@ func (d *Daemon) handleDevices(mux *ipc.Mux) {
 	mux.Handle(ipc.Administrator, "POST "+api.PathFenceLevels, func(w http.ResponseWriter, r *http.Request) { d.changeLevels(w, r, d.addLevel) })
 	mux.Handle(ipc.Administrator, "DELETE "+api.PathFenceLevels, func(w http.ResponseWriter, r *http.Request) { d.changeLevels(w, r, d.removeLevel) })
 	mux.Handle(ipc.Administrator, "POST "+api.PathFenceTest, d.serveCheck)
+	mux.Handle(ipc.Administrator, "POST "+api.PathFenceVerify, d.serveVerify)
 }
 
 // defaultQuery bounds a listing of devices for a target unless the client does.
@@ -53,7 +55,13 @@ func (d *Daemon) serveDevices(w http.ResponseWriter, r *http.Request) {
 			can[id] = true
 		}
 	}
-	list, err := query(r.Context(), d, func() []api.FenceDeviceStatus { return d.state.exec.Devices() })
+	list, err := query(r.Context(), d, func() []api.FenceDeviceStatus {
+		list := d.state.exec.Devices()
+		for i := range list {
+			list[i].Error = cmp.Or(list[i].Error, d.mappingProblem(list[i].ID))
+		}
+		return list
+	})
 	list = visible(r.Context(), d, list, func(x api.FenceDeviceStatus) string { return x.ID })
 	for i := range list {
 		list[i].CanFence = can[list[i].ID]
@@ -148,6 +156,11 @@ func (d *Daemon) check(ctx context.Context, c api.FenceCheck) (device.Result, er
 		dev := d.choose(api.FenceDevice{ID: c.Device, Agent: c.Agent, Params: c.Params})
 		in.Device = &dev
 	}
+	return d.runCheck(ctx, in)
+}
+
+// runCheck gives a check to the executor and waits for its result.
+func (d *Daemon) runCheck(ctx context.Context, in device.Check) (device.Result, error) {
 	done := make(chan device.Result, 1)
 	if err := d.post(func(now time.Time) {
 		in.ID = d.id("check")

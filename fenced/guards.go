@@ -1,6 +1,7 @@
 package fenced
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"reflect"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 )
 
@@ -36,38 +38,89 @@ func (d *Daemon) reach() map[string]int64 {
 	return out
 }
 
-// learnGuard asks a peer how it is guarded. The answer is about the incarnation in which it was a member all the time.
-func (d *Daemon) learnGuard(ctx context.Context, p *peer) error {
-	incarnation, err := query(ctx, d, func() api.Incarnation { return d.incarnationOf(p.name) })
+// ownReport is what the other nodes rely on when this one is lost.
+func (d *Daemon) ownReport(ctx context.Context) (api.Guard, error) {
+	g, err := d.cfg.SBD.Now()
 	if err != nil {
-		return err
+		return g, err
+	}
+	target := &api.FenceTarget{Machine: d.machine}
+	reach, err := query(ctx, d, func() map[string]int64 {
+		for _, dev := range d.state.config.Devices {
+			if dev.Banned {
+				target.Banned = append(target.Banned, dev.ID)
+			}
+		}
+		return d.reach()
+	})
+	g.Reach, g.Target = reach, target
+	return g, err
+}
+
+// learnTarget asks a member, possibly this node, for its report. It returns the incarnation that the report is about,
+// or 0 if the node was not a member in one incarnation all the time.
+func (d *Daemon) learnTarget(ctx context.Context, node string) (api.Incarnation, error) {
+	var p *peer
+	incarnation, err := query(ctx, d, func() api.Incarnation { p = d.state.peers[node]; return d.incarnationOf(node) })
+	if err != nil || incarnation == 0 {
+		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, letterTimeout)
 	defer cancel()
 	var g api.Guard
-	if err := p.client.Call(ctx, http.MethodGet, api.PathGuardedPeer, nil, &g); err != nil {
-		return err
+	if p != nil {
+		err = p.client.Call(ctx, http.MethodGet, api.PathGuardedPeer, nil, &g)
+	} else if node == d.node {
+		g, err = d.ownReport(ctx)
+	} else {
+		return 0, nil
 	}
-	return d.post(func(now time.Time) {
-		in := plan.Guarded{Node: p.name, Incarnation: incarnation, Watchdog: selfFencing(&g), Reach: map[string]time.Duration{}}
-		for target, ms := range g.Reach {
-			in.Reach[target] = time.Duration(ms) * time.Millisecond
+	if err != nil {
+		return 0, err
+	}
+	return query(ctx, d, func() api.Incarnation {
+		if d.incarnationOf(node) != incarnation {
+			return 0
 		}
-		same := func(old plan.Guarded) bool { return reflect.DeepEqual(old, in) }
-		if incarnation != 0 && d.incarnationOf(p.name) == incarnation && !slices.ContainsFunc(d.state.fencer.Guards(), same) {
-			d.give(now, in)
-			d.changed()
-		}
+		d.takeReport(time.Now(), node, incarnation, &g)
+		return incarnation
 	})
 }
 
+// takeReport gives a node's report to the plan and to the mappings. Only the loop calls it.
+func (d *Daemon) takeReport(now time.Time, node string, incarnation api.Incarnation, g *api.Guard) {
+	t := mapping.Target{Node: node, Incarnation: incarnation, Watcher: g.Watcher, SelfFence: selfFencing(g)}
+	if g.Target != nil {
+		t.FenceTarget, t.Reported = *g.Target, true
+	}
+	if d.state.mappings.book.Report(t) {
+		d.judgeMappings()
+		d.give(now)
+		d.changed()
+	}
+	in := plan.Guarded{Node: node, Incarnation: incarnation, Watchdog: t.SelfFence, Reach: map[string]time.Duration{}}
+	for target, ms := range g.Reach {
+		in.Reach[target] = time.Duration(ms) * time.Millisecond
+	}
+	same := func(old plan.Guarded) bool { return reflect.DeepEqual(old, in) }
+	if node != d.node && !slices.ContainsFunc(d.state.fencer.Guards(), same) {
+		d.give(now, in)
+		d.changed()
+	}
+}
+
 // selfFencing is the watchdog's time of a node that ends when it has lost the cluster, 0 when it may live on: with
-// disks it does while it can read them.
+// disks it does while it can read them. An older version reports only its settings.
 func selfFencing(g *api.Guard) time.Duration {
-	if !g.Running || g.Watchdog == "" || len(g.Devices) > 0 {
+	watchdog, disks, timeout := g.Watchdog, len(g.Devices), g.Timeout
+	if w := g.Watcher; w != nil {
+		// A watchdog that only the command line switches off is taken as a test setup, and shown as unverified.
+		watchdog, disks, timeout = cmp.Or(w.Watchdog, g.Watchdog), len(w.Disks), w.Timeout
+	}
+	if !g.Running || watchdog == "" || disks > 0 {
 		return 0
 	}
-	return time.Duration(g.Timeout) * time.Millisecond
+	return time.Duration(timeout) * time.Millisecond
 }
 
 // incarnationOf is a member's incarnation, 0 when it is none. Only the loop calls it.
@@ -82,8 +135,13 @@ func (d *Daemon) incarnationOf(node string) api.Incarnation {
 	return 0
 }
 
-// trustsWatchdogs reports whether lost nodes count as fenced by their watchdogs.
-func (d *Daemon) trustsWatchdogs(ctx context.Context) bool {
-	yes, err := query(ctx, d, func() bool { return d.state.config.WatchdogTimeout != 0 })
+// reportIsStale reports whether a peer is to be asked again at once: fencing depends on its sbd watcher, or the
+// configuration has changed since it was asked.
+func (d *Daemon) reportIsStale(ctx context.Context, asked time.Time) bool {
+	yes, err := query(ctx, d, func() bool {
+		c := &d.state.config
+		return c.WatchdogTimeout != 0 || asked.Before(d.state.configuredAt.Add(guardEvery)) ||
+			slices.ContainsFunc(c.Devices, func(dev api.FenceDevice) bool { return dev.Agent == "fence_sbd" })
+	})
 	return err == nil && yes
 }

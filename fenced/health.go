@@ -110,14 +110,15 @@ func (d *Daemon) tellHealth() {
 
 func (d *Daemon) serveHealth(w http.ResponseWriter, r *http.Request) {
 	h, err := query(r.Context(), d, func() api.FenceHealth {
-		d.meetPaths(time.Now())
-		paths := d.state.health.List()
+		paths := d.ways()
 		for i := range paths {
 			t, measured := d.state.exec.Effect(paths[i].Device)
 			paths[i].Effect, paths[i].Measured = t.Milliseconds(), measured
 		}
-		return api.FenceHealth{Node: d.node, Paths: paths, Figures: pathhealth.Figures(d.state.fencer.History(""))}
+		return api.FenceHealth{Node: d.node, Paths: paths, Figures: pathhealth.Figures(d.state.fencer.History("")),
+			Mappings: mappingsOf(d.state.mappings.verdicts)}
 	})
+	h.Mappings = visible(r.Context(), d, h.Mappings, func(x api.FenceMapping) string { return x.Device })
 	h.Paths = visible(r.Context(), d, h.Paths, func(x api.FenceWay) string { return x.Device })
 	h.Figures = visible(r.Context(), d, h.Figures, func(x api.FenceFigure) string { return x.Device })
 	d.reply(w, err, h)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
@@ -25,14 +26,18 @@ func (d *Daemon) keepHistory(ctx context.Context) {
 		}
 		var guards []plan.Guarded
 		var paces []device.Pace
+		var saved mapping.Saved
 		events, err := query(ctx, d, func() []api.FenceEvent {
+			saved = d.state.mappings.book.Saved()
 			guards, paces = d.state.fencer.Guards(), d.state.exec.Paces()
 			return d.state.fencer.History("")
 		})
 		if err != nil {
 			return
 		}
-		if err = errors.Join(d.saveHistory(events), d.keep("guards.json", guards), d.keep("pace.json", paces)); err != nil && !failed {
+		err = errors.Join(d.saveHistory(events), d.keep("guards.json", guards), d.keep("pace.json", paces),
+			d.keep("mappings.json", saved))
+		if err != nil && !failed {
 			d.log.Error("the fencing history cannot be saved", "err", err)
 		}
 		failed = err != nil
@@ -52,6 +57,7 @@ func (d *Daemon) keep(name string, v any) error {
 // cleanup forgets what is finished about a target, on the peers too if tell is set. Only the loop calls it.
 func (d *Daemon) cleanup(now time.Time, target string, tell bool) {
 	d.give(now, plan.Cleanup{Target: target})
+	d.configureMappings(now)
 	if tell {
 		for _, p := range d.state.peers {
 			p.send(letter{cleanup: &target})

@@ -24,8 +24,7 @@ func (d *Daemon) collect(ctx context.Context) string {
 		pending int
 	}
 	f, err := query(ctx, d, func() facts {
-		d.meetPaths(time.Now())
-		return facts{d.state.fencer.History(""), d.state.exec.Devices(), d.state.health.List(), d.state.fencer.Pending()}
+		return facts{d.state.fencer.History(""), d.state.exec.Devices(), d.ways(), d.state.fencer.Pending()}
 	})
 	if err == nil {
 		historyMetrics(&p, f.history)

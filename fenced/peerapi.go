@@ -32,12 +32,10 @@ func (d *Daemon) peerHandler() http.Handler {
 	mux.HandleFunc("GET "+api.PathGuardPeer, d.serveGuard)
 	mux.HandleFunc("PUT "+api.PathGuardPeer, d.serveGuard)
 	mux.HandleFunc("GET "+api.PathGuardedPeer, func(w http.ResponseWriter, r *http.Request) {
-		g, err := d.cfg.SBD.Now()
-		if err == nil {
-			g.Reach, err = query(r.Context(), d, d.reach)
-		}
+		g, err := d.ownReport(r.Context())
 		d.reply(w, err, g)
 	})
+	mux.HandleFunc("POST "+api.PathFencePeerInspect, d.servePeerInspect)
 	return mux
 }
 

@@ -108,8 +108,8 @@ func (d *Daemon) correspond(ctx context.Context, p *peer) {
 	for ctx.Err() == nil {
 		select {
 		case <-guard.C:
-			if time.Since(known) >= d.reachPause() || d.trustsWatchdogs(ctx) {
-				if d.learnGuard(ctx, p) == nil { // no attempt: letters must not wait for it
+			if time.Since(known) >= d.reachPause() || d.reportIsStale(ctx, known) {
+				if _, err := d.learnTarget(ctx, p.name); err == nil { // no attempt: letters must not wait for it
 					known = time.Now()
 				}
 			}

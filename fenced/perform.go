@@ -3,6 +3,7 @@ package fenced
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -37,6 +38,8 @@ func (d *Daemon) performPlan(now time.Time, o plan.Output) {
 			delete(d.state.steps, o.Step)
 			stop()
 		}
+	case plan.Listen:
+		d.listen(o)
 	case plan.Forward:
 		d.forward(o)
 	case plan.Reply:
@@ -46,6 +49,9 @@ func (d *Daemon) performPlan(now time.Time, o plan.Output) {
 		delete(d.state.replies, o.ID)
 	case plan.Announce:
 		d.announce(o)
+		if x := o.Event.Result.Effect; x != nil && (x.Silenced || len(x.Survived) > 0) {
+			d.judgeMappings()
+		}
 	case plan.Note:
 		if o.Warn {
 			d.log.Warn(o.Text, "node", o.Target, "op", o.Op)
@@ -136,19 +142,26 @@ func (d *Daemon) learn(ctx context.Context, l device.Learn) {
 	if err != nil {
 		in.Err = err.Error()
 	}
-	_ = d.post(func(now time.Time) { d.give(now, in) })
+	_ = d.post(func(now time.Time) {
+		d.give(now, in)
+		d.configureMappings(now)
+	})
 }
 
 // call runs an agent.
 func (d *Daemon) call(c device.Call) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	d.state.running[c.ID] = cancel
-	d.log.Info("running a fence agent", "device", c.Device, "agent", c.Agent, "action", c.Action, "node", c.Target)
+	level := slog.LevelInfo
+	if c.Verification.Inspect {
+		level = slog.LevelDebug // one for each device and node, every few minutes
+	}
+	d.log.Log(ctx, level, "running a fence agent", "device", c.Device, "agent", c.Agent, "action", c.Action, "node", c.Target)
 	d.tasks.Go(func() {
 		begin := time.Now()
-		r := d.drive(ctx, c)
+		r := d.drive(ctx, inspectNatively(c))
 		cancel()
-		d.log.Info("fence agent ended", "device", c.Device, "action", c.Action, "node", c.Target, "rc", r.RC,
+		d.log.Log(d.ctx, level, "fence agent ended", "device", c.Device, "action", c.Action, "node", c.Target, "rc", r.RC,
 			"status", r.Status.String(), "reason", r.Reason, "took", time.Since(begin).Round(time.Millisecond))
 		_ = d.post(func(now time.Time) {
 			delete(d.state.running, c.ID)

@@ -10,7 +10,7 @@ import (
 )
 
 // adopt takes a view that is in force from now on. Only the loop calls it.
-func (d *Daemon) adopt(now time.Time, _, v *api.View) {
+func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 	addrs := map[string][]string{}
 	for _, n := range v.Nodes {
 		addrs[n.Name] = n.Addrs
@@ -26,6 +26,10 @@ func (d *Daemon) adopt(now time.Time, _, v *api.View) {
 		}
 	}
 	d.give(now, plan.ViewChanged{View: v}, device.Nodes{IDs: device.NodeIDs(v.Nodes)})
+	d.state.mappings.book.See(v)
+	if old == nil || len(v.Members) >= len(old.Members) { // the loss of a node changes no mapping, and is urgent
+		d.configureMappings(now)
+	}
 }
 
 // resolve is where a node's fenced listens, on each of its links.

@@ -53,6 +53,8 @@ var Clone = slices.Concat(cloneOnly, Resource)
 var Stonith = slices.Concat(Table{
 	{Name: "provides", Kind: Word, Values: []string{"unfencing"}, Help: "unfencing: the device switches nodes on again before they may run anything."},
 	{Name: "driver", Kind: Word, Values: []string{"legacy", "native"}, Help: "Who serves the device: the installed fence agent (legacy) or Holdfast's own driver (native)."},
+	{Name: "verify-mapping", Kind: Boolean, Default: "true",
+		Help: "false: use the device even if the checks say that it does not reach its nodes."},
 }, Resource)
 
 // Operation are the attributes of an operation besides its name.

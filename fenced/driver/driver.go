@@ -51,7 +51,11 @@ type Config struct {
 	Member  func() bool
 	// Alarm is told what is wrong between fences with what a device needs, and with "" when it no longer is.
 	Alarm func(device, problem string)
-	Log   *slog.Logger
+	// Preempted is told when another node has taken this node's SCSI key off a disk.
+	Preempted func(disk string)
+	// SCSI replaces the kernel's disks in tests; only its Open, Paths and Stores are used.
+	SCSI scsi.Config
+	Log  *slog.Logger
 }
 
 // Names of drivers in FenceDevice.Driver.
@@ -92,7 +96,8 @@ func New(c Config) (*Set, error) {
 	byMessage := sbd.New(sbd.Config{Node: c.Node, Devices: c.SBDDevices, SecretsDir: c.SecretsDir, Log: c.Log})
 	byIPMI := ipmi.New(ipmi.Config{SecretsDir: c.SecretsDir, Log: c.Log})
 	byRedfish := redfish.New(redfish.Config{SecretsDir: c.SecretsDir, Log: c.Log})
-	byKey := scsi.New(scsi.Config{Cluster: c.Cluster, Member: c.Member, SecretsDir: c.SecretsDir, Alarm: c.Alarm, Log: c.Log})
+	byKey := scsi.New(scsi.Config{Cluster: c.Cluster, Member: c.Member, SecretsDir: c.SecretsDir, Alarm: c.Alarm, Log: c.Log,
+		Preempted: c.Preempted, Open: c.SCSI.Open, Paths: c.SCSI.Paths, Stores: c.SCSI.Stores})
 	byWatchdog := &native.Driver{Agents: []*param.Agent{catalogue.Watchdog()}, SecretsDir: c.SecretsDir, Log: c.Log, Perform: watchdog}
 	s := &Set{legacy: external, scsi: byKey, rows: []row{
 		{Native, byMessage.Names(), byMessage},

@@ -85,6 +85,9 @@ func (f *Fencer) worthWaiting(op *operation, rank int) bool {
 // nextAnywhere executes the next device when there is no topology: node by node, each with all its devices
 // until one succeeds.
 func (f *Fencer) nextAnywhere(op *operation) {
+	if len(op.done) > 0 && !f.settleDevice(op) {
+		return
+	}
 	offers, rank := f.untried(op, op.peer)
 	if len(offers) == 0 {
 		for _, p := range op.asked {

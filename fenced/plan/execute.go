@@ -138,6 +138,9 @@ func (f *Fencer) execute(op *operation, o offer, action string) {
 		f.note(false, op, "%s of %s: its watchdog has %v to reset it", action, op.req.Target, f.config.Watchdog)
 		return
 	}
+	if op.acted = append(op.acted, o); len(op.done) == 0 {
+		op.wasMember = f.targetIsMember(op)
+	}
 	timeout := op.deviceTimeout(&o, action)
 	valid := op.share(timeout) + f.delay(op, &o, action, first)
 	op.cur = &execution{step: step, peer: o.peer, device: o.Device, deadline: f.now.Add(valid)}
@@ -208,13 +211,27 @@ func (f *Fencer) executed(in Executed) {
 		f.failed(op, in.Result, true)
 	case !in.Result.Proven():
 		f.failed(op, in.Result, false)
-	case op.levels == nil:
-		f.finish(op, withDelegate(op, api.FenceResult{}))
 	default:
 		op.done = append(op.done, used{op.cur.peer, op.cur.device})
+		if op.levels == nil {
+			f.settleDevice(op)
+		}
 		op.cur = nil
 		op.pos++
 	}
+}
+
+// settleDevice ends an operation without topology whose device has reported success, once that has taken effect. It
+// returns true when the report was wrong, so that the next device is due.
+func (f *Fencer) settleDevice(op *operation) (rejected bool) {
+	switch f.tookEffect(op) {
+	case yes:
+		f.finish(op, api.FenceResult{Delegate: op.done[0].peer, Device: op.done[0].device})
+	case no:
+		op.done = nil
+		return true
+	}
+	return false
 }
 
 func (f *Fencer) executing(step string) *operation {

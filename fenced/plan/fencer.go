@@ -141,6 +141,8 @@ type Config struct {
 	IOFence    IOFence
 	RateLimit  int
 	RateWindow time.Duration
+	// Heartbeats tells that Listen is answered, so that a power fence of a member can be checked.
+	Heartbeats bool
 }
 
 // Fencer is the machine. One goroutine owns it.
@@ -176,6 +178,8 @@ func (f *Fencer) Step(now time.Time, in Input) []Output {
 		f.offered(in)
 	case Executed:
 		f.executed(in)
+	case Silence:
+		f.silence(in)
 	case ForwardDone:
 		f.forwarded(in)
 	case Heard:

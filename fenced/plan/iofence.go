@@ -99,7 +99,7 @@ func (f *Fencer) accessGone(op *operation, l *level) {
 
 // pointless ends an operation that follows another when its target is back: it was allowed in again.
 func (f *Fencer) pointless(op *operation) bool {
-	if op.follows == "" || op.cur != nil || !f.isMember(op.req.Target) {
+	if op.follows == "" || op.cur != nil || len(op.done) > 0 || !f.isMember(op.req.Target) {
 		return false
 	}
 	f.finish(op, failure(lrm.Cancelled, "Node '"+op.req.Target+"' is a member of the cluster again; its power is left alone"))

@@ -53,6 +53,12 @@ type operation struct {
 	began    time.Time // the first step; zero before
 	total    time.Time // limit for everything
 	last     api.FenceResult
+
+	acted     []offer // devices that were told to act; unlike offers they outlast their node's membership
+	wasMember bool    // the target, when the first of the devices in done was told to act
+	listening *listening
+	rejected  []api.FenceDeviceRef // reported a success that did not stop the target
+	effect    api.FenceEffect
 }
 
 // offer is a device that a node has.
@@ -128,7 +134,11 @@ func (f *Fencer) offered(in Offered) {
 		return
 	}
 	for _, o := range in.Offers {
-		op.offers = append(op.offers, offer{in.Peer, o})
+		if f.hasMissed(op, o) {
+			op.problem("device " + o.Device + ": " + op.req.Target + " kept running when it was last fenced with it")
+		} else if !op.isRejected(o.Device) {
+			op.offers = append(op.offers, offer{in.Peer, o})
+		}
 	}
 	for _, p := range in.Problems {
 		op.problem(in.Peer + ": " + p)
@@ -212,6 +222,9 @@ func (f *Fencer) finish(op *operation, r api.FenceResult) {
 		return
 	}
 	r.Action = op.req.Action
+	if len(op.effect.Used)+len(op.effect.Survived) > 0 {
+		r.Effect = &op.effect
+	}
 	if r.Started == 0 {
 		r.Started, r.Done = op.created.UnixMilli(), f.history.after(op.req.Target, f.now)
 	}

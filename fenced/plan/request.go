@@ -184,6 +184,7 @@ func (f *Fencer) forwardAgain(op *operation) {
 
 // viewChanged adapts what is under way to who is there.
 func (f *Fencer) viewChanged(v *api.View) {
+	f.reportSurvivors(f.view, v)
 	f.view = v
 	f.presumeOrphans()
 	for _, op := range slices.Clone(f.ops) {

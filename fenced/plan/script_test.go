@@ -159,6 +159,11 @@ var verbs = map[string]func(s *sim, args []string){
 	"does":   (*sim).addBehaviour,
 	"dead":   func(s *sim, args []string) { s.node(args[0]).dead = true },
 	"mute":   func(s *sim, args []string) { s.node(args[0]).mute = true },
+	"silent": func(s *sim, args []string) { s.node(args[0]).lastBeat = s.now },
+	"heal": func(s *sim, args []string) { // it is back, and has not restarted
+		s.node(args[0]).incarnation--
+		s.view(s.names)
+	},
 	"verify": func(s *sim, args []string) {
 		for _, n := range args[1:] {
 			s.device(s.node(n), device.Check{ID: "quiet", Check: api.FenceCheck{Device: args[0], Action: "monitor"}})
@@ -336,6 +341,8 @@ func (s *sim) setConfig(args []string) {
 			n, window, _ := strings.Cut(value, "/")
 			s.config.RateLimit, _ = strconv.Atoi(n)
 			s.config.RateWindow = duration(window)
+		case "heartbeats":
+			s.config.Heartbeats = true
 		case "io":
 			s.config.IOFence = map[string]plan.IOFence{"first": plan.IOFirst, "sufficient": plan.IOSufficient}[value]
 		}

@@ -50,6 +50,7 @@ type node struct {
 	calls       map[uint64]func(device.Result)
 	replies     map[string][]func(api.FenceResult)
 	seen        bool
+	lastBeat    time.Time // zero while its heartbeats go on
 }
 
 type agent struct {
@@ -155,6 +156,12 @@ func (s *sim) plan(n *node, in plan.Input) {
 		case plan.Execute:
 			s.printf("%s orders %s: %s", n.name, o.Peer, orderText(o.Order))
 			s.execute(n, o)
+		case plan.Listen:
+			silence := time.Duration(0)
+			if end := s.node(o.Node).lastBeat; !end.IsZero() {
+				silence = s.now.Sub(end)
+			}
+			s.to(n, n, func() { s.plan(n, plan.Silence{Op: o.Op, For: silence}) })
 		case plan.Abandon:
 			for _, p := range s.nodes {
 				s.to(n, p, func() { s.device(p, device.Cancel{ID: n.name + "|" + o.Step}) })

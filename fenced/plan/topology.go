@@ -45,6 +45,15 @@ func (c *Config) topology(target string) []level {
 	return levels
 }
 
+// Restricts returns the devices that a target's fencing levels name. It is nil when any device may fence the target.
+func (c *Config) Restricts(target string) []string {
+	var devices []string
+	for _, l := range c.topology(target) {
+		devices = append(devices, l.devices...)
+	}
+	return devices
+}
+
 // first is the first level that matches by pattern, or if there is none by attribute.
 func (c *Config) first(target string) *api.FenceLevel {
 	for i := range c.Levels {
@@ -122,7 +131,13 @@ func (f *Fencer) nextInLevel(op *operation) {
 				}
 				return
 			}
-			f.succeed(op, l)
+			switch f.tookEffect(op) {
+			case yes:
+				f.succeed(op, l)
+			case no:
+				f.nextLevel(op)
+				continue
+			}
 		}
 		return
 	}

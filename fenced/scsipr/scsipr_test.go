@@ -126,3 +126,14 @@ func FuzzAnswers(f *testing.F) {
 		_ = ParseSense(b)
 	})
 }
+
+func TestParseUnitID_PrefersTheUnitsNAA(t *testing.T) {
+	port, t10, naa := "\x01\x13\x00\x02\x50\x01", "\x02\x01\x00\x06LIO  a", "\x01\x03\x00\x02\x60\x07"
+	for body, want := range map[string]string{
+		port + t10 + naa: "naa.6007", naa + t10: "naa.6007", t10: "t10.LIO_a", port: "", naa[:5]: "", "": "",
+	} {
+		if got := ParseUnitID(append([]byte{0, 0x83, 0, byte(len(body))}, body...)); got != want {
+			t.Errorf("%q: %q, want %q", body, got, want)
+		}
+	}
+}

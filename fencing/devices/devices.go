@@ -77,6 +77,9 @@ func (r *reader) resource(e *cibxml.Element, stopped bool) {
 		d.Unfencing = strings.EqualFold(provides, "unfencing")
 		d.Driver = cmp.Or(meta["driver"], d.Params["holdfast_driver"])
 		delete(d.Params, "holdfast_driver")
+		if verify, err := value.Bool(meta["verify-mapping"]); err == nil {
+			d.SkipVerify = !verify
+		}
 		r.found = append(r.found, d)
 	}
 }

@@ -84,6 +84,7 @@ fenced    DELETE /v1/devices              administrator
 fenced    POST   /v1/levels               administrator
 fenced    DELETE /v1/levels               administrator
 fenced    POST   /v1/devices/check        administrator
+fenced    POST   /v1/verify               administrator
 fenced    GET    /v1/guard                reader
 fenced    PUT    /v1/guard                administrator
 qdevice   GET    /v1/status               reader

@@ -29,6 +29,8 @@ var pure = []string{
 	"fenced/driver/catalogue",
 	"fenced/driver/ipmi/lanplus",
 	"fenced/driver/param",
+	"fenced/internal/identity",
+	"fenced/internal/mapping",
 	"fenced/plan",
 	"fencing",
 	"hcs/adopt/course",

@@ -13,6 +13,7 @@ import (
 	"github.com/bougou/go-ipmi/pkg/clock"
 	"github.com/bougou/go-ipmi/pkg/hal"
 	"github.com/bougou/go-ipmi/pkg/hal/mock"
+	"github.com/bougou/go-ipmi/pkg/handlers"
 	"github.com/bougou/go-ipmi/pkg/server"
 	"github.com/bougou/go-ipmi/pkg/types"
 )
@@ -48,7 +49,7 @@ func newIPMI(t testing.TB, m *Machine, suites []types.CipherSuiteID, more ...bmc
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := bmc.New(bmc.DeviceInfo{DeviceID: 32, IPMIVersion: 0x20, ManufacturerID: 0x157, ProductID: 1}, [16]byte{1, 2, 3}, &board{mock.New(), m}, append(more, bmc.WithClock(clock.Real))...)
+	b := bmc.New(bmc.DeviceInfo{DeviceID: 32, IPMIVersion: 0x20, ManufacturerID: 0x157, ProductID: 1}, m.UUID, &board{mock.New(), m}, append(more, bmc.WithClock(clock.Real))...)
 	user, err := b.Users.Add(2, User)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +65,13 @@ func newIPMI(t testing.TB, m *Machine, suites []types.CipherSuiteID, more ...bmc
 	if m.Faults().Full {
 		c.Occupy(t)
 	}
-	var options []server.ServerOption
+	commands := handlers.NewRegistry()
+	handlers.RegisterAllHandlers(commands)
+	commands.RegisterFunc(types.CommandGetSystemGUID,
+		func(context.Context, *handlers.HandlerContext, []byte) ([]byte, types.CompletionCode, error) {
+			return m.UUID[:], types.CodeOK, nil
+		})
+	options := []server.ServerOption{server.WithHandlerRegistry(commands)}
 	if len(suites) > 0 {
 		options = append(options, server.WithCipherSuites(suites))
 	}

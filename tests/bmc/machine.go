@@ -35,6 +35,10 @@ type Faults struct {
 
 // Machine is a machine behind a card.
 type Machine struct {
+	// UUID and Serial are what its card reports; the zero values identify nothing. Set them before the card is made.
+	UUID   [16]byte
+	Serial string
+
 	mu      sync.Mutex
 	faults  Faults
 	on      bool

@@ -173,6 +173,7 @@ func (c *Redfish) serve(w http.ResponseWriter, r *http.Request) {
 	mux.HandleFunc("GET /redfish/v1/Systems/{id}", c.allowed(c.describe))
 	mux.HandleFunc("GET /redfish/v1/Systems/{id}/ResetActionInfo", c.allowed(c.info))
 	mux.HandleFunc("POST /redfish/v1/Systems/{id}/Actions/ComputerSystem.Reset", c.allowed(c.reset))
+	mux.HandleFunc("GET /redfish/v1/AccountService/{rest...}", c.allowed(c.accounts))
 	mux.ServeHTTP(w, r)
 }
 
@@ -191,7 +192,25 @@ func (c *Redfish) root(w http.ResponseWriter, _ *http.Request) {
 	if !c.NoSessions {
 		links["Sessions"] = map[string]string{"@odata.id": "/redfish/v1/SessionService/Sessions"}
 	}
-	answer(w, http.StatusOK, map[string]any{"Systems": map[string]string{"@odata.id": "/redfish/v1/Systems"}, "Links": links})
+	answer(w, http.StatusOK, map[string]any{"Systems": map[string]string{"@odata.id": "/redfish/v1/Systems"}, "Links": links,
+		"AccountService": map[string]string{"@odata.id": "/redfish/v1/AccountService/"}})
+}
+
+func (c *Redfish) accounts(w http.ResponseWriter, r *http.Request) {
+	link := func(rest string) map[string]string {
+		return map[string]string{"@odata.id": "/redfish/v1/AccountService/" + rest}
+	}
+	role := map[bool]string{false: "Operator", true: "ReadOnly"}[c.Faults().ReadOnly]
+	switch r.PathValue("rest") {
+	case "":
+		answer(w, http.StatusOK, map[string]any{"Accounts": link("Accounts")})
+	case "Accounts":
+		answer(w, http.StatusOK, map[string]any{"Members": []any{link("Accounts/1"), link("Accounts/2")}})
+	case "Accounts/2":
+		answer(w, http.StatusOK, map[string]string{"UserName": User, "RoleId": role})
+	default:
+		refuse(w, http.StatusForbidden, "InsufficientPrivilege", "This account belongs to another user.")
+	}
 }
 
 func (c *Redfish) login(w http.ResponseWriter, r *http.Request) {
@@ -275,6 +294,7 @@ func (c *Redfish) describe(w http.ResponseWriter, r *http.Request) {
 		reset["ResetType@Redfish.AllowableValues"] = c.Allowed
 	}
 	d := map[string]any{"Id": id, "Name": "System", "HostName": "host-" + id, "Actions": map[string]any{"#ComputerSystem.Reset": reset}, "PowerState": "Off"}
+	d["UUID"], d["SerialNumber"] = hex.EncodeToString(m.UUID[:]), m.Serial
 	if c.Slashes {
 		d["SerialNumber"] = 4711
 	}

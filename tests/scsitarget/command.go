@@ -50,6 +50,11 @@ func (n *Nexus) Do(ctx context.Context, cdb, out []byte, in int) ([]byte, byte, 
 	switch cdb[0] {
 	case scsipr.OpTestUnitReady:
 		return nil, scsipr.Good, nil, nil
+	case scsipr.OpInquiry:
+		if u.ID != nil {
+			n := byte(len(u.ID))
+			return append([]byte{0, 0x83, 0, 4 + n, 1, 3, 0, n}, u.ID...), scsipr.Good, nil, nil
+		}
 	case scsipr.OpIn:
 		if u.NoReservations {
 			return check(scsipr.InvalidOpcode)

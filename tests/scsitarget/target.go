@@ -25,6 +25,8 @@ type Unit struct {
 	log        []string
 	// NoAbort, NoReservations: the unit does not know PREEMPT AND ABORT, or nothing of this at all.
 	NoAbort, NoReservations bool
+	// ID is the unit's NAA identifier; without one it does not know INQUIRY.
+	ID []byte
 	// Ghost makes the unit acknowledge preemptions without carrying them out.
 	Ghost bool
 	// OnCommand is called before each command of a nexus, without the unit's lock.

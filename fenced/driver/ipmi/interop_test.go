@@ -60,6 +60,7 @@ set_working_mc 0x20
   chassis_control "%s/chassis 0x20"
   user 1 true "" "test" user 10 none md2 md5 straight
   user 2 true "%s" "%s" admin 10 none md2 md5 straight
+  user 3 true "viewer" "viewer" user 10 none md2 md5 straight
 `, addr.Port, dir, bmc.User, bmc.Password),
 		"sim.emu": "mc_setbmc 0x20\nmc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02 persist_sdr\nsel_enable 0x20 1000 0x0a\nmc_enable 0x20\n",
 	} {

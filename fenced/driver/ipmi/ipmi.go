@@ -117,7 +117,7 @@ func (d *Driver) perform(ctx context.Context, call device.Call, v *param.Values)
 		login: max(v.Limit("login_timeout"), time.Second), request: max(v.Limit("shell_timeout"), time.Second),
 		old: v.Given("lanplus") && !v.Bool("lanplus"),
 	}
-	return power.From("BMC "+c.address, v, c.open).Run(ctx, call.Action)
+	return power.From("BMC "+c.address, v, c.open).Perform(ctx, call)
 }
 
 // known is the cipher suite that a card has agreed to before.

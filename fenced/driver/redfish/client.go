@@ -37,6 +37,7 @@ type client struct {
 	token, session string
 	basic          bool
 	systems        string // the collection of systems
+	accounts       string // the account service, "" for none
 }
 
 func newClient(address string, t *tls.Config, user, password string, request time.Duration) *client {
@@ -63,7 +64,8 @@ func (c *client) begin(ctx context.Context, root string) error {
 		Systems struct {
 			ID string `json:"@odata.id"`
 		}
-		Links struct {
+		AccountService link
+		Links          struct {
 			Sessions struct {
 				ID string `json:"@odata.id"`
 			}
@@ -72,7 +74,7 @@ func (c *client) begin(ctx context.Context, root string) error {
 	if _, err := c.do(ctx, http.MethodGet, strings.TrimSuffix(root, "/")+"/", nil, &service); err != nil {
 		return err
 	}
-	c.systems = service.Systems.ID
+	c.systems, c.accounts = service.Systems.ID, service.AccountService.ID
 	sessions := service.Links.Sessions.ID
 	if c.basic = sessions == ""; c.basic {
 		return nil

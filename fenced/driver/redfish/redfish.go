@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fenced/driver/catalogue"
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/driver/param"
@@ -84,20 +85,18 @@ func perform(ctx context.Context, call device.Call, v *param.Values) device.Resu
 	if err != nil {
 		return native.Error(ctx, err)
 	}
+	var unmapped mappingError
 	open := func(ctx context.Context) (power.Switch, error) {
 		c := newClient(address, tlsConfig, v.Str("username"), password, max(v.Limit("login_timeout"), time.Second))
 		s := &system{client: c, offType: v.Str("off_type")}
-		plug := v.Str("plug")
-		if v.Bool("port_as_ip") {
-			plug = ""
-		}
 		if err := c.begin(ctx, v.Str("redfish_uri")); err != nil {
 			c.end()
 			return nil, err
 		}
 		c.request = patience(ctx, v)
-		if err := s.find(ctx, v.Str("systems_uri"), plug); err != nil {
+		if err := s.find(ctx, selectorOf(call, v)); err != nil {
 			c.end()
+			errors.As(err, &unmapped)
 			return nil, err
 		}
 		return s, nil
@@ -106,5 +105,22 @@ func perform(ctx context.Context, call device.Call, v *param.Values) device.Resu
 	if v.Str("off_type") != forceOff {
 		p.Again = 0 // a second push of the button may switch on
 	}
-	return p.Run(ctx, call.Action)
+	r := p.Perform(ctx, call)
+	if unmapped.error != nil && call.Verification.Inspect {
+		r.Observation = &api.FenceObservation{Problem: unmapped.Error()}
+	}
+	return r
+}
+
+// selectorOf reads which system a call is about. Without pcmk_host_map the plug is the target's own name, which a BMC
+// with one system need not know.
+func selectorOf(call device.Call, v *param.Values) selector {
+	want := selector{uri: v.Str("systems_uri")}
+	if !v.Bool("port_as_ip") {
+		want.plug = v.Str("plug")
+	}
+	named := call.Verification.Shared || !strings.EqualFold(want.plug, call.Target)
+	want.strict = want.plug != "" && named && !call.Verification.Disabled
+	want.any = call.Action == device.Monitor && call.Target == ""
+	return want
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/driver/power"
 )
@@ -24,9 +25,9 @@ type link struct {
 // description is what is read of a system.
 type description struct {
 	link
-	Name, HostName, SerialNumber, UUID, PowerState string
-	Key                                            string `json:"Id"`
-	Actions                                        struct {
+	Name, HostName, SerialNumber, SKU, UUID, PowerState string
+	Key                                                 string `json:"Id"`
+	Actions                                             struct {
 		Reset struct {
 			Target  string   `json:"target"`
 			Allowed []string `json:"ResetType@Redfish.AllowableValues"`
@@ -42,14 +43,27 @@ type system struct {
 	offType string
 	target  string   // where to ask for a reset
 	allowed []string // nil: the card does not say
+	machine api.MachineID
 }
+
+// selector says which system of a BMC a call is about.
+type selector struct {
+	uri, plug string
+	// strict is set when the configuration names the system, so that no other one will do even if it is the only one.
+	strict bool
+	any    bool
+}
+
+// mappingError tells that a BMC answers, but has no system for the target.
+type mappingError struct{ error }
 
 // find finds the system and how it is reset. With several systems and none named it does nothing: the first one
 // might be somebody else's.
-func (s *system) find(ctx context.Context, uri, plug string) error {
+func (s *system) find(ctx context.Context, want selector) error {
+	uri := want.uri
 	if uri == "" {
 		var err error
-		if uri, err = s.choose(ctx, plug); err != nil {
+		if uri, err = s.choose(ctx, want); err != nil {
 			return err
 		}
 	}
@@ -60,6 +74,10 @@ func (s *system) find(ctx context.Context, uri, plug string) error {
 	}
 	if d.PowerState == "" && d.Actions.Reset.Target == "" {
 		return s.unusable(uri, "is not a system: it has neither a power state nor a reset", "check systems_uri")
+	}
+	s.machine = api.MachineID{UUID: d.UUID}
+	if d.SerialNumber != "" {
+		s.machine.Serials = []string{d.SerialNumber, d.SKU} // some BMCs show the serial number of SMBIOS as the SKU
 	}
 	s.target, s.allowed = d.Actions.Reset.Target, d.Actions.Reset.Allowed
 	if u, err := url.Parse(s.target); err == nil {
@@ -91,10 +109,10 @@ func (s *system) readInfo(ctx context.Context, path string) []string {
 	return nil
 }
 
-// choose finds the system among those of the card.
-func (s *system) choose(ctx context.Context, plug string) (string, error) {
+// members lists the systems of the BMC.
+func (s *system) members(ctx context.Context) ([]link, error) {
 	if s.systems == "" {
-		return "", s.unusable(s.address, "names no systems", "set systems_uri")
+		return nil, s.unusable(s.address, "names no systems", "set systems_uri")
 	}
 	var all struct {
 		Members []link
@@ -104,14 +122,24 @@ func (s *system) choose(ctx context.Context, plug string) (string, error) {
 	for next := s.systems; next != "" && len(members) < maxSystems; next = all.Next {
 		all.Members, all.Next = nil, ""
 		if _, err := s.do(ctx, http.MethodGet, next, nil, &all); err != nil {
-			return "", err
+			return nil, err
 		}
 		members = append(members, all.Members...)
 	}
-	switch len(members) {
-	case 0:
-		return "", s.unusable(s.systems, "has no systems", "set systems_uri")
-	case 1:
+	if len(members) == 0 {
+		return nil, s.unusable(s.systems, "has no systems", "set systems_uri")
+	}
+	return members, nil
+}
+
+// choose finds the system among those of the card. A monitor has no target: any system shows that the BMC works.
+func (s *system) choose(ctx context.Context, want selector) (string, error) {
+	members, err := s.members(ctx)
+	if err != nil {
+		return "", err
+	}
+	plug := want.plug
+	if !want.strict && len(members) == 1 || want.any {
 		return members[0].ID, nil
 	}
 	var found []string
@@ -134,8 +162,9 @@ func (s *system) choose(ctx context.Context, plug string) (string, error) {
 		for _, m := range members {
 			ids = append(ids, m.ID)
 		}
-		return "", s.unusable(s.systems, fmt.Sprintf("has %d systems, of which %d are called %q: %s", len(members), len(found), plug, strings.Join(ids, " ")),
-			"set systems_uri, or name the system by pcmk_host_map")
+		cause := fmt.Sprintf("has %d systems, of which %d are called %q: %s",
+			len(members), len(found), plug, strings.Join(ids, " "))
+		return "", mappingError{s.unusable(s.systems, cause, "name one of them in pcmk_host_map, or set systems_uri")}
 	}
 	return found[0], nil
 }
@@ -165,25 +194,30 @@ func (s *system) Turn(ctx context.Context, to power.State) error {
 	if to == power.On {
 		wanted = []string{"On", "ForceOn", "PushPowerButton"}
 	}
-	kind := ""
-	for _, w := range wanted {
-		if s.allowed == nil || slices.Contains(s.allowed, w) {
-			kind = w
-			break
-		}
+	kind, err := s.resetType(wanted...)
+	if err != nil {
+		return err
 	}
-	switch {
-	case s.target == "":
-		return s.unusable(s.path, "cannot be reset by Redfish", "use another fence device for this machine")
-	case kind == "":
-		return s.unusable(s.path, fmt.Sprintf("knows no reset of type %s, only %s", wanted[0], strings.Join(s.allowed, ", ")), "set off_type to one of these, or use another fence device")
-	}
-	_, err := s.do(ctx, http.MethodPost, s.target, map[string]string{"ResetType": kind}, nil)
+	_, err = s.do(ctx, http.MethodPost, s.target, map[string]string{"ResetType": kind}, nil)
 	var status *statusError
 	if errors.As(err, &status) && status.code == http.StatusConflict && strings.Contains(status.id, "NoOperation") {
 		return nil // it is there already; what counts is read afterwards
 	}
 	return err
+}
+
+// resetType returns the first of the wanted reset types that the system supports.
+func (s *system) resetType(wanted ...string) (string, error) {
+	if s.target == "" {
+		return "", s.unusable(s.path, "cannot be reset by Redfish", "use another fence device for this machine")
+	}
+	for _, w := range wanted {
+		if s.allowed == nil || slices.Contains(s.allowed, w) {
+			return w, nil
+		}
+	}
+	return "", s.unusable(s.path, fmt.Sprintf("knows no reset of type %s, only %s", wanted[0], strings.Join(s.allowed, ", ")),
+		"set off_type to one of these, or use another fence device")
 }
 
 // Close ends the session.

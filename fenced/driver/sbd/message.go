@@ -87,6 +87,9 @@ func (s diskSet) send(ctx context.Context, target string, m sbdformat.Mailbox) e
 		}
 	}
 	s.each(func(d *disk) error { return d.dev.Put(ctx, boxes[d].Slot, m) })
+	if m.Message.Ends() {
+		s.outlastTest(ctx, boxes, m)
+	}
 	if err := s.need(fmt.Sprintf("message %s for %s", m.Message, target)); err != nil {
 		return err
 	}

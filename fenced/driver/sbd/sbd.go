@@ -80,12 +80,20 @@ func (d *Driver) perform(ctx context.Context, call device.Call, v *param.Values)
 	if target == "" {
 		return native.Error(ctx, &native.Problem{Subject: "fence_sbd", Cause: "no target is named", Remedy: "set the parameter plug"})
 	}
+	if call.Verification.Inspect {
+		return disks.inspect(ctx, target, d.cfg.Node, call.Verification)
+	}
 	if call.Action == device.Status {
 		return disks.status(ctx, target)
 	}
 	order := map[string]sbdformat.Message{device.On: sbdformat.Clear, device.Off: sbdformat.Off, device.Reboot: sbdformat.Reset}[call.Action]
 	if v.Bool("crashdump") && order.Ends() {
 		order = sbdformat.Crashdump
+	}
+	if order.Ends() {
+		if err := disks.checkWatcher(call.Target, target, call.Verification.Watcher); err != nil {
+			return native.Error(ctx, err)
+		}
 	}
 	if err := disks.send(ctx, target, sbdformat.Mailbox{Message: order, From: d.cfg.Node}); err != nil {
 		return native.Error(ctx, err)

@@ -79,8 +79,12 @@ func (d *Driver) auditDevice(ctx context.Context, name string, own scsipr.Key) e
 		return err
 	}
 	n := k.Count(own)
+	if n > 0 {
+		d.noteRegistered(name)
+	}
 	switch {
 	case n == 0:
+		d.reportPreemption(ctx, u)
 		return u.problem(fmt.Sprintf("this node's key %v is not registered any more: it was fenced, or the storage has forgotten", own),
 			"restart the node's cluster stack, so that it is unfenced when it joins")
 	case n < len(u.paths):

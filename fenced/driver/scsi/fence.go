@@ -47,6 +47,7 @@ func (a *action) unfence(ctx context.Context, u *unit, key scsipr.Key) (warning 
 	if err := a.remember(key, u.device); err != nil {
 		return "", fmt.Errorf("%s: this node is registered, but that cannot be noted: %w", u.device, err)
 	}
+	a.noteRegistered(u.device)
 	last, err := u.keys(ctx)
 	if err == nil && last.Count(key) == 0 {
 		err = u.problem(fmt.Sprintf("key %v was registered and is not there", key), "look at the storage's own log; another node may be fencing this one")
@@ -82,6 +83,7 @@ func (a *action) preempt(ctx context.Context, u *unit) (warning string, err erro
 		return "", err
 	}
 	if k.Count(a.own) == 0 {
+		a.reportPreemption(ctx, u)
 		return "", a.fenced(u)
 	}
 	victims, err := a.victims(a.v, a.target, a.incarnation, k.Keys)

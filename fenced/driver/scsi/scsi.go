@@ -32,6 +32,8 @@ type Config struct {
 	// Alarm is told when this node has lost its registration with a device, and with "" when it has it again.
 	Alarm func(device, problem string)
 
+	// Preempted is told when another node has taken this node's key off a disk.
+	Preempted func(device string)
 	// Open, Paths, Volumes and Stores replace the kernel's devices in tests.
 	Open    Open
 	Paths   func(device string) ([]string, error)
@@ -44,6 +46,8 @@ type Driver struct {
 	native.Driver
 	cfg     Config
 	storing sync.Mutex
+	// registeredIn has for each disk the last incarnation in which this node's key was seen there.
+	registeredIn sync.Map
 }
 
 // New makes a driver and starts nothing.
@@ -100,6 +104,9 @@ func (d *Driver) perform(ctx context.Context, call device.Call, v *param.Values)
 	a := &action{Driver: d, v: v, target: v.Str("plug"), incarnation: uint32(call.Incarnation / 1e6), own: d.storedKey()}
 	if a.target == "" {
 		a.target = call.Target
+	}
+	if call.Verification.Inspect {
+		return a.inspect(ctx, devices)
 	}
 	if call.Action == device.Monitor {
 		var mu sync.Mutex

@@ -45,6 +45,10 @@ type (
 		ID     string
 		Check  api.FenceCheck
 		Device *api.FenceDevice
+		// Caps are the capabilities of Device's agent, where no configured device uses it.
+		Caps *Capabilities
+		// Verification is passed on to the driver.
+		Verification Verification
 	}
 	// Cancel tells that nobody waits for a query, an order or a check any more. What has not started is dropped;
 	// what runs is left to end, because half a power cycle is worse than either end of it.
@@ -82,6 +86,8 @@ type Result struct {
 	Errors string
 	// Warning tells that it worked, but not all of what it needs does.
 	Warning string
+	// Observation answers Verification.Inspect. External agents give none.
+	Observation *api.FenceObservation
 }
 
 func (r Result) ok() bool { return r.Status == lrm.Done && r.RC == 0 }
@@ -103,6 +109,8 @@ type (
 		Timeout       time.Duration
 		// Incarnation is that of the target which is to end, 0 when that is not known.
 		Incarnation api.Incarnation
+		// Verification is what the driver has to check about the target.
+		Verification Verification
 	}
 	// Kill ends a call early; its Returned still comes.
 	Kill struct{ Call uint64 }
@@ -158,6 +166,8 @@ type Executor struct {
 	random  uint64
 	calls   uint64
 	out     []Output
+
+	verifications map[Route]Verification
 }
 
 // New makes a machine for the node. seed feeds the random part of delays.
@@ -189,6 +199,8 @@ func (e *Executor) Step(now time.Time, in Input) []Output {
 		e.cancel(in.ID)
 	case Returned:
 		e.returned(now, in)
+	case Verifications:
+		e.verifications = in.Routes
 	case Recall:
 		e.recall(in.Paces)
 	}
@@ -273,7 +285,7 @@ func (e *Executor) define(config api.FenceDevice, registered bool) {
 }
 
 func same(a, b api.FenceDevice) bool {
-	return alike(a, b) && a.Driver == b.Driver && a.Unfencing == b.Unfencing
+	return alike(a, b) && a.Driver == b.Driver && a.Unfencing == b.Unfencing && a.SkipVerify == b.SkipVerify
 }
 
 // alike reports whether two devices are the same as far as a check is concerned. Whoever starts a device as a

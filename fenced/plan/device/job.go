@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,7 +35,19 @@ const (
 	checkJob
 	probeJob
 	glanceJob
+	inspectJob // a check that verifies a mapping: it gives way to every other job
 )
+
+// urgency ranks the kinds of jobs. A job ends running ones of a lower urgency when it needs their slot.
+func (k jobKind) urgency() int {
+	switch k {
+	case orderJob:
+		return 2
+	case inspectJob:
+		return 0
+	}
+	return 1
+}
 
 // job is one use of a device: an order, a check, a probe that a query needs, or a glance at the target of an order that waits.
 type job struct {
@@ -46,6 +59,7 @@ type job struct {
 	target      string
 	incarnation api.Incarnation // of the target that is to end
 	steps       []step
+	verify      Verification
 	timeout     time.Duration // for all tries of the steps up to the proof
 	received    time.Time
 	after       time.Time     // not before: a delay, or the pause before another try
@@ -102,6 +116,10 @@ func (e *Executor) order(now time.Time, in Order) {
 		e.refuse(in.ID, lrm.NotSupported, "Device %s cannot do %q", o.Device, o.Action)
 		return
 	}
+	if why := e.refusal(o.Device, o.Target, o.Action); why != "" {
+		e.refuse(in.ID, lrm.Invalid, "Device %s cannot fence %s: %s", o.Device, o.Target, why)
+		return
+	}
 	if len(e.jobs) >= maxJobs {
 		e.refuse(in.ID, lrm.Error, "Fencing on %s is overloaded: %d actions wait", e.local, len(e.jobs))
 		return
@@ -156,16 +174,17 @@ func (e *Executor) check(now time.Time, in Check) {
 		e.refuse(in.ID, lrm.Invalid, "%q is not a check: it might fence a node", c.Action)
 		return
 	}
-	caps := e.known(d)
-	if caps == nil {
-		caps = &Capabilities{}
+	caps := cmp.Or(e.known(d), in.Caps, &Capabilities{})
+	kind := checkJob
+	if in.Verification.Inspect {
+		kind = inspectJob
 	}
 	timeout := time.Duration(c.Timeout) * time.Millisecond
 	if timeout <= 0 {
 		timeout = defaultProbeTimeout
 	}
-	e.add(&job{id: in.ID, kind: checkJob, dev: d.def.config.ID, def: d.def, caps: caps, target: c.Target, received: now,
-		steps: []step{{action: c.Action}}, timeout: timeout, expires: now.Add(timeout)})
+	e.add(&job{id: in.ID, kind: kind, dev: d.def.config.ID, def: d.def, caps: caps, target: c.Target, received: now,
+		steps: []step{{action: c.Action}}, verify: in.Verification, timeout: timeout, expires: now.Add(timeout)})
 }
 
 func (e *Executor) cancel(id string) {
@@ -190,9 +209,9 @@ func (e *Executor) schedule(now time.Time) {
 		e.drop(now, j)
 	}
 	e.jobs = slices.DeleteFunc(e.jobs, func(j *job) bool { return j.answered && !j.holds() })
-	for _, orders := range []bool{true, false} {
+	for urgency := orderJob.urgency(); urgency >= 0; urgency-- {
 		for _, j := range e.jobs {
-			if (j.kind == orderJob) == orders && !j.running() && !j.answered && j.after.IsZero() {
+			if j.kind.urgency() == urgency && !j.running() && !j.answered && j.after.IsZero() {
 				e.tryStart(now, j)
 			}
 		}
@@ -250,11 +269,8 @@ func (e *Executor) room(j *job) bool {
 	if busy < limit {
 		return true
 	}
-	if j.kind != orderJob {
-		return false
-	}
 	for _, other := range e.jobs {
-		if other.dev == j.dev && other.kind != orderJob && other.running() && busy >= limit {
+		if other.dev == j.dev && other.kind.urgency() < j.kind.urgency() && other.running() && busy >= limit {
 			busy--
 			if !other.killed {
 				other.killed = true
@@ -285,10 +301,14 @@ func (e *Executor) call(now time.Time, j *job) {
 	}
 	e.calls++
 	j.call, j.called = e.calls, now
-	c := j.def.config
+	c, verify := j.def.config, j.verify
+	if j.kind != inspectJob {
+		verify = e.verification(j.dev, j.target)
+	}
 	e.emit(Call{
 		ID: j.call, Device: c.ID, Agent: c.Agent, Driver: c.Driver, Action: s.name, Target: j.target, Timeout: left,
 		Params: j.def.arguments(j.caps, s.name, j.target, e.nodes[strings.ToLower(j.target)]), Incarnation: j.incarnation,
+		Verification: verify,
 	})
 }
 

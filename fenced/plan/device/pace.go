@@ -71,7 +71,7 @@ func (e *Executor) recall(paces []Pace) {
 // measure notes how long a call took that worked.
 func (e *Executor) measure(now time.Time, j *job, r Result) {
 	d := e.checkedDevice(j)
-	if d == nil {
+	if d == nil || j.kind == inspectJob { // an inspection makes more requests than a fence
 		return
 	}
 	took := max(now.Sub(j.called).Milliseconds(), 1)

@@ -91,6 +91,10 @@ func (e *Executor) eligible(now time.Time, q *query, d *device) verdict {
 	if onTarget != local && (onTarget || !q.Self) || !d.supports(a.caps, q.Action) {
 		return no
 	}
+	if why := e.refusal(d.def.config.ID, q.Target, q.Action); why != "" {
+		q.problem(d, why)
+		return no
+	}
 	return e.canFence(now, q, d, a.caps)
 }
 
@@ -132,6 +136,7 @@ func (e *Executor) offer(d *device, target string) api.FenceOffer {
 		Device: d.def.config.ID, Verified: d.verified, Required: d.unfences(caps),
 		On:    caps.has(On) && !d.unfences(caps) && d.def.actions[Reboot].name != Off,
 		Delay: d.def.longestDelay(target).Milliseconds(), Notice: caps.Notice,
+		Power: d.endsNode(caps), Fingerprint: d.def.fingerprint(),
 	}
 	for _, a := range []string{Reboot, Off, On} {
 		t := d.def.actions[a].timeout

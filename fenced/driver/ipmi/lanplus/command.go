@@ -11,6 +11,7 @@ import (
 type Command struct{ Function, Number byte }
 
 var (
+	systemGUID     = Command{0x06, 0x37}
 	setPrivilege   = Command{0x06, 0x3b}
 	closeSession   = Command{0x06, 0x3c}
 	chassisStatus  = Command{0x00, 0x01}
@@ -18,7 +19,22 @@ var (
 )
 
 // Raise asks for the privilege level of the login, which a session begins without.
-func (s *Session) Raise() Exchange { return s.run(setPrivilege, nil, 0, byte(s.Privilege)) }
+func (s *Session) Raise() Exchange {
+	s.granted = s.Privilege
+	return s.run(setPrivilege, func(data []byte) {
+		if len(data) > 0 && data[0]&0x0f != 0 {
+			s.granted = types.PrivilegeLevel(data[0] & 0x0f)
+		}
+	}, 0, byte(s.Privilege))
+}
+
+// Granted is the privilege level with which the BMC has answered Raise.
+func (s *Session) Granted() types.PrivilegeLevel { return s.granted }
+
+// SystemGUID asks for the machine's GUID.
+func (s *Session) SystemGUID(guid *[16]byte) Exchange {
+	return s.run(systemGUID, func(data []byte) { copy(guid[:], data) }, len(guid))
+}
 
 // Power asks whether the machine is on.
 func (s *Session) Power(on *bool) Exchange {

@@ -78,6 +78,7 @@ type Exchange struct {
 // Session is one session. It needs no lock as long as one goroutine uses it.
 type Session struct {
 	Login
+	granted   types.PrivilegeLevel
 	auth      types.AuthAlg
 	integrity types.IntegrityAlg
 	crypt     types.CryptAlg
