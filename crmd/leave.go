@@ -35,7 +35,9 @@ type departure struct {
 	tasks    *tasks
 	// reset resets the machine at once.
 	reset func()
-	log   *slog.Logger
+	// dropAddresses begins to remove the floating addresses, and returns a function that waits for that.
+	dropAddresses func() (wait func(context.Context))
+	log           *slog.Logger
 
 	once sync.Once
 	left chan struct{} // closed when this node has left
@@ -64,13 +66,15 @@ func (d *departure) inOrder() {
 	})
 }
 
-// fenced leaves the cluster as a node that has been fenced: at once, with the resources as they are. Nothing brings the
-// daemons back by itself, because they end as after an orderly leave.
+// fenced leaves the cluster as a node that has been fenced: at once, and only its floating addresses are stopped. Nothing
+// brings the daemons back by itself, because they end as after an orderly leave.
 func (d *departure) fenced(o controller.LetGo) {
 	if o.Reset {
 		d.reset()
 	}
+	dropped := d.dropAddresses()
 	d.tasks.spawn(func(ctx context.Context) {
+		dropped(ctx)
 		d.goodbye(ctx)
 		d.end()
 	})

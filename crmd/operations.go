@@ -39,7 +39,9 @@ type operations struct {
 	view      func() *api.View
 	// leave has this node leave the cluster.
 	leave func()
-	log   *slog.Logger
+	// fenced is set when this node was fenced and is leaving: no order is carried out any more.
+	fenced bool
+	log    *slog.Logger
 }
 
 // obey gives the worker orders and carries out what it says. Only the loop calls it.
@@ -78,6 +80,9 @@ func (o *operations) act(out []worker.Output) {
 
 // submit gives an operation to the executor. An operation that it does not take has failed.
 func (o *operations) submit(s worker.Submit) {
+	if o.fenced {
+		return
+	}
 	x := s.Order
 	_, err := o.exec.Submit(executor.Op{
 		Rsc: x.Rsc, Class: x.Class, Provider: x.Provider, Type: x.Type, Task: x.Task, IntervalMs: x.Interval, TimeoutMs: x.Timeout,

@@ -219,7 +219,7 @@ func (d *Daemon) wireHost(file *config) {
 		view: d.views.Load, leave: d.departure.inOrder, log: d.log}
 	d.arrivals = arrivals{node: d.node, inventory: d.cfg.Inventory, control: &d.control, worker: d.worker, reports: &d.reports, timeline: &d.timeline}
 	d.departure = departure{marker: d.cfg.Dirs.Left(), worker: d.worker, snaps: &d.snaps, mirrors: &d.mirrors, raft: &d.raft, corosync: d.corosync,
-		agents: d.agents, tasks: &d.tasks, reset: d.cfg.Reset, log: d.log, left: make(chan struct{})}
+		agents: d.agents, tasks: &d.tasks, reset: d.cfg.Reset, dropAddresses: d.operations.dropAddresses, log: d.log, left: make(chan struct{})}
 	d.supervisor = supervision.New(supervision.Config{Node: d.node, Settings: d.file.settings, Doc: d.snaps.doc, View: d.views.Load,
 		Worker: func(ctx context.Context, read func(*worker.Worker)) error {
 			return d.calls.Do(ctx, func(time.Time) { read(d.worker) })

@@ -98,7 +98,7 @@ func (m *Machine) reactToFence() {
 	}
 	e.told = true
 	reset := m.option("fence-reaction") == "panic"
-	text := fmt.Sprintf("%s has been fenced and still runs: it leaves the cluster at once, whatever it runs is left as it is. "+
+	text := fmt.Sprintf("%s has been fenced and still runs: it leaves the cluster at once, and stops only its floating addresses. "+
 		"Find out why it was fenced; hcs cluster start brings it back", m.cfg.Node)
 	if reset {
 		text = m.cfg.Node + " has been fenced and still runs: it resets itself, as fence-reaction says"

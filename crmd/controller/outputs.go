@@ -56,8 +56,8 @@ type Proven struct {
 }
 
 // LetGo makes this node leave the cluster at once, because it was fenced but still runs. corosyncd leaves the membership
-// and crmd ends. Neither of them starts again by itself, and no resource is touched. With Reset the machine is reset
-// instead.
+// and crmd ends. Neither of them starts again by itself, and only floating addresses are stopped. With Reset the
+// machine is reset instead.
 type LetGo struct{ Reset bool }
 
 // Share sends attribute entries to all other members.
