@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -98,6 +99,12 @@ func (f *Fencer) BrokenPaths(ctx context.Context) []api.FencePath {
 	for _, way := range health.Paths {
 		if way.Problem != "" {
 			out = append(out, api.FencePath{ID: way.Device, Error: way.Problem, Since: way.Since, Checked: way.Checked, Failures: way.Failures, Probes: way.Probes})
+		}
+	}
+	for _, m := range health.Mappings {
+		if m.Survived {
+			out = slices.DeleteFunc(out, func(p api.FencePath) bool { return p.ID == m.Device })
+			out = append(out, api.FencePath{ID: m.Device, Error: m.Detail, Survived: true})
 		}
 	}
 	return out

@@ -140,6 +140,9 @@ func TestDetect_OneSubjectEach(t *testing.T) {
 			v.Throttle = api.ThrottleVitals{Mode: "high", Inputs: []api.ThrottleInput{{Name: "load", Value: 169.1, Thresholds: []float64{1, 2, 3}, Mode: "high"}}}
 		}, []string{"0 +throttle.high warning"}},
 		{"a fence device", 20, func(_ int, v *api.Vitals) { v.Fencing = []api.FencePath{{ID: "ipmi-n2", Error: "no route"}} }, []string{"15 +fence-path.broken warning ipmi-n2"}},
+		{"a node that survived its fence", 1, func(_ int, v *api.Vitals) {
+			v.Fencing = []api.FencePath{{ID: "ipmi-n2", Error: "n2 kept running", Survived: true}}
+		}, []string{"0 +fence.ineffective critical ipmi-n2"}},
 		{"timeouts", 1, func(_ int, v *api.Vitals) { v.Timeouts = []api.TimeoutProblem{{Setting: "stonith-timeout", Text: "x"}} }, []string{"0 +config.timeouts warning stonith-timeout"}},
 		{"certificates that nobody renews", 301, func(_ int, v *api.Vitals) {
 			day := (24 * time.Hour).Milliseconds()

@@ -85,6 +85,9 @@ var fencePathBroken = Rule{
 	look: func(l *look) []Finding {
 		var out []Finding
 		for _, p := range l.now.Fencing {
+			if p.Survived {
+				continue // fence.ineffective has it
+			}
 			f := Finding{Subject: p.ID, Level: Warning, Summary: fmt.Sprintf("fence device %s does not work from here: %s", p.ID, p.Error), Evidence: []api.Evidence{fact("error", p.Error, "")}}
 			if p.Since > 0 {
 				f.Evidence = append(f.Evidence, fact("does not work for", ms(l.now.At-p.Since), ""))
@@ -96,6 +99,27 @@ var fencePathBroken = Rule{
 				f.Level, f.Summary = Critical, "fenced does not answer, this node cannot fence: "+p.Error
 			}
 			out = append(out, f)
+		}
+		return out
+	},
+}
+
+var fenceIneffective = Rule{
+	Name:  "fence.ineffective",
+	Title: "a node kept running after it was fenced",
+	Doc: "A device reported that it had reset a node or cut its power, but the node's heartbeats went on, or the node " +
+		"rejoined without a restart. The device is not used for that node until it is changed.",
+	Advice: []string{"Find out which machine the device has reset, and correct its address or plug: hcs stonith health.",
+		"If the device only cuts access to storage or a network, declare that: hcs stonith meta DEVICE provides=unfencing.",
+		"If the node has rejoined, its resources may have run twice: check their data.",
+		"hcs stonith history cleanup NODE clears the alarm."},
+	look: func(l *look) []Finding {
+		var out []Finding
+		for _, p := range l.now.Fencing {
+			if p.Survived {
+				out = append(out, Finding{Subject: p.ID, Level: Critical, Summary: "fence device " + p.ID + ": " + p.Error,
+					Evidence: []api.Evidence{fact("error", p.Error, "")}})
+			}
 		}
 		return out
 	},
