@@ -196,6 +196,20 @@ func (f *fake) fenced() *http.ServeMux {
 		return f.guard(r, &in)
 	})
 	f.handle(mux, "POST "+api.PathFenceTest, noted[api.FenceCheck](f, func(api.FenceCheck) any { return f.result }))
+	f.handle(mux, "POST "+api.PathFenceVerify, func(r *http.Request) (any, error) {
+		var in api.FenceVerify
+		err := ipc.Read(r, &in)
+		verdict := api.FenceVerdict{}
+		for _, m := range f.verdict.Mappings {
+			if slices.Contains(in.Devices, m.Device) && (in.Node == "" || in.Node == m.Node) {
+				verdict.Mappings = append(verdict.Mappings, m)
+			}
+		}
+		if slices.Contains(in.Devices, "harmful") {
+			verdict.Harm = f.verdict.Harm
+		}
+		return verdict, err
+	})
 	return mux
 }
 

@@ -41,6 +41,7 @@ type fake struct {
 	attrs     []api.AttrValue
 	result    api.FenceResult
 	health    api.FenceHealth
+	verdict   api.FenceVerdict
 	budget    *api.FenceBudget
 	guards    map[string]api.Guard // by node
 	cleaned   []string
@@ -100,6 +101,7 @@ func newFake(t testing.TB, dir string) *fake {
 	load(t, dir, "attrs.json", &f.attrs)
 	load(t, dir, "result.json", &f.result)
 	load(t, dir, "health.json", &f.health)
+	load(t, dir, "verdict.json", &f.verdict)
 	load(t, dir, "budget.json", &f.budget)
 	load(t, dir, "guards.json", &f.guards)
 	load(t, dir, "cleaned.json", &f.cleaned)

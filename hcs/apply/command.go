@@ -66,8 +66,15 @@ func planOf(ctx context.Context, s *session.Session, path string, skip bool) (*P
 		return p, err
 	}
 	remarks, err := checkValues(ctx, s, want, p.doc.Child("configuration"), p.conf)
-	p.Advice = append(p.Advice, remarks...)
-	return p, err
+	if p.Advice = append(p.Advice, remarks...); err != nil {
+		return p, err
+	}
+	harm, warnings := s.VerifyDevices(ctx, p.doc.Child("configuration"), p.conf)
+	if len(harm) > 0 {
+		return p, session.Fail(api.CodeUnsafe, "%s: %s\nNothing was changed (--no-agents skips this check).", path, harm[0])
+	}
+	p.Advice = append(p.Advice, warnings...)
+	return p, nil
 }
 
 // Diff is "diff".

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/hcs/agents"
+	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/removal"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 )
@@ -67,6 +68,9 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 		in.Base = old.Configuration
 	}
 	merged := merge.Merge(in)
+	if err := edit.CheckExclusive(in.Live, merged.Configuration); err != nil {
+		return nil, session.Fail(api.CodeUnsafe, "%s: %v", want.path, err)
+	}
 	p := &Plan{Changes: []outline.Change{}, File: []outline.SettingChange{}, Kept: append([]string{}, merged.Kept...), Advice: []string{},
 		Effects: []session.Effect{}, doc: doc, conf: merged.Configuration, version: cib.VersionOf(doc).String(), agreed: file, want: want}
 	p.Changes = append(p.Changes, hidden(ctx, s, merged.Configuration, want.config, outline.Diff(in.Live, merged.Configuration))...)

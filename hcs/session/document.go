@@ -207,6 +207,9 @@ func (s *Session) editOnce(ctx context.Context, doc *cibxml.Element, partial boo
 	if err != nil {
 		return nil, err
 	}
+	if err := edit.CheckExclusive(conf, changed); err != nil {
+		return nil, Fail(api.CodeUnsafe, "%v", err)
+	}
 	e := &Edited{Before: doc, After: doc.WithChild(conf, changed), Version: cib.VersionOf(doc).String(), Changes: outline.Diff(conf, changed)}
 	if conf.Equal(changed) {
 		return e, nil

@@ -46,6 +46,7 @@ quorum; with --without-quorum it assumes that they do not.`,
 			if err != nil {
 				return session.Fail(api.CodeNoSuchObject, "%v", err)
 			}
+			correctUnfenceable(ctx, s, outcomes)
 			if s.JSON {
 				err = s.PrintJSON(outcomes)
 			} else {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/sbd/sbdhost"
 )
 
 // guardOf asks a node how it is guarded, or changes that.
@@ -104,6 +105,7 @@ func orNo(text string) string {
 // sbdStates shows which nodes are guarded.
 func sbdStates(s *session.Session, list []api.Guard) {
 	t := render.NewTable(s, "node", "starts with it", "runs", "watchdog", "disks")
+	var outdated []string
 	for _, g := range list {
 		starts, runs := render.T(render.Quiet, "no"), render.T(render.Quiet, "no")
 		switch {
@@ -118,9 +120,43 @@ func sbdStates(s *session.Session, list []api.Guard) {
 		case g.Enabled:
 			runs = render.T(render.Attention, "not yet")
 		}
-		t.Row(render.C(g.Node), starts, runs, render.C(orNo(g.Watchdog)), render.C(orNo(strings.Join(g.Devices, " "))))
+		watchdog, disks := inUse(&g)
+		t.Row(render.C(g.Node), starts, runs, render.C(orNo(watchdog)), render.C(orNo(strings.Join(disks, " "))))
+		if watchdog != g.Watchdog || !slices.Equal(disks, g.Devices) {
+			outdated = append(outdated, g.Node)
+		}
 	}
 	t.Write(s.Out)
+	if len(outdated) > 0 {
+		s.Say("The table shows the running watchers. On %s the settings differ: hcs stonith sbd config shows them.",
+			strings.Join(outdated, ", "))
+	}
+}
+
+// inUse returns the watchdog and the disks of a node's running watcher, or else of its settings.
+func inUse(g *api.Guard) (watchdog string, disks []string) {
+	if !g.Running || g.Watcher == nil || g.Watcher.Assumed {
+		return g.Watchdog, g.Devices
+	}
+	for _, d := range g.Watcher.Disks {
+		disks = append(disks, d.Path)
+	}
+	return g.Watcher.Watchdog, disks
+}
+
+// watchersOf lists the nodes whose running watchers read one of the given disks of this node.
+func watchersOf(ctx context.Context, s *session.Session, paths []string) (nodes []string) {
+	list, _ := guards(ctx, s) // without a running cluster there is nobody to ask
+	for _, path := range paths {
+		h, err := sbdhost.Header(ctx, path)
+		for _, g := range list {
+			reads := func(d api.FenceDisk) bool { return d.ID == h.ID() }
+			if err == nil && g.Running && g.Watcher != nil && slices.ContainsFunc(g.Watcher.Disks, reads) {
+				nodes = append(nodes, g.Node)
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(nodes)))
 }
 
 func sbdDisable(s *session.Session) *cobra.Command {

@@ -16,8 +16,8 @@ import (
 
 func health(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "health", Short: "Show whether each fence device answers this node, and how past fencing went", Min: 0, Max: 0,
-		Long: "Every node probes its devices from time to time without fencing anybody ([fencing] probe in the cluster file). Figures are those of the fencing history of all nodes. Of two nodes that lose each other the one that runs less shoots only when the other one's device would have cut its power; that time is measured by every probe and fence.",
+		Use: "health", Short: "Show whether each fence device answers and reaches its nodes, and how past fencing went", Min: 0, Max: 0,
+		Long: "Every node probes its devices from time to time without fencing anybody ([fencing] probe in the cluster file). A device works if it answers and is verified for each of its nodes; one that only answers is unverified. Figures are those of the fencing history of all nodes. Of two nodes that lose each other the one that runs less shoots only when the other one's device would have cut its power; that time is measured by every probe and fence.",
 		Run: func(ctx context.Context, _ []string) error {
 			fencer := s.Fencer()
 			defer fencer.Close()
@@ -29,6 +29,7 @@ func health(s *session.Session) *cobra.Command {
 				return s.PrintJSON(h)
 			}
 			paths(s, &h)
+			writeMappings(s, h.Mappings)
 			figures(s, h.Figures)
 			return nil
 		},
@@ -46,8 +47,10 @@ func paths(s *session.Session, h *api.FenceHealth) {
 		switch {
 		case p.Problem != "":
 			word = render.T(render.Bad, "broken")
-		case p.OK:
+		case p.OK && allVerified(h.Mappings, p.Device):
 			word = render.T(render.Good, "works")
+		case p.OK:
+			word = render.T(render.Attention, "unverified")
 		}
 		if p.Checked > 0 {
 			checked, took = render.Ago(s.Now(), render.Millis(p.Checked)), render.Span(time.Duration(p.Took)*time.Millisecond)
@@ -62,6 +65,18 @@ func paths(s *session.Session, h *api.FenceHealth) {
 		t.Row(render.C(p.Device), render.C(p.Agent), render.C(p.Driver), word, render.C(checked), render.C(took), render.C(effect), render.C(p.Problem))
 	}
 	t.Write(s.Out)
+}
+
+// allVerified reports whether a device has targets, and is known to reach each of them.
+func allVerified(mappings []api.FenceMapping, device string) bool {
+	found := false
+	for _, m := range mappings {
+		if m.Device == device && m.State != api.MappingVerified {
+			return false
+		}
+		found = found || m.Device == device
+	}
+	return found
 }
 
 func figures(s *session.Session, list []api.FenceFigure) {

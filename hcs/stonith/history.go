@@ -4,14 +4,12 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
@@ -109,46 +107,4 @@ func outcome(e api.FenceEvent) (render.Cell, string) {
 		return render.T(render.Bad, "failed"), why(e.Result)
 	}
 	return render.T(render.Attention, e.State), ""
-}
-
-func test(s *session.Session) *cobra.Command {
-	return verb.New(verb.Verb{
-		Use: "test DEVICE [NODE]", Short: "Check that a fence device answers, without fencing anybody", Min: 1, Max: 2,
-		Complete: complete.Each(complete.Devices(s), complete.Nodes(s)),
-		Long:     "Without NODE the device's monitor is run, with NODE it is asked for the state of that node's power.",
-		Run: func(ctx context.Context, args []string) error {
-			check := api.FenceCheck{Device: args[0], Action: "monitor", Timeout: timeoutOf(ctx, s).Milliseconds()}
-			if len(args) == 2 {
-				check.Action, check.Target = "status", args[1]
-			}
-			fencer := s.Fencer()
-			defer fencer.Close()
-			var res api.FenceResult
-			if err := fencer.Call(ctx, http.MethodPost, api.PathFenceTest, check, &res); err != nil {
-				return err
-			}
-			if s.JSON {
-				if err := s.PrintJSON(res); err != nil {
-					return err
-				}
-			}
-			// A fence agent answers status with 2 for a node that is off.
-			powered := check.Action == "status" && (res.RC == 0 || res.RC == 2)
-			if res.Status != int(lrm.Done) || res.RC != 0 && !powered {
-				return session.Fail(api.CodeError, "fence device %s does not answer: %s", args[0], why(res))
-			}
-			state := ""
-			if check.Action == "status" {
-				state = map[int]string{0: "; " + check.Target + " is on", 2: "; " + check.Target + " is off"}[res.RC]
-				if res.Reason != "" {
-					state = "; " + res.Reason
-				}
-			}
-			s.Say("Fence device %s answers%s.", args[0], state)
-			if check.Action == "monitor" && res.Output != "" {
-				s.Say("%s", strings.TrimRight(res.Output, "\n"))
-			}
-			return nil
-		},
-	})
 }

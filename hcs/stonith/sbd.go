@@ -64,6 +64,10 @@ func sbdSetup(s *session.Session) *cobra.Command {
 			if len(disks) == 0 {
 				return session.Fail(api.CodeUsage, "no disk is named; say device=PATH")
 			}
+			if nodes := watchersOf(ctx, s, disks); len(nodes) > 0 {
+				s.Warn("the disk is in use on %s; with other timeouts, these nodes cannot be fenced through it until their "+
+					"stacks are restarted", strings.Join(nodes, ", "))
+			}
 			if err := s.Confirm(fmt.Sprintf("Overwrite what is on %s?", strings.Join(disks, ", "))); err != nil {
 				return err
 			}

@@ -82,7 +82,7 @@ func createFlags(s *session.Session, f *pflag.FlagSet, o *createOptions) {
 	f.StringVar(&o.after, "after", "", "in the group, after this `member`")
 	f.BoolVar(&o.disabled, "disabled", false, "do not start it yet (target-role=Stopped)")
 	f.BoolVar(&o.noDefaultOps, "no-default-ops", false, "add only a monitor, not the other operations that the agent recommends")
-	f.BoolVar(&o.force, "force", false, "do it even if the agent is not installed here or refuses parameters, or if fencing timeouts contradict each other afterwards")
+	f.BoolVar(&o.force, "force", false, "do it even if the agent is not installed here or refuses parameters, or if the checks of fencing refuse it")
 	f.BoolVar(&o.clone, "clone", false, "the same as the word clone")
 	f.BoolVar(&o.master, "master", false, "the same as the word master")
 	f.Lookup("clone").Hidden, f.Lookup("master").Hidden = true, true
@@ -168,7 +168,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		return edit.Clone(edit.Append(conf, "resources", e), p.ID, clone.id, clone.meta)
 	}
 	if ref.Class == "stonith" {
-		create = s.Timely(ctx, o.force, create)
+		create = s.Verified(ctx, o.force, s.Timely(ctx, o.force, create))
 	}
 	e, err := s.Change(ctx, said, create)
 	warnOfTwins(s, catalogue, e)

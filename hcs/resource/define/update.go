@@ -51,7 +51,7 @@ is hcs stonith update-scsi-devices, which does not.`
 }
 
 func updateFlags(s *session.Session, f *pflag.FlagSet, force *bool) {
-	f.BoolVar(force, "force", false, "do it even if the agent refuses a parameter, or if fencing timeouts contradict each other afterwards")
+	f.BoolVar(force, "force", false, "do it even if the agent refuses a parameter, or if the checks of fencing refuse it")
 	verb.Wait(s, f)
 }
 
@@ -144,7 +144,7 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 		}
 		return next, nil
 	}
-	e, err := s.Change(ctx, "Changed "+args[0]+".", s.Timely(ctx, force, s.Effective(change)))
+	e, err := s.Change(ctx, "Changed "+args[0]+".", s.Verified(ctx, force, s.Timely(ctx, force, s.Effective(change))))
 	if len(u.params) > 0 {
 		warnOfTwins(s, catalogue, e)
 	}
