@@ -22,12 +22,16 @@ type fakeLVM struct {
 	Exported bool // attribute of the volume group
 	Volumes  []*fakeVolume
 	Calls    []string
+	// VolumeList is that of lvm.conf, nil for none. Old is a version without the autoactivation property.
+	VolumeList                    []string
+	NoAutoactivation, Old, Shared bool
 }
 
 type fakeVolume struct {
 	Name    string
 	Partial bool // lies on a lost physical volume
 	Active  bool
+	Skip    bool // has the activation skip flag
 	// Users has it open for so many more attempts to deactivate it.
 	Users int
 }
@@ -79,8 +83,7 @@ func complain(code int, lines ...string) int {
 func (f *fakeLVM) command(name string, args []string) int {
 	switch name {
 	case "lvm":
-		fmt.Println("  system ID: " + f.Host)
-		return 0
+		return f.lvm(args)
 	case "dmsetup":
 		return f.dmsetup(args)
 	}
@@ -96,10 +99,33 @@ func (f *fakeLVM) command(name string, args []string) int {
 		if f.Exported {
 			exported = "exported"
 		}
-		fmt.Printf("  data|%s|%s|%d|%d|%s\n", f.SystemID, strings.Join(f.Tags, ","), f.Lost, len(f.Volumes), exported)
+		more := map[bool]string{false: "wz--n-", true: "wz--ns"}[f.Shared]
+		if strings.Contains(strings.Join(args, " "), "vg_autoactivation") {
+			if f.Old {
+				return complain(5, "Unrecognised field: vg_autoactivation")
+			}
+			more += map[bool]string{false: "|enabled", true: "|"}[f.NoAutoactivation]
+		}
+		fmt.Printf("  data|%s|%s|%d|%d|%s|%s\n", f.SystemID, strings.Join(f.Tags, ","), f.Lost, len(f.Volumes), exported, more)
 		return 0
 	}
 	return f.vgchange(args)
+}
+
+func (f *fakeLVM) lvm(args []string) int {
+	switch {
+	case args[0] == "systemid":
+		fmt.Println("  system ID: " + f.Host)
+	case args[0] == "lvs":
+		for _, v := range f.Volumes {
+			fmt.Printf("  %s|-wi------%s\n", v.Name, map[bool]string{false: "-", true: "k"}[v.Skip])
+		}
+	case f.VolumeList == nil:
+		return complain(5, "Configuration node activation/volume_list not found")
+	default:
+		fmt.Printf("volume_list=[\"%s\"]\n", strings.Join(f.VolumeList, `","`))
+	}
+	return 0
 }
 
 var (
@@ -139,7 +165,11 @@ func (f *fakeLVM) vgchange(args []string) int {
 		return complain(5, "Cannot activate LVs in a foreign VG.")
 	case slices.Contains(args, "-ay"):
 		return f.activate(value("--activationmode"), submatch(volumeList, all))
-	case value("--systemid") != "" && f.Lost > 0:
+	case value("--setautoactivation") != "" && f.Old:
+		return complain(3, "Error during parsing of command line.")
+	case value("--setautoactivation") != "" && f.Lost == 0:
+		f.NoAutoactivation = true
+	case f.Lost > 0 && value("--systemid")+value("--setautoactivation") != "":
 		return complain(5, "Cannot change VG data while PVs are missing.", "See vgreduce --removemissing and vgextend --restoremissing.",
 			"Cannot process volume group data")
 	case value("--systemid") != "":
@@ -159,6 +189,7 @@ func (f *fakeLVM) activate(mode, listed string) int {
 		switch {
 		case v.Partial && mode != "partial":
 			code = complain(5, "Refusing activation of partial LV data/"+v.Name+".  Use '--activationmode partial' to override.")
+		case v.Skip, listed == "" && f.VolumeList != nil && !slices.Contains(f.VolumeList, "data/"+v.Name):
 		case listed == "" || slices.Contains(f.Tags, listed):
 			v.Active = true
 			n++

@@ -23,7 +23,18 @@ type group struct {
 	missing        int // number of missing physical volumes
 	volumes        int // number of logical volumes
 	exported       bool
+	shared         bool // lvmlockd or clvmd controls it
+	autoactivation setting
 }
+
+// setting is a property that older versions of LVM lack.
+type setting uint8
+
+const (
+	unknown setting = iota
+	enabled
+	disabled
+)
 
 func (g *group) hasTag(tag string) bool { return slices.Contains(g.tags, tag) }
 
@@ -53,8 +64,14 @@ func (l lvm) run(ctx context.Context, name string, args ...string) (string, erro
 
 // inspect reads a volume group, whoever owns it. It returns nil if this node does not see it.
 func (l lvm) inspect(ctx context.Context, name string) (*group, error) {
-	out, err := l.run(ctx, "vgs", "--noheadings", "--foreign", "--separator", "|",
-		"-o", "vg_name,vg_systemid,vg_tags,vg_missing_pv_count,lv_count,vg_exported", name)
+	const fields = "vg_name,vg_systemid,vg_tags,vg_missing_pv_count,lv_count,vg_exported,vg_attr"
+	list := func(fields string) (string, error) {
+		return l.run(ctx, "vgs", "--noheadings", "--foreign", "--shared", "--separator", "|", "-o", fields, name)
+	}
+	out, err := list(fields + ",vg_autoactivation")
+	if err != nil && strings.Contains(err.Error(), "vg_autoactivation") { // before LVM 2.03.12
+		out, err = list(fields)
+	}
 	if err != nil {
 		if strings.Contains(err.Error(), "not found") {
 			return nil, nil
@@ -62,10 +79,18 @@ func (l lvm) inspect(ctx context.Context, name string) (*group, error) {
 		return nil, err
 	}
 	f := strings.Split(strings.TrimSpace(out), "|")
-	if len(f) != 6 || f[0] != name {
+	if len(f) < 6 || f[0] != name {
 		return nil, fmt.Errorf("vgs describes %s with %q", name, out)
 	}
 	g := &group{name: f[0], systemID: f[1], exported: f[5] != ""}
+	if len(f) > 6 && len(f[6]) > 5 {
+		g.shared = f[6][5] == 's' || f[6][5] == 'c'
+	}
+	if len(f) > 7 {
+		if g.autoactivation = disabled; f[7] != "" {
+			g.autoactivation = enabled
+		}
+	}
 	if f[2] != "" {
 		g.tags = strings.Split(f[2], ",")
 	}

@@ -2,10 +2,13 @@
 package vg
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,9 +26,11 @@ runs, and keeps the other nodes from activating them.
 With vg_access_mode=system_id, the default, the volume group carries the system ID of the node that may use it, and a start
 writes that node's own into it. Every node needs a system ID of its own: set system_id_source = "uname" in the section global
 of /etc/lvm/lvm.conf. With vg_access_mode=tagging the volume group carries a tag while it is active, and volume_list in the
-section activation of /etc/lvm/lvm.conf has to leave it out on every node, so that it is not activated at boot.
-
-Neither protects against a node that only seems to be dead: fencing does.`,
+section activation of /etc/lvm/lvm.conf has to leave it out on every node, or the start fails.
+In both modes the agent disables LVM's autoactivation of the volume group, and a start fails unless all logical volumes
+become active, except those with the activation skip flag. A probe fails for a volume group that is active under another
+node's system ID. At depth 10 the monitor checks that too, and that all volumes are still active and readable.
+The resource cannot be cloned. Neither mode protects against a node that only seems to be dead: fencing does.`,
 		Params: []ocf.Param{
 			{Name: "vgname", Type: ocf.Text, Required: true, UniqueGroup: "vgname", Check: checkName, Short: "Name of the volume group",
 				Long: "The name of the volume group."},
@@ -70,7 +75,11 @@ func checkTag(s string) error {
 
 const nameBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+_.-"
 
-func validate(*ocf.Call) error {
+func validate(c *ocf.Call) error {
+	if n, _ := strconv.Atoi(c.Meta("clone_max")); n > 1 {
+		// Not ErrConfigured, which would also stop an instance that was running before the resource was cloned.
+		return ocf.Errorf(ocf.ErrArgs, "cannot run as a clone: %s may be active on one node only", c.Text("vgname"))
+	}
 	for _, name := range []string{"lvm", "vgs", "vgchange", "dmsetup"} {
 		if _, err := exec.LookPath(name); err != nil {
 			return ocf.Errorf(ocf.ErrInstalled, "the command %s is not installed (package lvm2)", name)
@@ -89,7 +98,11 @@ func start(ctx context.Context, c *ocf.Call) error {
 	partial := c.Bool("partial_activation")
 	switch {
 	case g == nil:
-		return ocf.Errorf(ocf.ErrGeneric, "this node sees no volume group %s", name) // its disks may appear later
+		return ocf.Errorf(ocf.ErrGeneric, // its disks may appear later
+			"this node sees no volume group %s; if its disks are there, add them to LVM's devices file "+
+				"(/etc/lvm/devices/system.devices) with: lvmdevices --adddev DISK, or check the filter in lvm.conf", name)
+	case g.shared:
+		return ocf.Errorf(ocf.ErrConfigured, "%s is a shared volume group; use ocf:heartbeat:LVM-activate for it", name)
 	case g.exported:
 		return ocf.Errorf(ocf.ErrGeneric, "the volume group %s is exported; run vgimport %s", name, name)
 	case g.missing > 0 && !partial:
@@ -97,11 +110,7 @@ func start(ctx context.Context, c *ocf.Call) error {
 	case g.volumes == 0:
 		return ocf.Errorf(ocf.ErrGeneric, "the volume group %s has no logical volumes that could be activated", name)
 	}
-	own := l.claimSystemID
-	if c.Text("vg_access_mode") == tagging {
-		own = l.claimTag
-	}
-	config, err := own(ctx, g)
+	config, err := l.claim(ctx, g)
 	if err != nil {
 		return err
 	}
@@ -113,51 +122,10 @@ func start(ctx context.Context, c *ocf.Call) error {
 		return fmt.Errorf("activate %s: %w", name, err)
 	}
 	devices, err := l.active(ctx, name)
-	if err == nil && len(devices) == 0 {
-		err = ocf.Errorf(ocf.ErrGeneric, "no logical volume of %s became active; look at volume_list in /etc/lvm/lvm.conf", name)
+	if err != nil {
+		return err
 	}
-	return err
-}
-
-// claimSystemID makes this node the owner of the volume group. It returns the options with which LVM then allows the
-// activation.
-func (l lvm) claimSystemID(ctx context.Context, g *group) ([]string, error) {
-	own, err := l.systemID(ctx)
-	switch {
-	case err != nil:
-		return nil, err
-	case own == "":
-		return nil, ocf.Errorf(ocf.ErrInstalled, `this node has no LVM system ID; set system_id_source = "uname" in the section global of /etc/lvm/lvm.conf`)
-	case own == g.systemID:
-		return nil, nil
-	}
-	args := []string{"-y", "--systemid", own, g.name}
-	if g.systemID != "" {
-		args = append([]string{"--config", "local{extra_system_ids=[" + quote(g.systemID) + "]}"}, args...)
-	}
-	_, err = l.run(ctx, "vgchange", args...)
-	if err == nil {
-		l.call.Logf("the volume group %s belongs to system ID %s now, before to %q", g.name, own, g.systemID)
-		return nil, nil
-	}
-	if g.missing == 0 || g.systemID == "" {
-		return nil, fmt.Errorf("make %s the system ID of %s: %w", own, g.name, err)
-	}
-	// LVM does not change the owner while physical volumes are missing. So the volume group is activated in the name of its
-	// present owner. The cluster has already made sure that this owner is dead.
-	l.call.Logf("activating %s as system ID %s, which cannot be changed while physical volumes are missing", g.name, g.systemID)
-	return []string{"--config", `global{system_id_source="lvmlocal"} local{system_id=` + quote(g.systemID) + "}"}, nil
-}
-
-// claimTag adds a tag to the volume group. It returns the options that allow the activation of volume groups with that tag.
-func (l lvm) claimTag(ctx context.Context, g *group) ([]string, error) {
-	tag := l.call.Text("tag")
-	if !g.hasTag(tag) {
-		if _, err := l.run(ctx, "vgchange", "--addtag", tag, g.name); err != nil {
-			return nil, fmt.Errorf("tag %s with %s: %w", g.name, tag, err)
-		}
-	}
-	return []string{"--config", "activation{volume_list=[" + quote("@"+tag) + "]}"}, nil
+	return l.checkComplete(ctx, g, devices)
 }
 
 func stop(ctx context.Context, c *ocf.Call) error {
@@ -172,6 +140,7 @@ func stop(ctx context.Context, c *ocf.Call) error {
 	for wait := 100 * time.Millisecond; ; wait = min(2*wait, time.Second) {
 		left, err := l.deactivate(ctx, name)
 		if len(left) == 0 && err == nil {
+			_ = os.Remove(l.borrowedIDFile()) // there is seldom one
 			return l.untag(ctx, name)
 		}
 		if users := describeUsers(left); !told && users != "" {
@@ -235,14 +204,41 @@ func monitor(ctx context.Context, c *ocf.Call) error {
 		return err
 	case len(devices) == 0:
 		return ocf.ErrNotRunning
-	case c.Level < 10:
+	case c.Level < 10 && !c.Probe:
 		return nil
+	}
+	if err := l.checkMetadata(ctx, devices); err != nil || c.Level < 10 {
+		return err
 	}
 	for _, d := range devices {
 		if d.top() {
 			if err := readable(d); err != nil {
 				return ocf.Errorf(ocf.ErrGeneric, "%s/%s cannot be read: %v", name, d.volume, err)
 			}
+		}
+	}
+	return nil
+}
+
+// checkMetadata compares what is active with what the disks say. A volume group that cannot be read is left to the
+// check of the volumes themselves.
+func (l lvm) checkMetadata(ctx context.Context, devices []device) error {
+	name := l.call.Text("vgname")
+	g, err := l.inspect(ctx, name)
+	if g == nil {
+		l.call.Logf("cannot read the metadata of %s: %v", name, cmp.Or(err, os.ErrNotExist))
+		return nil
+	}
+	if err := l.checkOwner(ctx, g); err != nil {
+		return err
+	}
+	if !l.call.Probe {
+		return l.checkComplete(ctx, g, devices)
+	}
+	// The cluster will not start what the probe finds, and the volume group still needs the protection.
+	if g.autoactivation == enabled {
+		if err := l.disableAutoactivation(ctx, g); err != nil {
+			l.call.Logf("%v", err)
 		}
 	}
 	return nil

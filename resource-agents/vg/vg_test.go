@@ -54,6 +54,7 @@ func (n *node) called(part string) bool {
 func (n *node) want(code int, reason, action string, params ...string) {
 	n.t.Helper()
 	env := map[string]string{"OCF_RESKEY_vgname": "data", "OCF_RESKEY_CRM_meta_timeout": "2000", "OCF_RESKEY_CRM_meta_interval": "10000"}
+	env["HA_RSCTMP"] = filepath.Dir(n.state)
 	for _, p := range params {
 		name, value, _ := strings.Cut(p, "=")
 		switch name {
@@ -98,6 +99,50 @@ func TestVG_TakesOverFromAnotherNode(t *testing.T) {
 	}
 }
 
+func TestVG_DisablesAutoactivation(t *testing.T) {
+	n := newNode(t, twoVolumes("b", "a"))
+	n.want(0, "", "start")
+	if !readFake(n.state).NoAutoactivation {
+		t.Error("it is still enabled after a start")
+	}
+	n.change(func(f *fakeLVM) { f.NoAutoactivation = false })
+	n.want(0, "", "monitor", "probe=")
+	if !readFake(n.state).NoAutoactivation {
+		t.Error("it is still enabled after a probe that found the volume group active")
+	}
+	n.change(func(f *fakeLVM) { f.NoAutoactivation, f.Old = false, true })
+	n.want(0, "", "start")
+	if !strings.Contains(n.log, "auto_activation_volume_list") {
+		t.Errorf("an old LVM gets no advice: %s", n.log)
+	}
+}
+
+func TestVG_ActiveUnderAnotherNodesIDIsAFailure(t *testing.T) {
+	n := newNode(t, twoVolumes("b", "b"))
+	n.want(0, "", "start")
+	n.change(func(f *fakeLVM) { f.SystemID = "a" })
+	n.want(1, "belongs to the system ID a", "monitor", "probe=")
+	n.want(1, "belongs to the system ID a", "monitor", "OCF_CHECK_LEVEL=10")
+	n.want(0, "", "stop")
+	n.want(7, "", "monitor", "probe=")
+}
+
+func TestVG_EveryVolumeCountsExceptSkippedOnes(t *testing.T) {
+	f := twoVolumes("b", "b")
+	f.Volumes = append(f.Volumes, &fakeVolume{Name: "snapshot", Skip: true})
+	n := newNode(t, f)
+	n.want(0, "", "start")
+	n.change(func(f *fakeLVM) { f.Volumes[1].Active = false })
+	n.want(1, "(inactive: two)", "monitor", "OCF_CHECK_LEVEL=10")
+}
+
+func TestVG_RefusesToBeCloned(t *testing.T) {
+	n := newNode(t, twoVolumes("b", "a"))
+	n.want(2, "cannot run as a clone", "start", "CRM_meta_clone_max=2")
+	n.want(7, "", "monitor", "CRM_meta_clone_max=2")
+	n.want(0, "", "start", "CRM_meta_clone_max=1")
+}
+
 func TestVG_WithoutOwnerBecomesOurs(t *testing.T) {
 	n := newNode(t, twoVolumes("b", ""))
 	n.want(0, "", "start")
@@ -112,7 +157,10 @@ func TestVG_StartFailures(t *testing.T) {
 		code         int
 		change       func(*fakeLVM)
 	}{
-		{"no volume group", "this node sees no volume group data", 1, func(f *fakeLVM) { f.Missing = true }},
+		{"shared", "use ocf:heartbeat:LVM-activate", 6, func(f *fakeLVM) { f.Shared = true }},
+		{"volume_list with one volume", "only 1 of 2 logical volumes of data are active (inactive: two)", 1,
+			func(f *fakeLVM) { f.VolumeList = []string{"data/one"} }},
+		{"no volume group", "sees no volume group data; if its disks are there, add them to LVM's devices file", 1, func(f *fakeLVM) { f.Missing = true }},
 		{"no system ID", `set system_id_source = "uname"`, 5, func(f *fakeLVM) { f.Host = "" }},
 		{"lost disk", "1 physical volumes of data are missing; repair it or set partial_activation=true", 1, func(f *fakeLVM) { f.Lost = 1 }},
 		{"exported", "run vgimport data", 1, func(f *fakeLVM) { f.Exported = true }},
@@ -143,6 +191,7 @@ func TestVG_PartialActivationOfADeadNodesGroup(t *testing.T) {
 		t.Errorf("%+v", f.Volumes)
 	}
 	n.want(0, "", "monitor", "partial_activation=true")
+	n.want(0, "", "monitor", "partial_activation=true", "probe=")
 	n.want(0, "", "stop", "partial_activation=true")
 	n.want(7, "", "monitor", "partial_activation=true")
 }
@@ -150,6 +199,12 @@ func TestVG_PartialActivationOfADeadNodesGroup(t *testing.T) {
 func TestVG_Tagging(t *testing.T) {
 	n := newNode(t, twoVolumes("b", ""))
 	params := []string{"vg_access_mode=tagging", "tag=ours"}
+	n.want(2, "needs volume_list", "start", params...)
+	for _, entry := range []string{"data", "data/one", "@ours"} {
+		n.change(func(f *fakeLVM) { f.VolumeList = []string{"root", entry} })
+		n.want(2, "remove that entry", "start", params...)
+	}
+	n.change(func(f *fakeLVM) { f.VolumeList = []string{"root", "database"} })
 	n.want(0, "", "start", params...)
 	if f := readFake(n.state); f.SystemID != "" || len(f.Tags) != 1 || f.Tags[0] != "ours" || !f.Volumes[0].Active {
 		t.Errorf("after the start: %+v", f)
