@@ -3,6 +3,7 @@ package vip
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -47,7 +48,7 @@ of the network which contains the address, and that of a single address (32 or 1
 		{Name: "iflabel", Type: ocf.Text, Short: "Label of the IPv4 address",
 			Long: "A label for old tools such as ifconfig: the address is shown as eth0:LABEL. Interface name and label have at most 15 characters together."},
 		{Name: "duplicate_check", Type: ocf.Duration, Default: "50ms", Reloadable: true, Short: "Time for the duplicate address check",
-			Long: `For how long the network is asked before the start whether somebody else has the address. Somebody who answers makes the start fail.
+			Long: `For how long the network is asked before the start whether somebody else has the address. If somebody still answers after 8 seconds, the start fails.
 0 does not ask; that is needed in networks whose switches answer for machines that are gone (proxy ARP, ARP suppression).`},
 		{Name: "arp_count", Type: ocf.Integer, Default: "5", Min: 1, Reloadable: true, Short: "Number of announcements",
 			Long: `How often the neighbours are told where the address is (gratuitous ARP, or unsolicited neighbour advertisement for IPv6). The first
@@ -103,7 +104,7 @@ func start(ctx context.Context, c *ocf.Call) error {
 	}
 	defer w.close()
 	if !there {
-		if err := conflict(ctx, w, s.ip, c.Duration("duplicate_check")); err != nil {
+		if err := awaitFree(ctx, c, w, s.ip); err != nil {
 			return err
 		}
 		if err := add(at, prefix, s); err != nil {
@@ -186,6 +187,27 @@ func monitor(ctx context.Context, c *ocf.Call) error {
 		}
 	}
 	return nil
+}
+
+// releaseWait is how long a start waits for another machine to give the address up. A node that was fenced from its
+// disks does that once it has noticed, which can take five seconds.
+const releaseWait = 8 * time.Second
+
+// awaitFree repeats the duplicate check until nobody answers, within half of the start's timeout.
+func awaitFree(ctx context.Context, c *ocf.Call, w *wire, ip netip.Addr) error {
+	within := c.Duration("duplicate_check")
+	limit := time.Now().Add(min(releaseWait, c.Timeout()/2-within))
+	for {
+		err := conflict(ctx, w, ip, within)
+		if taken := (*ocf.Error)(nil); !errors.As(err, &taken) || time.Now().After(limit) {
+			return err
+		}
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+			return err
+		}
+	}
 }
 
 // conflict fails if another machine answers for the address.

@@ -77,13 +77,22 @@ func TestVIP_SomebodyElseHasTheAddress(t *testing.T) {
 		mac = far.Attrs().HardwareAddr.String()
 	})
 	for _, ip := range []string{"192.0.2.50", "2001:db8::50"} {
-		l.want(1, ip+" is in use by "+mac, "start", "ip="+ip)
+		l.want(1, ip+" is in use by "+mac, "start", "ip="+ip, "CRM_meta_timeout=1000")
 		l.want(7, "", "monitor", "ip="+ip)
 		l.want(0, "", "start", "ip="+ip, "duplicate_check=0")
 		l.want(0, "", "monitor", "ip="+ip)
 		l.want(1, "is in use by "+mac, "monitor", "ip="+ip, "OCF_CHECK_LEVEL=10")
 		l.want(0, "", "stop", "ip="+ip)
 	}
+}
+
+// A node that was fenced from its disks gives the address up a moment after the start here has begun.
+func TestVIP_StartWaitsForTheAddressToBeReleased(t *testing.T) {
+	l := newLab(t)
+	l.atPeer(func() {
+		l.ip("addr", "add", "192.0.2.50/24", "dev", "far0", "valid_lft", "2", "preferred_lft", "2")
+	})
+	l.want(0, "", "start", "ip=192.0.2.50")
 }
 
 func TestVIP_PulledCable(t *testing.T) {
