@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,6 +60,7 @@ func TestCut_ExactlyOneNodeOutlivesTheLossOfTheLink(t *testing.T) {
 			needMachines(t)
 			p := newPair(t, c.made(t))
 			p.form()
+			p.verified()
 			cut := time.Now()
 			p.link(false)
 			var victim, survivor *node
@@ -104,11 +106,12 @@ func TestCut_ExactlyOneNodeKeepsItsReservation(t *testing.T) {
 	}
 	s := newSAN(t)
 	s.form()
+	s.verified()
 	const file = "/run/records"
 	for _, n := range s.nodes {
 		n.writes(file)
 	}
-	kept := map[string]int{}
+	kept, left := map[string]int{}, map[string]int{}
 	for round := range rounds {
 		s.until("both nodes are registered", func() (bool, error) { return s.registered(s.nodes["n1"], keyOf1, keyOf2) })
 		s.link(false)
@@ -138,6 +141,10 @@ func TestCut_ExactlyOneNodeKeepsItsReservation(t *testing.T) {
 		if now := written(t, survivor.Machine, file); now.Done <= going.Done {
 			t.Fatalf("round %d: %s, which is registered, writes nothing: %+v", round, survivor.Name, now)
 		}
+		s.until(victim.Name+" has noticed that it was fenced", func() (bool, error) {
+			return strings.Count(victim.Console(), "has been fenced and still runs") > left[victim.Name], nil
+		})
+		left[victim.Name] = strings.Count(victim.Console(), "has been fenced and still runs")
 		kept[survivor.Name]++
 		t.Logf("round %d: %s alone is registered %.2f s after the cut", round, survivor.Name, took.Seconds())
 		victim.stopDaemons()

@@ -47,7 +47,7 @@ var (
 	initiator = &image{name: "initiator", ours: cluster, files: append(dropIns, agentLinks...),
 		modules: []string{"crc32c_generic", "iscsi_tcp", "sd_mod", "sg"}, programs: []string{"/usr/sbin/iscsistart", "/usr/bin/sg_persist"}}
 	// volumes is that with LVM, a file system and the agent for that.
-	volumes = &image{name: "volumes", ours: cluster, shell: true, modules: []string{"crc32c_generic", "dm_mod", "ext4"},
+	volumes = &image{name: "volumes", ours: cluster, shell: true, modules: []string{"crc32c_generic", "dm_mod", "dm_snapshot", "dm_thin_pool", "ext4"},
 		programs: []string{"/usr/sbin/lvm", "/usr/sbin/dmsetup", "/usr/sbin/mkfs.ext4", "/usr/sbin/fsck", "/usr/sbin/fsck.ext4", "/usr/bin/fuser", "/usr/bin/gawk"},
 		files:    slices.Concat(dropIns, agentLinks, lvmFiles, shellAgent("heartbeat", "Filesystem"))}
 	// beating has the heartbeat, in a network that can be made worse.

@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"crypto/md5"
 	"fmt"
 	"io/fs"
 	"net"
@@ -111,11 +112,13 @@ func newPair(t *testing.T, l layout) *pair {
 		if l.cards {
 			links = append(links, machine.Link{Addr: "10.0.2.15/24", Backend: machine.Uplink})
 		}
-		p.nodes[name] = &node{pair: p, Machine: start(t, l.image, machine.Options{Name: name, MemoryMB: l.memoryMB, Disks: l.disks, Links: links})}
+		p.nodes[name] = &node{pair: p, Machine: start(t, l.image, machine.Options{Name: name, UUID: uuidOf(name), MemoryMB: l.memoryMB, Disks: l.disks, Links: links})}
 	}
 	if l.cards {
 		for name, n := range p.nodes {
-			n.card = bmc.NewIPMI(t, bmc.NewPowered(func(on bool) { p.switched(name, on) }))
+			board := bmc.NewPowered(func(on bool) { p.switched(name, on) })
+			board.UUID = uuidOf(name)
+			n.card = bmc.NewIPMI(t, board)
 		}
 	}
 	p.provision()
@@ -127,6 +130,8 @@ func newPair(t *testing.T, l layout) *pair {
 	}
 	return p
 }
+
+func uuidOf(name string) [16]byte { return md5.Sum([]byte(name)) }
 
 // startDaemons starts what makes the machine a node.
 func (n *node) startDaemons() {

@@ -35,6 +35,8 @@ type Options struct {
 	Kernel    string
 	Initramfs string
 	MemoryMB  int
+	// UUID is what SMBIOS says of the machine; the zero value says nothing.
+	UUID [16]byte
 	// Disks are files that the machine has as /dev/vda, /dev/vdb and so on. Others may use them at the same time.
 	Disks []string
 	// Links are eth0, eth1 and so on.
@@ -187,6 +189,9 @@ func (m *Machine) arguments(o Options) []string {
 		"-device", "virtserialport,chardev=orders,name=orders",
 		"-device", "virtio-rng-pci",
 		"-chardev", "socket,id=qmp,path="+filepath.Join(m.dir, "qmp"), "-mon", "chardev=qmp,mode=control")
+	if u := o.UUID; u != [16]byte{} {
+		args = append(args, "-uuid", fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:]))
+	}
 	for i, file := range o.Disks {
 		args = append(args, "-drive", fmt.Sprintf("if=none,id=disk%d,file=%s,format=raw,cache=none,aio=threads,file.locking=off", i, file),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=disk%d,share-rw=on", i))
