@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 )
 
-// addressAgents are the agents of floating addresses, as provider:type. Their stop touches no disk, so it cannot hang on
-// a node that has lost its storage.
+// addressAgents are the agents of floating addresses, as provider:type. Their stop touches no disk, so it cannot hang
+// on a node that has lost its storage.
 var addressAgents = []string{"holdfast:vip", "heartbeat:IPaddr2", "heartbeat:IPaddr", "heartbeat:IPv6addr"}
 
 // addressStopTimeout bounds how long a fenced node stays for its addresses.

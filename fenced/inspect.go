@@ -117,7 +117,8 @@ func (in inspection) gather(ctx context.Context, node string) (e mapping.Evidenc
 	if err != nil {
 		return e, false
 	}
-	if in.device.Kind == mapping.SCSI { // first: a key that the node sees registered must be visible from here afterwards
+	// The target looks first: a key that it sees registered must be visible from here afterwards.
+	if in.device.Kind == mapping.SCSI {
 		e.Remote = in.remoteDisks(ctx, node)
 	}
 	e.Result = in.ask(ctx, device.Status, node, v)

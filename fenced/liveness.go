@@ -51,7 +51,10 @@ func (d *Daemon) silenceOf(ctx context.Context, node string) (time.Duration, err
 func (d *Daemon) preempted(disk string) {
 	_ = d.post(func(now time.Time) {
 		v, book := d.view.Load(), d.state.mappings.book
-		usesSCSI := func(dev api.FenceDevice) bool { x := book.Device(dev.ID); return x != nil && x.Kind == mapping.SCSI }
+		usesSCSI := func(dev api.FenceDevice) bool {
+			x := book.Device(dev.ID)
+			return x != nil && x.Kind == mapping.SCSI
+		}
 		if v == nil || !slices.ContainsFunc(d.state.config.Devices, usesSCSI) {
 			return
 		}
@@ -62,8 +65,8 @@ func (d *Daemon) preempted(disk string) {
 		by, incarnation := v.Departed[i].Name, d.incarnationOf(d.node)
 		d.log.Error("this node was fenced from a disk during a partition", "disk", disk, "by", by)
 		d.announce(plan.Announce{Event: api.FenceEvent{
-			ID: fmt.Sprintf("preempted-%s-%d", d.node, incarnation), Target: d.node, Action: device.Off, Client: "fenced",
-			Origin: d.node, State: api.FenceDone, Incarnation: incarnation, At: now.UnixMilli(),
+			ID: fmt.Sprintf("preempted-%s-%d", d.node, incarnation), Target: d.node, Action: device.Off,
+			Client: "fenced", Origin: d.node, State: api.FenceDone, Incarnation: incarnation, At: now.UnixMilli(),
 			Reason: "its key was removed from " + disk,
 			Result: api.FenceResult{Delegate: by, Action: device.Off, Started: now.UnixMilli(), Done: now.UnixMilli()},
 		}})

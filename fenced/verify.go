@@ -86,7 +86,8 @@ func (d *Daemon) learnAgents(ctx context.Context, req api.FenceVerify) map[strin
 		return caps
 	}
 	for _, dev := range req.Config.Devices {
-		if drv, err := d.drivers.For(d.choose(dev).Driver, dev.Agent); err == nil && slices.Contains(req.Devices, dev.ID) {
+		drv, err := d.drivers.For(d.choose(dev).Driver, dev.Agent)
+		if err == nil && slices.Contains(req.Devices, dev.ID) {
 			caps[dev.ID], _ = drv.Learn(ctx, dev.Agent)
 		}
 	}

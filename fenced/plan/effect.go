@@ -154,7 +154,8 @@ func (f *Fencer) reportSurvivors(before, now *api.View) {
 		e := *fence
 		e.ID, e.State, e.Owner = fence.ID+survivedSuffix, api.FenceFailed, f.local
 		e.Result.Status, e.Result.RC = int(lrm.Error), int(lrm.RCError)
-		e.Result.Reason = m.Name + " has rejoined without a restart: it was not fenced, and its resources may have run twice"
+		e.Result.Reason = m.Name + " has rejoined without a restart: it was not fenced, " +
+			"and its resources may have run twice"
 		e.Result.Done = f.history.after(m.Name, f.now)
 		e.Result.Effect = &api.FenceEffect{Survived: fence.Result.Effect.Used}
 		f.history.put(f.now, e)

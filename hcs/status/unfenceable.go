@@ -20,7 +20,8 @@ func correctUnfenceable(ctx context.Context, s *session.Session, outcomes []*wha
 		return
 	}
 	for _, o := range outcomes {
-		own := slices.DeleteFunc(slices.Clone(health.Mappings), func(m api.FenceMapping) bool { return m.Node != o.Node })
+		ofOtherNode := func(m api.FenceMapping) bool { return m.Node != o.Node }
+		own := slices.DeleteFunc(slices.Clone(health.Mappings), ofOtherNode)
 		usable := slices.ContainsFunc(own, func(m api.FenceMapping) bool { return m.State != api.MappingWrong })
 		if o.Fence == "" || len(own) == 0 || usable {
 			continue

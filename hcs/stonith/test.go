@@ -26,9 +26,9 @@ func test(s *session.Session) *cobra.Command {
 		Use: "test DEVICE [NODE]", Min: 1, Max: 2,
 		Short:    "Check that a fence device answers and reaches its nodes, without fencing anybody",
 		Complete: complete.Each(complete.Devices(s), complete.Nodes(s)),
-		Long: `Without NODE the device's monitor is run, with NODE it is asked for that node's power state. Then the device
-is compared with what its nodes report about themselves. The exit status is 1 when it does not answer or a mapping is
-wrong. A mapping that cannot be checked is shown as unverified.`,
+		Long: `Without NODE the device's monitor is run, with NODE it is asked for that node's power state. Then the
+device is compared with what its nodes report about themselves. The exit status is 1 when it does not answer or a
+mapping is wrong. A mapping that cannot be checked is shown as unverified.`,
 		Run: func(ctx context.Context, args []string) error {
 			check := api.FenceCheck{Device: args[0], Action: "monitor", Timeout: timeoutOf(ctx, s).Milliseconds()}
 			if len(args) == 2 {
@@ -107,7 +107,8 @@ func writeMappings(s *session.Session, list []api.FenceMapping) {
 	s.Say("")
 	t := render.NewTable(s, "device", "node", "mapping", "evidence")
 	for _, m := range list {
-		t.Row(render.C(m.Device), render.C(m.Node), render.T(mappingTones[m.State], string(m.State)), render.C(m.Detail))
+		state := render.T(mappingTones[m.State], string(m.State))
+		t.Row(render.C(m.Device), render.C(m.Node), state, render.C(m.Detail))
 	}
 	t.Write(s.Out)
 }

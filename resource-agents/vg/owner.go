@@ -96,11 +96,12 @@ func (l lvm) checkOwner(ctx context.Context, g *group) error {
 		return nil
 	}
 	own, err := l.systemID(ctx)
-	if borrowed, _ := os.ReadFile(l.borrowedIDFile()); err != nil || own == g.systemID || string(borrowed) == g.systemID {
+	borrowed, _ := os.ReadFile(l.borrowedIDFile()) // there is seldom one
+	if err != nil || own == g.systemID || string(borrowed) == g.systemID {
 		return err
 	}
-	return ocf.Errorf(ocf.ErrGeneric, "%s is active here, but belongs to the system ID %s: it may be active on two nodes",
-		g.name, g.systemID)
+	return ocf.Errorf(ocf.ErrGeneric,
+		"%s is active here, but belongs to the system ID %s: it may be active on two nodes", g.name, g.systemID)
 }
 
 // claimTag adds a tag to the volume group, and allows the activation of volume groups with that tag.
@@ -131,8 +132,8 @@ func (l lvm) checkVolumeList(ctx context.Context, g *group) error {
 		name, _, _ := strings.Cut(m[1], "/")
 		tag, isTag := strings.CutPrefix(m[1], "@")
 		if name == g.name || isTag && (tag == l.call.Text("tag") || slices.Contains(g.tags, tag)) {
-			return ocf.Errorf(ocf.ErrArgs, "volume_list in /etc/lvm/lvm.conf has %q, so this node can activate %s while "+
-				"another one uses it; remove that entry", m[1], g.name)
+			return ocf.Errorf(ocf.ErrArgs, "volume_list in /etc/lvm/lvm.conf has %q, so this node can activate %s "+
+				"while another one uses it; remove that entry", m[1], g.name)
 		}
 	}
 	return nil

@@ -25,7 +25,8 @@ func (l lvm) checkComplete(ctx context.Context, g *group, devices []device) erro
 	if len(active) >= g.volumes {
 		return nil
 	}
-	out, err := l.run(ctx, "lvm", "lvs", "--noheadings", "--foreign", "--separator", "|", "-o", "lv_name,lv_attr", g.name)
+	out, err := l.run(ctx, "lvm", "lvs", "--noheadings", "--foreign", "--separator", "|",
+		"-o", "lv_name,lv_attr", g.name)
 	if err != nil {
 		l.call.Logf("cannot list the logical volumes of %s: %v", g.name, err)
 	}
@@ -44,7 +45,7 @@ func (l lvm) checkComplete(ctx context.Context, g *group, devices []device) erro
 	if len(active) > 0 && len(active)+exempt >= g.volumes {
 		return nil
 	}
-	return ocf.Errorf(ocf.ErrGeneric, "only %d of %d logical volumes of %s are active (inactive: %s); check volume_list in "+
-		"/etc/lvm/lvm.conf, or exempt a volume with: lvchange --setactivationskip y",
+	return ocf.Errorf(ocf.ErrGeneric, "only %d of %d logical volumes of %s are active (inactive: %s); "+
+		"check volume_list in /etc/lvm/lvm.conf, or exempt a volume with: lvchange --setactivationskip y",
 		len(active), g.volumes, g.name, strings.Join(inactive, ", "))
 }

@@ -27,7 +27,8 @@ func TestFence_ThatLeavesAMemberRunningFailsAndStartsNothing(t *testing.T) {
 	other := trial.Others(w.Nodes(), victim)[0]
 	fence := "hcs stonith fence " + victim.Name + " --yes"
 	w.Power.Behave(victim.Name, power.Behaviour{Lie: true})
-	if out, err := other.Exec(w.Ctx, "sh", "-c", fence+" 2>&1"); err == nil || !strings.Contains(string(out), "still running") {
+	if out, err := other.Exec(w.Ctx, "sh", "-c", fence+" 2>&1"); err == nil ||
+		!strings.Contains(string(out), "still running") {
 		t.Fatalf("%s: %v", out, err)
 	}
 	w.prints(other, "hcs alarms | tr -s ' '", "critical fence.ineffective")

@@ -229,7 +229,8 @@ func TestMistakes_ThatDoHarmAreRefused(t *testing.T) {
 // propose returns what fenced objects to the device "d".
 func (s *site) propose() string {
 	var v api.FenceVerdict
-	s.Nodes["n1"].Must(http.MethodPost, api.PathFenceVerify, api.FenceVerify{Devices: []string{"d"}, Config: &s.config}, &v)
+	s.Nodes["n1"].Must(http.MethodPost, api.PathFenceVerify,
+		api.FenceVerify{Devices: []string{"d"}, Config: &s.config}, &v)
 	return strings.Join(v.Harm, "\n")
 }
 
@@ -256,7 +257,7 @@ func TestCorrectDevices_AreUsed(t *testing.T) {
 			}
 			return poweredOff
 		}},
-		"IPMI with wrong firmware and verify-mapping=false": {true, api.MappingUnverified, func(s *site) func(*site) bool {
+		"wrong firmware, verify-mapping=false": {true, api.MappingUnverified, func(s *site) func(*site) bool {
 			s.machines["n3"].UUID[0]++
 			s.device("d", "fence_ipmilan", s.ipmi("n3", forN3)...).SkipVerify = true
 			return poweredOff

@@ -72,7 +72,8 @@ func newSite(t *testing.T, smbios bool) *site {
 }
 
 func sbdHost(n *fencetest.Node) sbdhost.Host {
-	return sbdhost.Host{Files: []string{filepath.Join(n.Dirs.Etc, "sbd")}, PidFile: filepath.Join(n.Dirs.Etc, "sbd.pid")}
+	return sbdhost.Host{Files: []string{filepath.Join(n.Dirs.Etc, "sbd")},
+		PidFile: filepath.Join(n.Dirs.Etc, "sbd.pid")}
 }
 
 func (s *site) write(path, text string) {
@@ -154,7 +155,8 @@ func (s *site) format(path string, msgwait time.Duration, slots ...string) {
 	}
 	defer d.Close()
 	// The watchdog's timeout is long, so that a stalled test process resets no node.
-	err = d.Create(s.t.Context(), d.NewHeader(sbdformat.Timeouts{Watchdog: time.Hour, Loop: time.Second, Msgwait: msgwait}))
+	timeouts := sbdformat.Timeouts{Watchdog: time.Hour, Loop: time.Second, Msgwait: msgwait}
+	err = d.Create(s.t.Context(), d.NewHeader(timeouts))
 	for _, name := range slots {
 		if err == nil {
 			_, err = d.Allocate(s.t.Context(), name, nil)

@@ -46,7 +46,8 @@ func TestVolumeGroup_AgentWithRealLVM(t *testing.T) {
 	p := &pair{t: t}
 	disks := []string{l.disks[0], diskFile(t, 32<<20)}
 	boot := func(name string) lvmHost {
-		return lvmHost{&node{pair: p, Machine: start(t, volumes, machine.Options{Name: name, MemoryMB: 768, Disks: disks})}}
+		options := machine.Options{Name: name, MemoryMB: 768, Disks: disks}
+		return lvmHost{&node{pair: p, Machine: start(t, volumes, options)}}
 	}
 	n1, n2 := boot("n1"), boot("n2")
 	const (
@@ -92,7 +93,7 @@ func TestVolumeGroup_AgentWithRealLVM(t *testing.T) {
 
 	t.Log("a thin pool has internal volumes, and a thin snapshot is skipped by default")
 	n2.sh("lvcreate -y -Zn -L 8M --thinpool pool data /dev/vda; lvcreate -y -V 8M -n thin data/pool; " +
-		"lvcreate -s -n snapshot data/thin; vgchange -an data")
+		"lvcreate -s -n copy data/thin; vgchange -an data")
 	n2.agent(0, "", "start")
 	n2.agent(0, "", "monitor", deep)
 	n2.agent(0, "", "stop")

@@ -20,7 +20,9 @@ func (p *pair) verified() {
 			var h api.FenceHealth
 			a := in(p.t, n.Machine, order.Order{Run: []string{"hcs", "stonith", "health", "--json"}})
 			err := json.Unmarshal(a.Output, &h)
-			open := slices.ContainsFunc(h.Mappings, func(m api.FenceMapping) bool { return m.State != api.MappingVerified })
+			open := slices.ContainsFunc(h.Mappings, func(m api.FenceMapping) bool {
+				return m.State != api.MappingVerified
+			})
 			return len(h.Mappings) == 2 && !open, fmt.Errorf("%+v: %w", h.Mappings, err)
 		})
 	}
@@ -41,7 +43,8 @@ func TestMapping_TheBMCOfTheOtherMachineIsFoundByItsUUID(t *testing.T) {
 	p.verified()
 	n1 := p.nodes["n1"]
 	wrong := "ipport=" + strconv.Itoa(n1.card.Addr.Port)
-	n1.expect(0, "power-n2 cannot fence n2: the BMC belongs to n1", "hcs", "stonith", "update", "power-n2", wrong, "--wait")
+	n1.expect(0, "power-n2 cannot fence n2: the BMC belongs to n1",
+		"hcs", "stonith", "update", "power-n2", wrong, "--wait")
 	n1.expect(1, "the BMC belongs to n1", "hcs", "stonith", "test", "power-n2", "n2")
 	n1.expect(1, "the BMC belongs to n1", "hcs", "stonith", "fence", "n2", "--off", "--yes")
 	if !n1.Running() || !p.nodes["n2"].Running() {
@@ -54,6 +57,7 @@ func TestMapping_MistakesWithRealSCSIDisksAreRefused(t *testing.T) {
 	s.form()
 	s.verified()
 	n1 := s.nodes["n1"]
-	n1.expect(api.CodeUnsafe, "every resource would stop", "hcs", "stonith", "update", "reservations", "devices=/dev/sdz")
+	n1.expect(api.CodeUnsafe, "every resource would stop",
+		"hcs", "stonith", "update", "reservations", "devices=/dev/sdz")
 	n1.expect(api.CodeUnsafe, "a fence would remove 0xabc1", "hcs", "stonith", "update", "reservations", "key=abc1")
 }

@@ -19,8 +19,9 @@ func TestSimulator_IsIdentifiedAndTellsThePrivilege(t *testing.T) {
 	call := func(action string, v device.Verification, more ...device.Param) device.Result {
 		params := []device.Param{{Name: "ip", Value: "127.0.0.1"}, {Name: "ipport", Value: strconv.Itoa(addr.Port)},
 			{Name: "username", Value: bmc.User}, {Name: "password", Value: bmc.Password}}
-		return d.Run(t.Context(), device.Call{Agent: "fence_ipmilan", Action: action, Target: "n1", Timeout: time.Minute,
-			Params: append(params, more...), Verification: v})
+		return d.Run(t.Context(), device.Call{Agent: "fence_ipmilan", Action: action, Target: "n1",
+			Timeout: time.Minute,
+			Params:  append(params, more...), Verification: v})
 	}
 	const uuid = "674523a1-ab89-efcd-a123-456789abcdef" // the guid of its lan.conf, as dmidecode prints it
 	inspect := device.Verification{Inspect: true}
@@ -30,7 +31,8 @@ func TestSimulator_IsIdentifiedAndTellsThePrivilege(t *testing.T) {
 
 	viewer := []device.Param{{Name: "username", Value: "viewer"}, {Name: "password", Value: "viewer"},
 		{Name: "privlvl", Value: "user"}}
-	if o := call(device.Status, inspect, viewer...).Observation; o == nil || !strings.Contains(o.Problem, "cannot switch") {
+	if o := call(device.Status, inspect, viewer...).Observation; o == nil ||
+		!strings.Contains(o.Problem, "cannot switch") {
 		t.Errorf("the viewer observes %+v", o)
 	}
 	want(t, call(device.Off, device.Verification{}, viewer...), lrm.Error, 1, "may not do this")

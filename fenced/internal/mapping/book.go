@@ -71,7 +71,9 @@ func New(saved Saved) *Book {
 // Saved returns what is to be kept over a restart.
 func (b *Book) Saved() Saved {
 	return Saved{
-		Targets: slices.SortedFunc(maps.Values(b.targets), func(x, y Target) int { return cmp.Compare(x.Node, y.Node) }),
+		Targets: slices.SortedFunc(maps.Values(b.targets), func(x, y Target) int {
+			return cmp.Compare(x.Node, y.Node)
+		}),
 		Findings: slices.SortedFunc(maps.Values(b.findings), func(x, y Finding) int {
 			return cmp.Or(cmp.Compare(x.Device, y.Device), cmp.Compare(x.Node, y.Node))
 		}),
@@ -227,7 +229,8 @@ func (b *Book) expectation(d *Device, node string) device.Verification {
 	if d.SkipVerify {
 		return device.Verification{Disabled: true}
 	}
-	v := device.Verification{Shared: slices.ContainsFunc(d.hosts, func(h string) bool { return !strings.EqualFold(h, node) })}
+	isOther := func(host string) bool { return !strings.EqualFold(host, node) }
+	v := device.Verification{Shared: slices.ContainsFunc(d.hosts, isOther)}
 	switch d.Kind {
 	case IPMI, Redfish:
 		v.Machine = b.machine(node)

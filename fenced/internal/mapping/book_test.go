@@ -34,7 +34,8 @@ func newBook(devices ...*Device) *Book {
 func summary(verdicts []Verdict) string {
 	var list []string
 	for _, v := range verdicts {
-		list = append(list, fmt.Sprint(v.Device, " ", v.Node, " ", v.State, map[bool]string{true: " blocked"}[v.Blocked()]))
+		list = append(list, fmt.Sprint(v.Device, " ", v.Node, " ", v.State,
+			map[bool]string{true: " blocked"}[v.Blocked()]))
 	}
 	return strings.Join(list, ", ")
 }
@@ -118,7 +119,8 @@ func TestCrashedWatcher_DoesNotBlockItsDevice(t *testing.T) {
 	want(t, b.Judge(nil), "a n2 wrong blocked")
 	b.Report(Target{Node: "n2", Incarnation: 1, Reported: true,
 		Watcher: &api.SBDWatcher{Slot: "n2", Watchdog: "/dev/watchdog", Disks: disks, Crashed: true}})
-	b.Record(t0, d, "n2", Evidence{Result: device.Result{Observation: &api.FenceObservation{Disks: disks, MessageLost: true}}})
+	b.Record(t0, d, "n2",
+		Evidence{Result: device.Result{Observation: &api.FenceObservation{Disks: disks, MessageLost: true}}})
 	want(t, b.Judge(nil), "a n2 unverified")
 	b.Report(Target{Node: "n2", Incarnation: 1}) // an older version says nothing of its watcher
 	want(t, b.Judge(nil), "a n2 unverified")

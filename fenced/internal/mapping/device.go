@@ -127,7 +127,8 @@ func (d *Device) outletOf(node, observed string) outlet {
 		if system == "" && d.Driver != "legacy" { // the external agent takes the first system, whatever the plug is
 			system = d.Plug(node)
 		}
-		return outlet{"redfish " + bmc + " " + strings.ToLower(system), strings.TrimSpace("the BMC " + bmc + " " + system)}
+		return outlet{"redfish " + bmc + " " + strings.ToLower(system),
+			strings.TrimSpace("the BMC " + bmc + " " + system)}
 	case SBD:
 		return outlet{"sbd " + d.param("devices") + " " + strings.ToLower(d.Plug(node)), "the sbd slot " + d.Plug(node)}
 	case SCSI:

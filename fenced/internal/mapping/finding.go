@@ -123,7 +123,8 @@ func (b *Book) concludePower(node string, o *api.FenceObservation) Finding {
 	case o.Problem != "":
 		f = unusable(o.Problem)
 	case match == identity.Unknown:
-		f = unverified("it reads on, but there is no UUID or serial number to compare; fence %s once to verify it", node)
+		f = unverified("it reads on, but there is no UUID or serial number to compare; "+
+			"fence %s once to verify it", node)
 	case o.Caveat != "":
 		f = unverified("the BMC is that of %s, but %s", node, o.Caveat)
 	default:

@@ -89,8 +89,9 @@ func (b *Book) judgeRoute(d *Device, node string, f Finding, past effect) Verdic
 	switch {
 	case past.survived:
 		v.Survived = true
-		v.block(fmt.Sprintf("%s kept running after the device reported it fenced (%s), so another machine may have been "+
-			"reset; correct the device, or clear this with: hcs stonith history cleanup %s", node, when, node))
+		v.block(fmt.Sprintf("%s kept running after the device reported it fenced (%s), so another machine may "+
+			"have been reset; correct the device, or clear this with: hcs stonith history cleanup %s",
+			node, when, node))
 	case d.SkipVerify:
 		v.Detail = "the checks are off (verify-mapping=false)"
 	case f.Blocks:
@@ -98,7 +99,8 @@ func (b *Book) judgeRoute(d *Device, node string, f Finding, past effect) Verdic
 	case d.Kind == SBD && t.Reported && t.Watcher == nil && !b.current(d, node).MessageRead:
 		v.block(noWatcher)
 	case past.at != 0 && v.State == api.MappingUnverified && !f.Unreachable && d.Kind != SBD:
-		v.State, v.Detail, v.identified = api.MappingVerified, "the node went silent when it was fenced ("+when+")", true
+		v.State, v.identified = api.MappingVerified, true
+		v.Detail = "the node went silent when it was fenced (" + when + ")"
 	case v.Checked != 0:
 	case d.Banned:
 		v.Detail = "a location constraint keeps the device off this node"
@@ -174,8 +176,8 @@ func (b *Book) judgeWatchdogs(others []Verdict) []Verdict {
 		case t.Node == "":
 			m.State, m.Detail = api.MappingUnverified, "not checked yet"
 		case t.SelfFence == 0:
-			m.Detail = "its running sbd watcher has a disk or no watchdog, or there is none, so the node does not reset " +
-				"itself; see hcs stonith sbd status"
+			m.Detail = "its running sbd watcher has a disk or no watchdog, or there is none, so the node does " +
+				"not reset itself; see hcs stonith sbd status"
 		case t.SelfFence > c.Watchdog:
 			m.Detail = fmt.Sprintf("its watchdog takes %v, but stonith-watchdog-timeout is %v; raise that to %v",
 				t.SelfFence, c.Watchdog, 2*t.SelfFence)
@@ -185,7 +187,8 @@ func (b *Book) judgeWatchdogs(others []Verdict) []Verdict {
 		case t.Watcher == nil || t.Watcher.Assumed:
 			m.State, m.Detail = api.MappingUnverified, "only the settings of its sbd watcher are known"
 		case t.Watcher.Watchdog == "":
-			m.State, m.Detail = api.MappingUnverified, "its watcher runs without a watchdog: a node that hangs is not reset"
+			m.State = api.MappingUnverified
+			m.Detail = "its watcher runs without a watchdog: a node that hangs is not reset"
 		default:
 			m.State, m.Detail = api.MappingVerified, "its running watcher has armed "+t.Watcher.Watchdog
 		}
