@@ -13,6 +13,8 @@ const (
 	PathPulse  = "/v1/pulse"  // GET ?since= (Unix ms of the last one) -> Pulse
 	PathCmap   = "/v1/cmap"   // GET ?prefix= (stats. for the statistics) -> []CmapEntry; PUT CmapEntry; DELETE ?key=
 	PathReload = "/v1/reload" // POST: read the cluster file again; ?all=1 on every member
+	// PathLinkChanges: GET -> stream of []LinkStatus, at once and whenever a link's state or path MTU has changed.
+	PathLinkChanges = "/v1/links/changes"
 	// PathLeave: POST: say goodbye to the peers and stop. With ?veto=1 it is refused while a reader holds.
 	PathLeave      = "/v1/leave"
 	PathFencedNode = "/v1/fenced"  // POST FencedNode: a lost node is proven dead
@@ -75,6 +77,8 @@ type LinkStatus struct {
 	Enabled   bool   `json:"enabled"`
 	Connected bool   `json:"connected"`
 	MTU       int    `json:"mtu"`
+	// PathMTU is the largest IP packet that arrives, if that is less than the interface allows; otherwise 0.
+	PathMTU int `json:"path_mtu,omitempty"`
 	// RTT is the smoothed round trip in microseconds; 0 when not measured.
 	RTT int64 `json:"rtt"`
 	// RTTMin and RTTMax are the extremes since corosyncd started.

@@ -28,6 +28,7 @@ func (d *Daemon) handler() *ipc.Mux {
 	mux := ipc.NewMux(access.Told(d.cfg.Dirs))
 	mux.Handle(ipc.Anyone, "GET "+api.PathCorosyncStatus, answer(d.status))
 	mux.Handle(ipc.Anyone, "GET "+api.PathLinks, answer(d.linkStatus))
+	mux.Handle(ipc.Anyone, "GET "+api.PathLinkChanges, d.linkChanges)
 	mux.Handle(ipc.Anyone, "GET "+api.PathPulse, answer(d.pulse))
 	mux.Handle(ipc.Reader, "GET "+api.PathCmap, answer(d.cmapGet))
 	mux.Handle(ipc.Administrator, "PUT "+api.PathCmap, answer(d.cmapPut))

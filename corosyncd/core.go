@@ -172,6 +172,7 @@ func (c *core) act(now time.Time, outs []engine.Output) {
 		case engine.Routes:
 			connected := c.engine.Connected()
 			c.routes.connected.Store(&connected)
+			c.routes.announce()
 		case engine.Relinked:
 			paths := c.engine.Paths()
 			use := make([]links.Path, len(paths))
@@ -181,6 +182,7 @@ func (c *core) act(now time.Time, outs []engine.Output) {
 			c.links.Use(use)
 			nodes := c.engine.Nodes()
 			c.nodes.Store(&nodes)
+			c.routes.announce()
 		case engine.Gone:
 			c.post(event{gone: true})
 		case engine.Denied:

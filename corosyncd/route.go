@@ -1,10 +1,12 @@
 package corosyncd
 
 import (
+	"net/http"
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/clusterfile"
+	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
 // routes are the links by which each node can be reached at present, the preferred ones first. The core makes them;
@@ -12,6 +14,43 @@ import (
 type routes struct {
 	connected atomic.Pointer[map[api.NodeID][]int]
 	turn      atomic.Uint64 // of the links that are used in turn
+	// changed is closed at the next change of a link; nil while nobody waits.
+	changed atomic.Pointer[chan struct{}]
+}
+
+// announce wakes those who wait for a change. It takes no lock, because the core calls it.
+func (r *routes) announce() {
+	if waiting := r.changed.Swap(nil); waiting != nil {
+		close(*waiting)
+	}
+}
+
+// nextChange returns a channel that is closed at the next change of a link.
+func (r *routes) nextChange() <-chan struct{} {
+	for fresh := make(chan struct{}); ; {
+		if r.changed.CompareAndSwap(nil, &fresh) {
+			return fresh
+		}
+		if shared := r.changed.Load(); shared != nil {
+			return *shared
+		}
+	}
+}
+
+// linkChanges streams the links, so that the TCP connections of the other daemons can follow them.
+func (d *Daemon) linkChanges(w http.ResponseWriter, r *http.Request) {
+	for stream := ipc.NewStream(w); ; {
+		changed := d.routes.nextChange()
+		var list []api.LinkStatus
+		if d.core.do(r.Context(), func() { list = d.core.engine.Links() }) != nil || stream.Send(list) != nil {
+			return
+		}
+		select {
+		case <-changed:
+		case <-r.Context().Done():
+			return
+		}
+	}
 }
 
 // links are those for the next packet to a node that is no heartbeat; nil when none is connected, and all are worth

@@ -76,7 +76,7 @@ func TestCertificates_APairGoesOnPastTheirEnd(t *testing.T) {
 		t.Errorf("the configuration cannot be changed: %v", err)
 	}
 	n1, n2 := c.node("n1"), c.node("n2")
-	late := mesh.NewDialer(old[n1], func(string) []string { return addresses("n2", n1.d.file.load(), nil) })
+	late := mesh.NewDialer(old[n1], func(string) []string { return addresses("n2", n1.d.file.load(), nil) }, &mesh.Links{})
 	if conn, err := late.Dial(t.Context(), "n2", mesh.HTTP); err == nil {
 		conn.Close()
 		t.Error("the old certificate has not ended: this test shows nothing")

@@ -32,6 +32,7 @@ import (
 	"github.com/holdfast-ha/holdfast/daemon/views"
 	"github.com/holdfast-ha/holdfast/internal/cores"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/mesh"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/pki"
@@ -98,6 +99,7 @@ type Daemon struct {
 	abilities       abilities
 
 	// The other nodes.
+	links        mesh.Links
 	peers        *peer.Peer
 	enlistment   enlistment
 	couriers     *orders.Couriers

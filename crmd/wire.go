@@ -99,11 +99,12 @@ func newUUID() string {
 func (d *Daemon) wireLoop(file *config) {
 	dirs := d.cfg.Dirs
 	d.calls = loop.New(maxCalls, errStopping)
+	d.links.Log = d.log
 	d.snaps.ended = d.calls.Ended()
 	d.corosync = ipc.NewClient(dirs.Socket("corosyncd"))
 	d.fencer = fencer.New(dirs.Socket("fenced"), d.log)
 	d.views = views.New(views.Config{Corosync: d.corosync, Hold: true, Token: file.Totem.Effective(), Queue: d.calls, Adopt: d.adopt,
-		Pause: "nothing is started", Log: d.log})
+		Links: &d.links, Pause: "nothing is started", Log: d.log})
 	schedule := d.cfg.Schedule
 	if schedule == nil {
 		schedule = planner.Schedule
@@ -129,7 +130,7 @@ func (d *Daemon) open(file *config) (err error) {
 	}
 	d.peers, err = peer.New(peer.Config{Identity: d.identity, Addr: mesh.HostPort(d.cfg.ListenHost, file.Cluster.CRMPort),
 		Resolve: func(node string) []string { return addresses(node, d.file.load(), d.views.Load()) },
-		Member:  func(node string) bool { return d.file.load().Node(node) != nil }, Log: d.log})
+		Member:  func(node string) bool { return d.file.load().Node(node) != nil }, Links: &d.links, Log: d.log})
 	if err != nil {
 		return err
 	}

@@ -74,6 +74,7 @@ type Daemon struct {
 	machine  api.MachineID
 
 	socket   net.Listener
+	links    mesh.Links
 	mesh     *mesh.Listener
 	dialer   *mesh.Dialer
 	drivers  *driver.Set
@@ -116,13 +117,14 @@ func New(cfg Config) (*Daemon, error) {
 		calls: loop.New(maxCalls, errStopping), dirty: make(chan struct{}, 1), learning: make(chan struct{}, maxLearning),
 		corosync: ipc.NewClient(cfg.Dirs.Socket("corosyncd"))}
 	d.view = views.New(views.Config{Corosync: d.corosync, Token: file.Totem.Effective(), Queue: d.calls, Adopt: d.adopt,
-		Pause: "nothing is fenced", Log: cfg.Log})
+		Links: &d.links, Pause: "nothing is fenced", Log: cfg.Log})
+	d.links.Log = cfg.Log
 	d.addrs.Store(&map[string][]string{})
 	resolve := cfg.Resolve
 	if resolve == nil {
 		resolve = d.resolve
 	}
-	d.dialer = mesh.NewDialer(d.identity, resolve)
+	d.dialer = mesh.NewDialer(d.identity, resolve, &d.links)
 	d.machine = readMachineID(cfg.DMIDir)
 	d.state = newState(d.node, seed())
 	if err := d.open(); err != nil {
@@ -170,7 +172,7 @@ func (d *Daemon) open() (err error) {
 	if addr == "" {
 		addr = fmt.Sprintf(":%d", d.port)
 	}
-	d.mesh, err = mesh.Listen(addr, d.identity, d.log, mesh.HTTP)
+	d.mesh, err = mesh.Listen(addr, d.identity, &d.links, d.log, mesh.HTTP)
 	if err != nil {
 		return err
 	}

@@ -122,7 +122,7 @@ type Refuse struct {
 	Refuse frame.Refusal
 }
 
-// Routes tells that links went up or down, so that Connected says something else.
+// Routes tells that a link went up or down, or has another path MTU.
 type Routes struct{}
 
 // Relinked says that Paths and the nodes' addresses have changed.

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"net/netip"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/corosyncd/frame"
@@ -20,6 +21,7 @@ type pathMTU struct {
 	since   time.Time // when largest was noted
 	again   bool      // what has worked is to be tried first
 	told    int       // the last result that was noted
+	grow    time.Time // when to look again whether larger packets arrive
 }
 
 // Sizes of UDP payloads.
@@ -33,8 +35,11 @@ const (
 const (
 	// probeTries is how often a size is tried before it counts as too large: packets are lost for other reasons too.
 	probeTries = 4
-	// probeEvery is the time between two searches; knet_pmtud_interval's default.
+	// probeEvery is the time between two searches for a larger size; knet_pmtud_interval's default.
 	probeEvery = 30 * time.Second
+	// verifyEvery is the time between two checks of the known size. TCP connections hang until a smaller one is found,
+	// and the DC does not wait long for a node.
+	verifyEvery = 3 * time.Second
 	// largestFor is for how many intervals the largest packet is told to its sender.
 	largestFor = 3
 )
@@ -90,9 +95,13 @@ func (m *pathMTU) step(now time.Time, limit int, interval time.Duration) (size i
 		m.probe = m.candidate()
 	}
 	if m.probe == 0 {
-		m.next = now.Add(probeEvery)
-		// The next search begins with what works, and looks whether more does.
-		m.bad, m.again = 0, m.good > 0
+		// The next search begins with what works, and now and then looks whether more does.
+		m.next, m.again = now.Add(verifyEvery), m.good > 0
+		if m.grow.IsZero() {
+			m.grow = now.Add(probeEvery - verifyEvery)
+		} else if !now.Before(m.grow) {
+			m.bad, m.grow = 0, time.Time{}
+		}
 		return 0, true
 	}
 	m.tries++
@@ -124,7 +133,8 @@ func (e *Engine) discover(now time.Time) {
 		states := e.detector.Links(e.cfg.Nodes[i].ID)
 		for k := range e.peers[i].links {
 			m := &e.peers[i].links[k].mtu
-			if k >= len(states) || !states[k].Up {
+			// A probe that a stalled peer does not answer is not too large.
+			if k >= len(states) || !states[k].Up || now.Sub(states[k].Heard) > 2*e.cfg.Timing.Interval {
 				continue
 			}
 			size, found := m.step(now, e.cfg.link(k).MaxPacket, e.cfg.Timing.Interval)
@@ -148,4 +158,17 @@ func (e *Engine) tellMTU(i, k int, m *pathMTU) {
 		e.note(narrow, fmt.Sprintf("packets of up to %d bytes reach %s on link %d; the interface here takes %d", m.good, e.cfg.Nodes[i].Name, k, m.limit))
 	}
 	m.told = m.good
+	e.out = append(e.out, Routes{})
+}
+
+// narrowed returns the largest IP packet that reaches an address, or 0 if the path takes all that the interface does.
+func (m *pathMTU) narrowed(to netip.Addr) int {
+	const udp4Headers, udp6Headers = 28, 48
+	switch {
+	case m.told == 0 || m.told >= m.limit-probeStep:
+		return 0
+	case to.Is4():
+		return m.told + udp4Headers
+	}
+	return m.told + udp6Headers
 }

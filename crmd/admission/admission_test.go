@@ -111,7 +111,7 @@ func serve(t *testing.T, m *Membership, h http.Handler) (addr string) {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.DiscardHandler)
-	l, err := mesh.Listen("127.0.0.1:0", id, log, mesh.HTTP, mesh.Join)
+	l, err := mesh.Listen("127.0.0.1:0", id, &mesh.Links{}, log, mesh.HTTP, mesh.Join)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,6 +30,8 @@ type Config struct {
 	// Resolve gives the addresses of a node's crmd, one for each link, best first. It is asked with every new
 	// connection, so that a node's addresses may change. It must not block.
 	Resolve mesh.Resolve
+	// Links has the state of the cluster links; nil is unknown.
+	Links *mesh.Links
 	// Member tells whether a node still belongs to the cluster: the certificate of one that was removed stays
 	// valid. nil admits every certificate. It must not block.
 	Member func(node string) bool
@@ -50,12 +52,15 @@ type Peer struct {
 
 // New opens the port; nothing is accepted before Run.
 func New(cfg Config) (*Peer, error) {
-	l, err := mesh.Listen(cfg.Addr, cfg.Identity, cfg.Log, raftProto, mesh.HTTP, mesh.Join)
+	if cfg.Links == nil {
+		cfg.Links = &mesh.Links{}
+	}
+	l, err := mesh.Listen(cfg.Addr, cfg.Identity, cfg.Links, cfg.Log, raftProto, mesh.HTTP, mesh.Join)
 	if err != nil {
 		return nil, err
 	}
 	return &Peer{
-		cfg: cfg, listener: l, dialer: mesh.NewDialer(cfg.Identity, cfg.Resolve),
+		cfg: cfg, listener: l, dialer: mesh.NewDialer(cfg.Identity, cfg.Resolve, cfg.Links),
 		calls: http.NotFoundHandler(), joins: http.NotFoundHandler(), clients: make(map[string]*ipc.Client),
 	}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/mesh"
 	"github.com/holdfast-ha/holdfast/internal/standstill"
 )
 
@@ -29,6 +30,8 @@ type Config struct {
 	// Queue leads to the daemon's loop, which calls Adopt for each new view in force. old is nil for the first.
 	Queue *loop.Queue
 	Adopt func(now time.Time, old, v *api.View)
+	// Links, if set, is kept informed of the state of the cluster links.
+	Links *mesh.Links
 	// Pause says in the log what the daemon does not do while its view is stale: "nothing is fenced".
 	Pause string
 	Log   *slog.Logger
@@ -95,6 +98,9 @@ func (f *Follower) Run(ctx context.Context) {
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	watch.Go(func() { f.still.Run(ctx, standstill.Hooks{Noticed: f.noticed, Renew: f.renew, Resumed: f.resume}) })
+	if f.cfg.Links != nil {
+		watch.Go(func() { f.followLinks(ctx) })
+	}
 	path := api.PathViews
 	if f.cfg.Hold {
 		path += "?hold=1"

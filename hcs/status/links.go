@@ -67,6 +67,12 @@ func links(ctx context.Context, s *session.Session) error {
 		return nil
 	}
 	t.Write(s.Out)
+	for _, l := range list {
+		if l.PathMTU > 0 {
+			s.Say("The path MTU to %s on link %d is %d bytes, less than the interface's MTU. "+
+				"The cluster keeps to it; your services may not.", names[l.Node], l.Link, l.PathMTU)
+		}
+	}
 	return nil
 }
 

@@ -33,17 +33,18 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interv
 type Dialer struct {
 	self    Credentials
 	resolve Resolve
+	links   *Links
 }
 
 // NewDialer makes a dialer that identifies itself by the certificate of self.
-func NewDialer(self Credentials, resolve Resolve) *Dialer {
-	return &Dialer{self: self, resolve: resolve}
+func NewDialer(self Credentials, resolve Resolve, links *Links) *Dialer {
+	return &Dialer{self: self, resolve: resolve, links: links}
 }
 
 // Dial connects to a node with the given protocol, over the first link that answers. The node must have a certificate with
 // that name.
 func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error) {
-	addrs := d.resolve(node)
+	addrs := d.links.order(d.resolve(node))
 	if len(addrs) == 0 {
 		return nil, fmt.Errorf("connect to %s: its address is not known", node)
 	}
@@ -57,7 +58,7 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 		MinVersion: tls.VersionTLS13, NextProtos: []string{proto},
 	}
 	c, err := race(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-		c, err := connect(ctx, addr, config)
+		c, err := d.connect(ctx, addr, config)
 		return c, Explain(err, node)
 	})
 	if err != nil {
@@ -66,13 +67,14 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 	return c, nil
 }
 
-func connect(ctx context.Context, addr string, config *tls.Config) (net.Conn, error) {
+func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (net.Conn, error) {
 	// Not by a tls.Dialer, whose timeout is for the handshake too.
-	raw, err := (&net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}).DialContext(ctx, "tcp", addr)
+	raw, err := d.links.dialer(addr).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	c := tls.Client(rawio.Conn(raw), config)
+	raw = d.links.track(raw.(*net.TCPConn), rawio.Conn(raw))
+	c := tls.Client(raw, config)
 	if err := c.HandshakeContext(ctx); err != nil {
 		raw.Close()
 		return nil, err

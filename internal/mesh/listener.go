@@ -36,18 +36,20 @@ type Credentials interface{ Identity() *pki.Identity }
 type Listener struct {
 	tcp    net.Listener
 	self   Credentials
+	links  *Links
 	names  []string
 	log    *slog.Logger
 	protos map[string]*protoListener
 }
 
 // Listen opens addr for the given protocols. For all protocols except Join, clients need a certificate of the cluster's CA.
-func Listen(addr string, self Credentials, log *slog.Logger, protos ...string) (*Listener, error) {
+func Listen(addr string, self Credentials, links *Links, log *slog.Logger, protos ...string) (*Listener, error) {
 	tcp, err := (&net.ListenConfig{Control: limitSilence}).Listen(context.Background(), "tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("listen for peers: %w", err)
 	}
-	l := &Listener{tcp: tcp, self: self, names: protos, log: log, protos: make(map[string]*protoListener)}
+	links.addListener(tcp.(*net.TCPListener))
+	l := &Listener{tcp: tcp, self: self, links: links, names: protos, log: log, protos: make(map[string]*protoListener)}
 	for _, p := range protos {
 		l.protos[p] = &protoListener{addr: tcp.Addr(), conns: make(chan net.Conn), closed: make(chan struct{})}
 	}
@@ -60,11 +62,7 @@ const unacknowledged = 15 * time.Second
 
 // limitSilence sets that limit on a listening socket, from which connections inherit it.
 func limitSilence(_, _ string, c syscall.RawConn) error {
-	var err error
-	control := c.Control(func(fd uintptr) {
-		err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(unacknowledged.Milliseconds()))
-	})
-	return errors.Join(control, err)
+	return setTCPOption(c, unix.TCP_USER_TIMEOUT, int(unacknowledged.Milliseconds()))
 }
 
 func (l *Listener) config() *tls.Config {
@@ -131,7 +129,8 @@ func (l *Listener) accept(ctx context.Context) (net.Conn, error) {
 func (l *Listener) handshake(ctx context.Context, c net.Conn) {
 	hctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	t := tls.Server(rawio.Conn(c), l.config())
+	c = l.links.track(c.(*net.TCPConn), rawio.Conn(c))
+	t := tls.Server(c, l.config())
 	if err := t.HandshakeContext(hctx); err != nil {
 		if !errors.Is(err, net.ErrClosed) { // else it has made room, and a flood would fill the log
 			l.log.Warn("refused a connection", "from", c.RemoteAddr(), "err", Explain(err, "that node"))

@@ -59,7 +59,7 @@ func authority(t *testing.T, name string) *pki.Authority {
 func start(t *testing.T, self Credentials) Resolve {
 	t.Helper()
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
-	l, err := Listen("127.0.0.1:0", self, log, HTTP, Join)
+	l, err := Listen("127.0.0.1:0", self, &Links{}, log, HTTP, Join)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func start(t *testing.T, self Credentials) Resolve {
 func TestClient_NodesKnowEachOtherByCertificate(t *testing.T) {
 	ca := authority(t, "shop")
 	resolve := start(t, identity(t, ca, "n1"))
-	c := NewDialer(identity(t, ca, "n2"), resolve).Client("n1")
+	c := NewDialer(identity(t, ca, "n2"), resolve, &Links{}).Client("n1")
 	defer c.Close()
 	var who string
 	if err := c.Call(t.Context(), "GET", "/who", nil, &who); err != nil || who != "n2" {
@@ -129,7 +129,7 @@ func TestListener_SilentConnectionsKeepNoNodeOut(t *testing.T) {
 		}
 		defer c.Close()
 	}
-	c := NewDialer(identity(t, ca, "n2"), resolve).Client("n1")
+	c := NewDialer(identity(t, ca, "n2"), resolve, &Links{}).Client("n1")
 	defer c.Close()
 	var who string
 	if err := c.Call(t.Context(), "GET", "/who", nil, &who); err != nil || who != "n2" {
@@ -207,7 +207,7 @@ func TestDial_WaitsForASlowNodeButNotForADeadLink(t *testing.T) {
 		"refusing link":  {"127.0.0.1:1", direct},
 		"slow, then not": {late(t, direct, 3*patience), direct},
 	} {
-		c := NewDialer(identity(t, ca, "n2"), func(string) []string { return addrs }).Client("n1")
+		c := NewDialer(identity(t, ca, "n2"), func(string) []string { return addrs }, &Links{}).Client("n1")
 		var who string
 		if err := c.Call(t.Context(), "GET", "/who", nil, &who); err != nil || who != "n2" {
 			t.Errorf("%s: n1 saw %q, %v", name, who, err)
@@ -219,12 +219,12 @@ func TestDial_WaitsForASlowNodeButNotForADeadLink(t *testing.T) {
 func TestDial_RefusesOtherClustersAndOtherNames(t *testing.T) {
 	ca := authority(t, "shop")
 	resolve := start(t, identity(t, ca, "n1"))
-	stranger := NewDialer(identity(t, authority(t, "other"), "n2"), resolve).Client("n1")
+	stranger := NewDialer(identity(t, authority(t, "other"), "n2"), resolve, &Links{}).Client("n1")
 	defer stranger.Close()
 	if err := stranger.Call(t.Context(), "GET", "/who", nil, nil); err == nil {
 		t.Error("a node of another cluster got in")
 	}
-	wrong := NewDialer(identity(t, ca, "n2"), resolve).Client("n3")
+	wrong := NewDialer(identity(t, ca, "n2"), resolve, &Links{}).Client("n3")
 	defer wrong.Close()
 	err := wrong.Call(t.Context(), "GET", "/who", nil, nil)
 	if err == nil || !strings.Contains(err.Error(), "n3") {
@@ -245,7 +245,7 @@ func TestKeeper_GoesOnPastTheEndOfCertificates(t *testing.T) {
 	}
 	dir1, k1 := keep("n1")
 	dir2, k2 := keep("n2")
-	d := NewDialer(k2, start(t, k1))
+	d := NewDialer(k2, start(t, k1), &Links{})
 	old := d.Client("n1")
 	defer old.Close()
 	call := func(c *ipc.Client) error { return c.Call(t.Context(), "GET", "/who", nil, nil) }
@@ -301,7 +301,7 @@ func (f *full) Accept() (net.Conn, error) {
 
 func TestListener_OutlivesALackOfFiles(t *testing.T) {
 	ca := authority(t, "shop")
-	l, err := Listen("127.0.0.1:0", identity(t, ca, "n1"), slog.New(slog.DiscardHandler), HTTP)
+	l, err := Listen("127.0.0.1:0", identity(t, ca, "n1"), &Links{}, slog.New(slog.DiscardHandler), HTTP)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -309,7 +309,7 @@ func TestListener_OutlivesALackOfFiles(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- l.Run(ctx) }()
-	c, err := NewDialer(identity(t, ca, "n2"), func(string) []string { return []string{l.Addr().String()} }).Dial(t.Context(), "n1", HTTP)
+	c, err := NewDialer(identity(t, ca, "n2"), func(string) []string { return []string{l.Addr().String()} }, &Links{}).Dial(t.Context(), "n1", HTTP)
 	if err != nil {
 		t.Error(err)
 	} else {

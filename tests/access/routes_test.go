@@ -20,6 +20,7 @@ import (
 const table = `
 corosyncd GET    /v1/status               anyone
 corosyncd GET    /v1/links                anyone
+corosyncd GET    /v1/links/changes        anyone
 corosyncd GET    /v1/pulse                anyone
 corosyncd GET    /v1/cmap                 reader
 corosyncd PUT    /v1/cmap                 administrator

@@ -17,6 +17,20 @@ func (n *Node) pathMTU(to int) int {
 	return 0
 }
 
+// TCP connections hang until the smaller size is known, and the DC waits for a node for CRMGrace only.
+func TestPathMTU_ANarrowerPathIsFoundWithinTenSeconds(t *testing.T) {
+	for wait := 3 * time.Second; wait < 40*time.Second; wait += 7 * time.Second {
+		w := New(Options{Nodes: 2, Seed: 3, MaxPacket: 1472})
+		w.Form()
+		w.Run(wait)
+		w.Faults.MTU = 1172
+		w.Run(10 * time.Second)
+		if l := w.Nodes[1].Engine.Links()[0]; l.PathMTU > 1200 || l.PathMTU < 1184 {
+			t.Errorf("a path that narrowed after %v has an MTU of %d", wait, l.PathMTU)
+		}
+	}
+}
+
 func TestPathMTU_IsFoundFollowedAndCostsNoMember(t *testing.T) {
 	w := New(Options{Nodes: 3, Seed: 3, MaxPacket: 1472})
 	w.Form()
