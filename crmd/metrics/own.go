@@ -74,7 +74,7 @@ func crm(p *exposition.Page, f *Facts) {
 	}
 	p.Counter("holdfast_throttle_wait_seconds_total", "How long actions waited because of the throttle, on this node as DC.").Add(float64(f.Counts.ThrottleWait) / 1000)
 	p.Counter("holdfast_throttle_waits_total", "Actions that waited because of the throttle, on this node as DC.").Add(float64(f.Counts.ThrottleWaits))
-	p.Counter("holdfast_alerts_dropped_total", "Alert agents that were not run because too many were running.").Add(float64(f.Counts.AlertsDropped))
+	p.Counter("holdfast_alerts_dropped_total", "Alert agents that were not run because too many alerts were queued.").Add(float64(f.Counts.AlertsDropped))
 }
 
 func alarms(p *exposition.Page, f *Facts) {

@@ -33,19 +33,16 @@ type Config struct {
 // SearchPath is where these programs find others.
 const SearchPath = "/usr/sbin:/usr/bin:/sbin:/bin"
 
-// maxAgents bounds the alert agents that run at the same time. Further alerts are dropped and logged, so that an agent that
-// hangs does not pile up processes.
-const maxAgents = 64
-
 // Agents runs the alert agents of the CIB.
 type Agents struct {
 	cfg     Config
 	began   time.Time
 	dropped func()
-	slots   chan struct{}
 
 	mu       sync.Mutex
 	agents   []alert.Agent
+	queue    []call
+	workers  int // goroutines that run agents
 	sequence uint64
 	fenced   map[string]bool // fence events that were told
 	order    []string        // of fenced
@@ -53,7 +50,7 @@ type Agents struct {
 
 // NewAgents makes a runner without agents. dropped is called for each alert that is dropped.
 func NewAgents(cfg Config, dropped func()) *Agents {
-	return &Agents{cfg: cfg, began: time.Now(), dropped: dropped, slots: make(chan struct{}, maxAgents), fenced: make(map[string]bool)}
+	return &Agents{cfg: cfg, began: time.Now(), dropped: dropped, fenced: make(map[string]bool)}
 }
 
 // Configure takes the agents of a configuration.
@@ -87,30 +84,9 @@ func (a *Agents) Tell(ev alert.Event) {
 		}
 		a.sequence++
 		env := append([]string{"PATH=" + SearchPath}, agent.Environment(&ev, a.sequence)...)
-		select {
-		case a.slots <- struct{}{}:
-		default:
+		if !a.enqueue(call{agent, env}) {
 			a.dropped()
-			a.cfg.Log.Warn("an alert is dropped: too many agents run", "alert", agent.ID, "kind", ev.Kind, "node", ev.Node)
-			continue
-		}
-		a.cfg.Spawn(func(ctx context.Context) {
-			defer func() { <-a.slots }()
-			a.run(ctx, agent, env)
-		})
-	}
-}
-
-// Finish lets the agents that run end, and starts no others. What they tell of is often the end itself.
-func (a *Agents) Finish(ctx context.Context) {
-	a.mu.Lock()
-	a.agents = nil
-	a.mu.Unlock()
-	for range maxAgents {
-		select {
-		case a.slots <- struct{}{}:
-		case <-ctx.Done():
-			return
+			a.cfg.Log.Warn("dropped an alert: the queue is full", "alert", agent.ID, "kind", ev.Kind, "node", ev.Node)
 		}
 	}
 }
