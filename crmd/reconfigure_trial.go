@@ -90,6 +90,7 @@ func (r *reconfiguration) takeBackOnce(ctx context.Context, t *content.Trial, wh
 	if !whole {
 		conf = merge.Undo(live, t.Before, t.After)
 	}
+	conf = cib.WithAgentState(conf, live)
 	base := cib.VersionOf(now.Doc)
 	_, err := r.commit(ctx, cib.Command{Op: cib.OpReplace, Section: "configuration", Input: conf, Base: &base,
 		Client: "crmd", User: "hacluster", Origin: r.node, Now: time.Now().Unix()}, back, request)

@@ -41,7 +41,10 @@ var operationalProperties = []string{"maintenance-mode", "stop-all-resources"}
 
 // Merge returns the configuration that results from applying the file. It consists of what the file says, with the ids and
 // the order that the same things already have, and of the settings that only operators and the cluster itself make.
+// What agents keep in the CIB stays as it is, whatever the file says.
 func Merge(in Inputs) Result {
+	state, live := cib.AgentStateOf(in.Live), in.Live
+	in.Live, in.File = state.Strip(live), state.Strip(in.File)
 	m := &merger{in: in}
 	conf := cibxml.New("configuration")
 	conf.Attrs = in.Live.Attrs
@@ -58,7 +61,7 @@ func Merge(in Inputs) Result {
 			conf.Append(section)
 		}
 	}
-	return Result{conf, m.kept}
+	return Result{cib.WithAgentState(conf, live), m.kept}
 }
 
 func mandatory(section string) bool {

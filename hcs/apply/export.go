@@ -41,6 +41,9 @@ func exportCommand(s *session.Session) *cobra.Command {
 written anew. Parts of the CIB that the cluster file has no notation for become [[xml]], so nothing is lost. If the cluster file takes a secret from a file,
 the output does too; other secrets are in the output. Without FILE the text is printed.
 
+State that agents keep with crm_attribute, in properties or permanent node attributes, is left out, and hcs apply never changes it. The property set
+holdfast-agent-state lists its names; delete an entry there to make a name configuration again.
+
 With --schema, the output is a CIB for a cluster with Pacemaker: pacemaker-3.9 for version 2.1.5 and later, pacemaker-4.0 for version 3.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&force, "force", false, "replace FILE when it exists")
@@ -118,7 +121,7 @@ func exported(ctx context.Context, s *session.Session) (string, error) {
 		}
 		conf, _ = export.WithNodes(conf, f)
 	}
-	text := export.File(file.Text, f, export.Input{Configuration: conf, Secret: secretFiles(file.Text)})
+	text := export.File(file.Text, f, export.Input{Configuration: cib.AgentStateOf(conf).Strip(conf), Secret: secretFiles(file.Text)})
 	return text, verify(conf, text)
 }
 

@@ -85,7 +85,7 @@ func TestCommands_InsideOfAnAgentAnswerForItsNode(t *testing.T) {
 	cases := []struct{ command, agent, want string }{
 		{"attrd_updater -Q -n flag", "", `name="flag" host="n1" value="1"` + "\n" + `name="flag" host="n2" value="0"`},
 		{"attrd_updater -Q -n flag", "n2", `name="flag" host="n2" value="0"`},
-		{"attrd_updater -Q -A -n flag", "n2", `name="flag" host="n2" value="0"`},
+		{"attrd_updater -Q -A -n flag", "n2", `name="flag" host="n1" value="1"` + "\n" + `name="flag" host="n2" value="0"`},
 		{"attrd_updater -Q -n flag -N n1", "n2", `name="flag" host="n1" value="1"`},
 		{"attrd_updater -Q -n only", "n2", `name="only" host="n2" value=""`},
 		{"attrd_updater -S status -Q -n flag", "n2", `name="flag" host="n2" value="0"`},

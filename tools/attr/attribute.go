@@ -159,7 +159,7 @@ func (r *request) run(ctx context.Context, env *cli.Env, out *output.Out) error 
 	if err := t.locate(ctx, env, conn); err != nil {
 		return err
 	}
-	e := &edit{r, t, conn, out}
+	e := &edit{r, t, conn, out, env.Getenv("OCF_RESOURCE_INSTANCE")}
 	switch r.command {
 	case "update":
 		return e.update(ctx)

@@ -22,6 +22,8 @@ type edit struct {
 	t    *target
 	conn *cibclient.Conn
 	out  *output.Out
+	// agent is the resource whose agent runs the command, "" for anybody else.
+	agent string
 }
 
 // candidates are the attributes that all options but the pattern select.
@@ -156,6 +158,7 @@ func (e *edit) ambiguous(found []*cibxml.Element) {
 
 // put sets an attribute that is there, or makes it where nv is nil.
 func (e *edit) put(ctx context.Context, nv *cibxml.Element, name string) error {
+	e.recordAgentState(ctx, name)
 	cmd := cib.Command{Op: cib.OpModify, Section: scope(e.t.section), AllowCreate: true}
 	set := cmp.Or(e.r.set, e.t.setID())
 	if nv != nil {

@@ -23,6 +23,7 @@ type updater struct {
 	set     string
 	node    string
 	private bool
+	all     bool
 	quiet   bool
 	// utilization asks for a capacity instead of an attribute.
 	utilization bool
@@ -65,7 +66,7 @@ func (u *updater) groups() []program.Group {
 			{Long: "delay", Short: 'd', Arg: cli.NeedArg, Meta: "TIME", Do: cli.Text(&u.delay), Help: "Dampening: how long to wait for further changes before the CIB is written, in seconds or with a unit"},
 			{Long: "set", Short: 's', Arg: cli.NeedArg, Meta: "ID", Do: cli.Text(&u.set), Help: "The set of attributes that a new one is put into"},
 			{Long: "node", Short: 'N', Arg: cli.NeedArg, Meta: "NODE", Do: cli.Text(&u.node), Help: "The attribute of this node instead of the local one"},
-			{Long: "all", Short: 'A', Do: func(string) error { u.node = ""; return nil }, Help: "Show the value on all nodes"},
+			{Long: "all", Short: 'A', Do: func(string) error { u.node, u.all = "", true; return nil }, Help: "Show the value on all nodes"},
 			{Long: "lifetime", Short: 'l', Arg: cli.NeedArg, Meta: "LIFETIME", Do: func(string) error { return nil }, Help: "Ignored: these attributes last until the node restarts"},
 			waiting,
 			{Long: "private", Short: 'p', Do: cli.Flag(&u.private), Help: "Never write a new attribute to the CIB"},
@@ -81,7 +82,9 @@ func (u *updater) run(ctx context.Context, env *cli.Env, out *output.Out) error 
 	}
 	crm := crmclient.New(env)
 	defer crm.Close()
-	u.node = nodeMeant(env, u.node)
+	if !u.all || u.command != "query" || u.node != "" {
+		u.node = nodeMeant(env, u.node)
+	}
 	if u.command == "query" {
 		return u.query(ctx, env, crm, out)
 	}
@@ -148,8 +151,8 @@ var waiting = cli.Option{Long: "wait", Short: 'W', Arg: cli.NeedArg, Meta: "UNTI
 	return nil
 }, Help: "no, local or cluster: the command always ends when this node has the change and the others are told"}
 
-// query prints the value on every node that has one; inside of an agent that on its own node, as if it had been asked for by
-// name. Such a node is listed in any case when the attribute exists somewhere.
+// query prints the value on every node that has one; inside an agent and without --all, that on its own node, as if it
+// had been asked for by name. Such a node is listed in any case when the attribute exists somewhere.
 func (u *updater) query(ctx context.Context, env *cli.Env, crm *crmclient.Client, out *output.Out) error {
 	values, err := crm.Attrs(ctx, u.name, u.node)
 	switch {
