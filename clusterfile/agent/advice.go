@@ -10,12 +10,23 @@ import (
 // notConfigured are actions of an agent that are never configured as operations of a resource.
 var notConfigured = []string{"meta-data", "validate-all", "status", "metadata", "list", "list-status", "reboot", "on", "off", "manpage", "recover", "restart", "force-reload", "help", "usage"}
 
+// Advice returns an agent's metadata, or for a systemd unit, which has none, the advised timeouts. systemd itself allows a
+// start or stop 90 s, and a stop that times out here gets the node fenced.
+func Advice(ref Ref, a *metadata.Agent) *metadata.Agent {
+	if a != nil || ref.Class != "systemd" && ref.Class != "service" {
+		return a
+	}
+	return &metadata.Agent{Actions: []metadata.Action{
+		{Name: "start", Timeout: "100s"}, {Name: "stop", Timeout: "100s"}, {Name: "monitor", Interval: "60s", Timeout: "100s"},
+	}}
+}
+
 // DefaultOps returns the operations that a new resource gets unless its creator sets others. These are the ones that the
 // agent advises, and always a monitor, because without it a failure is never noticed.
 func DefaultOps(ref Ref, a *metadata.Agent) []build.Op {
 	var ops []build.Op
 	monitored := false
-	if a != nil {
+	if a = Advice(ref, a); a != nil {
 		for _, x := range a.Actions {
 			if contains(notConfigured, x.Name) || ref.Class == "stonith" && x.Name != "monitor" {
 				continue

@@ -106,7 +106,7 @@ func (r *reader) adviseMissing(s *clusterfile.Section, fallback int64) {
 		}
 	}
 	a, _ := r.src.Agents.Describe(ref)
-	if a == nil {
+	if a = agent.Advice(ref, a); a == nil {
 		return
 	}
 	used := []string{"start", "stop", "monitor"}
