@@ -22,6 +22,8 @@ type Vitals struct {
 	Fencing  []FencePath      `json:"fencing,omitempty"`
 	Throttle ThrottleVitals   `json:"throttle"`
 	Timeouts []TimeoutProblem `json:"timeouts,omitempty"`
+	// Shortage is what crmd has lacked lately for running agents, "" for nothing.
+	Shortage string `json:"shortage,omitempty"`
 	// Certificates are those by which the nodes know each other.
 	Certificates []CertificateVitals `json:"certificates,omitempty"`
 	// Late is by how many ms the sampler itself came late: how long a normal process waits for a CPU.

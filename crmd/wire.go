@@ -154,7 +154,7 @@ func (d *Daemon) open(file *config) (err error) {
 		Alarms: d.neighbourAlarms, Heard: func(ev incident.Heard) { d.incidents.report(ev) }, Spawn: d.tasks.spawn})
 	v := d.cfg.Vitals
 	v.Heartbeat, v.Fencing, v.Processes = d.neighbours.Heartbeats, d.fencer.BrokenPaths, func() []vitals.Watch { return d.supervisor.Watches() }
-	v.Certificates = d.certificates.vitals
+	v.Certificates, v.Shortage = d.certificates.vitals, d.exec.Shortage
 	d.observer, err = observer.New(observer.Config{Node: d.node, Vitals: v, Settings: observed(file, dirs.State("crmd"), d.control.machine.ThrottleOf(d.node)),
 		Alarm: d.host.alarmed, Mode: d.host.loaded, Used: d.host.used, Log: d.log})
 	return err

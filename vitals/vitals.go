@@ -29,6 +29,8 @@ type Config struct {
 	// Heartbeat asks corosyncd, Fencing asks fenced. They may wait.
 	Heartbeat func(context.Context) api.HeartbeatVitals
 	Fencing   func(context.Context) []api.FencePath
+	// Shortage is what crmd has lacked lately for running agents. It is asked every period and must not wait.
+	Shortage func() error
 	// Certificates are those that end. It is asked every period and must not wait.
 	Certificates func() []api.CertificateVitals
 	// Complete adds what the owner knows: peers, throttle, timeouts. It must not wait.
@@ -231,6 +233,11 @@ func (s *Sampler) assemble(now time.Time) *api.Vitals {
 		v.Clock.Jump = (now.Round(0).Sub(s.last.Round(0)) - now.Sub(s.last)).Milliseconds()
 	}
 	s.last = now
+	if v.Shortage = ""; s.cfg.Shortage != nil {
+		if err := s.cfg.Shortage(); err != nil {
+			v.Shortage = err.Error()
+		}
+	}
 	if s.cfg.Certificates != nil {
 		v.Certificates = s.cfg.Certificates()
 	}

@@ -119,8 +119,15 @@ func (e *Executor) exec(ctx context.Context, op Op, path, task string, env []str
 		c.Path, c.Args = "/bin/sh", []string{path, task}
 		x, err = e.runner.Exec(ctx, c)
 	}
+	// A monitor that could not be started says nothing about the resource, and its recovery could not be run either.
+	for op.IntervalMs > 0 && c.Timeout > 0 && errors.Is(err, ocfexec.ErrExhausted) {
+		x, err = e.runner.Exec(ctx, c)
+	}
 	return x, err
 }
+
+// Shortage returns what this host has lacked lately for running agents, nil if nothing.
+func (e *Executor) Shortage() error { return e.runner.Shortage() }
 
 // ended returns what is known about a run apart from its exit code.
 func ended(op Op, x ocfexec.Exit) (Outcome, remains) {

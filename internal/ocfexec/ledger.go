@@ -60,6 +60,7 @@ func (l *ledger) open(label, path string) (note, error) {
 	oneLine := strings.NewReplacer("\n", " ")
 	text := l.boot + "\n" + oneLine.Replace(label) + "\n" + oneLine.Replace(path) + "\n"
 	if err := os.WriteFile(n.path, []byte(text), 0o600); err != nil {
+		n.close() // it may exist, and be empty
 		return note{}, fmt.Errorf("note the start of %s: %w", label, err)
 	}
 	return n, nil

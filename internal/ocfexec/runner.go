@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -38,6 +39,7 @@ type Runner struct {
 	spawns   chan spawnRequest
 	oomReset bool
 	null     *os.File
+	shortage atomic.Pointer[shortage]
 
 	mu      sync.Mutex
 	closed  bool
@@ -91,9 +93,8 @@ func (r *Runner) spawnLoopJoined(ctx context.Context) {
 	<-done
 }
 
-// Exec runs a command until it ends. An error means that the command could not be started, and wraps the errno. How a
-// command ended is in Exit. When ctx or Run ends, the group is killed and Exit.Cancelled is set.
-func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
+// execOnce is Exec without retries.
+func (r *Runner) execOnce(ctx context.Context, c Command) (Exit, error) {
 	if c.Limit <= 0 {
 		c.Limit = DefaultLimit
 	}
@@ -136,11 +137,11 @@ func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
 }
 
 // start writes the note about a command before the process exists, and again when its pid is known. So a crash of this
-// daemon can never leave an agent without a note.
+// daemon leaves no agent without a note. If there is no space for it, the agent runs all the same.
 func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *output) (*child, note, error) {
 	n, err := r.ledger.open(c.Label, c.Path)
 	if err != nil {
-		return nil, n, err
+		r.noteShortage("a restart of this daemon could miss running agents", err)
 	}
 	env := c.Env
 	if n.path != "" {

@@ -143,6 +143,7 @@ func TestDetect_OneSubjectEach(t *testing.T) {
 		{"a node that survived its fence", 1, func(_ int, v *api.Vitals) {
 			v.Fencing = []api.FencePath{{ID: "ipmi-n2", Error: "n2 kept running", Survived: true}}
 		}, []string{"0 +fence.ineffective critical ipmi-n2"}},
+		{"a full /run", 1, func(_ int, v *api.Vitals) { v.Shortage = "no space left on device" }, []string{"0 +agents.shortage warning"}},
 		{"timeouts", 1, func(_ int, v *api.Vitals) { v.Timeouts = []api.TimeoutProblem{{Setting: "stonith-timeout", Text: "x"}} }, []string{"0 +config.timeouts warning stonith-timeout"}},
 		{"certificates that nobody renews", 301, func(_ int, v *api.Vitals) {
 			day := (24 * time.Hour).Milliseconds()

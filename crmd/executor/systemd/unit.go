@@ -32,8 +32,10 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 		if err := exists(ctx, conn, unit); err != nil {
 			return Answer{}, err
 		}
-		if err := c.claim(ctx, conn, unit); err != nil {
-			return Answer{}, err
+		// With /run full, the drop-in cannot be written and systemd refuses to reload. The unit can still run.
+		if err := c.claim(ctx, conn, unit); err != nil && ctx.Err() == nil {
+			c.o.Log.Warn("starting a unit without the cluster's drop-in; systemd may restart it by itself",
+				"unit", unit, "err", err)
 		}
 		state, err := c.job(ctx, conn, unit, conn.StartUnitContext)
 		if err != nil || running(state) {
@@ -49,7 +51,9 @@ func (c *Client) Stop(ctx context.Context, typ string) Answer {
 	a := c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
 		// This has to come before the stop. Otherwise, while the machine shuts down, systemd would begin the stop only
 		// after the cluster stack has ended, and the cluster stack waits for the stop.
-		disowned := c.disown(ctx, conn, unit)
+		if err := c.disown(ctx, conn, unit); err != nil && ctx.Err() == nil {
+			c.o.Log.Warn("the cluster's drop-in for a unit may still be in effect", "unit", unit, "err", err)
+		}
 		state, err := c.job(ctx, conn, unit, conn.StopUnitContext)
 		if err != nil {
 			return Answer{}, err
@@ -64,7 +68,7 @@ func (c *Client) Stop(ctx context.Context, typ string) Answer {
 		if running(state) && ctx.Err() != nil {
 			return Answer{Status: lrm.Timeout, RC: lrm.RCError, Reason: fmt.Sprintf("systemd unit %s is still %s after its stop", unit, state)}, nil
 		}
-		return answerOK, errors.Join(err, disowned)
+		return answerOK, err
 	})
 	if a.Status == lrm.NotInstalled {
 		return answerOK
