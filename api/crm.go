@@ -93,6 +93,8 @@ type CRMStatus struct {
 	ClusterEpochBy NodeID `json:"cluster_epoch_by,omitempty"`
 	// Fencing is the connection to fenced: "ok" or what is wrong.
 	Fencing string `json:"fencing"`
+	// StaleStatus says why this node's copy of the status section does not follow the DC's, "" when it does.
+	StaleStatus string `json:"stale_status,omitempty"`
 	// Unreachable lists members whose crmd does not answer, with the reason.
 	Unreachable map[string]string `json:"unreachable,omitempty"`
 	// Unfenced lists nodes that could not be fenced, with the reason; nothing that they may run is started

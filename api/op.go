@@ -191,6 +191,8 @@ type Mirror struct {
 	Version string `json:"version,omitempty"`
 	// Log is how far the configuration log is committed.
 	Log LogPosition `json:"log,omitzero"`
+	// Tickets is the revision of the tickets in the section.
+	Tickets int64 `json:"tickets,omitempty"`
 	// Every is how often, in ms, the DC says at least that it is there: a follower that hears less has lost it.
 	Every int64 `json:"every,omitempty"`
 }

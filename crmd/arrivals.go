@@ -1,10 +1,12 @@
 package crmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -40,10 +42,10 @@ func (a *arrivals) run(ctx context.Context) {
 			return
 		}
 		has := a.inventory()
-		come := ""
+		var come []string
 		for thing := range has {
 			if !had[thing] {
-				come = thing
+				come = append(come, thing)
 			}
 		}
 		had = has
@@ -57,7 +59,13 @@ var instance = regexp.MustCompile(`:[0-9]+$`)
 
 // tryAgain has the resources probed anew that were refused before something came, and forgets that they failed here. Only the
 // loop calls it.
-func (a *arrivals) tryAgain(now time.Time, come string) {
+func (a *arrivals) tryAgain(now time.Time, arrived []string) {
+	come := ""
+	for _, thing := range arrived {
+		if !a.worker.HasParameter(func(value string) bool { return isNamedBy(thing, value) }) {
+			come = thing
+		}
+	}
 	if come != "" {
 		a.worker.Arrived()
 	}
@@ -74,6 +82,23 @@ func (a *arrivals) tryAgain(now time.Time, come string) {
 	if len(tried) > 0 {
 		a.reports.now(now)
 	}
+}
+
+// isNamedBy reports whether a thing of the inventory is what a resource's parameter names. If the cluster has started
+// that resource, the thing is its own work and no news: a group would retry forever, because its address comes each time.
+func isNamedBy(thing, value string) bool {
+	switch kind, name, _ := strings.Cut(thing, " "); kind {
+	case "address":
+		have, _, _ := strings.Cut(name, "/")
+		want, _, _ := strings.Cut(value, "/")
+		return net.ParseIP(have) != nil && net.ParseIP(have).Equal(net.ParseIP(want))
+	case "mount":
+		return name == strings.ReplaceAll(filepath.Clean(value), " ", `\040`)
+	case "disk": // device-mapper calls a logical volume VG-LV, with the hyphens in both names doubled
+		rest, inGroup := strings.CutPrefix(name, strings.ReplaceAll(value, "-", "--")+"-")
+		return inGroup && !strings.HasPrefix(rest, "-")
+	}
+	return false
 }
 
 // inventory is what resources may need of a node: interfaces that are up, with their addresses, mounts and block devices.
@@ -97,7 +122,12 @@ func inventory() map[string]bool {
 	}
 	devices, _ := os.ReadDir("/sys/class/block")
 	for _, e := range devices {
-		out["disk "+e.Name()] = true
+		name := e.Name()
+		if strings.HasPrefix(name, "dm-") {
+			mapped, _ := os.ReadFile("/sys/class/block/" + name + "/dm/name") // it may be gone
+			name = cmp.Or(strings.TrimSpace(string(mapped)), name)
+		}
+		out["disk "+name] = true
 	}
 	return out
 }

@@ -17,24 +17,26 @@ import (
 
 // attributes keeps the transient attributes of this node over a restart of crmd: promotion scores, connectivity, fail counts.
 // The other nodes repeat them too, but their crmds may restart at the same time, as an upgrade of all nodes does. It also keeps which
-// members may run resources. All of that ends when the node leaves, and with a boot.
+// members may run resources, and the tickets. All of that ends when the node leaves, and with a boot.
 type attributes struct {
 	path    string
 	machine *controller.Machine
 	log     *slog.Logger
 
-	kept uint64 // the revision that the file has
-	met  []controller.Met
+	kept    uint64 // the revision that the file has
+	met     []controller.Met
+	tickets int64 // their revision
 }
 
 // attributesVersion is that of the file's format.
 const attributesVersion = 1
 
 type attributesFile struct {
-	Version int              `json:"version"`
-	Boot    string           `json:"boot"`
-	Entries []attrs.Entry    `json:"attributes"`
-	Met     []controller.Met `json:"met,omitempty"`
+	Version int                `json:"version"`
+	Boot    string             `json:"boot"`
+	Entries []attrs.Entry      `json:"attributes"`
+	Met     []controller.Met   `json:"met,omitempty"`
+	Tickets controller.Tickets `json:"tickets,omitzero"`
 }
 
 // recall gives the machine what the file has. It is called before anything runs.
@@ -53,6 +55,7 @@ func (a *attributes) recall(now time.Time) {
 	}
 	if f.Version == attributesVersion && f.Boot == proc.BootID() {
 		a.machine.Step(now, controller.Remembered{Met: f.Met})
+		a.machine.Step(now, f.Tickets)
 		a.machine.Step(now, controller.AttrReceived{Entries: f.Entries})
 	}
 	a.kept = a.machine.OwnRevision()
@@ -61,16 +64,20 @@ func (a *attributes) recall(now time.Time) {
 // keep writes the file if something of it has changed. Only the loop calls it.
 func (a *attributes) keep() {
 	revision, met := a.machine.OwnRevision(), a.machine.Met()
-	if revision == a.kept && slices.Equal(met, a.met) {
+	newTickets := a.tickets != a.machine.TicketRevision()
+	if revision == a.kept && slices.Equal(met, a.met) && !newTickets {
 		return
 	}
-	a.kept, a.met = revision, met
-	text, err := json.Marshal(attributesFile{attributesVersion, proc.BootID(), a.machine.OwnAttrs(), met})
+	a.kept, a.met, a.tickets = revision, met, a.machine.TicketRevision()
+	text, err := json.Marshal(attributesFile{attributesVersion, proc.BootID(), a.machine.OwnAttrs(), met, a.machine.Tickets()})
 	if err == nil {
 		err = atomicfile.Replace(a.path, text, 0o600)
 	}
 	if err != nil {
 		a.log.Warn("the attributes of this node are not saved; if the crmds of all nodes restart at once they are lost", "err", err)
+		if newTickets {
+			a.drop() // the old file would grant a revoked ticket again
+		}
 	}
 }
 

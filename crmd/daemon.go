@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"os"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -105,6 +106,7 @@ type Daemon struct {
 	couriers     *orders.Couriers
 	mirrors      mirror.Server
 	lag          lag
+	staleStatus  string // see api.CRMStatus; the loop owns it
 	neighbours   *neighbours.Neighbours
 	certificates certificates
 
@@ -160,7 +162,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 	} {
 		g.Go(func() error { return run(ctx) })
 	}
-	followed := mirror.Follower{Node: d.node, Session: d.session, Now: d.snaps.mirrored, Client: d.peers.Client, Take: d.enlistment.mirrored, Log: d.log}
+	followed := mirror.Follower{Node: d.node, Session: d.session, Now: d.snaps.mirrored, Client: d.peers.Client, Take: d.enlistment.mirrored, Log: d.log,
+		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
 		func(ctx context.Context) {
@@ -171,6 +174,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	} {
 		g.Go(func() error { run(ctx); return nil })
 	}
+	_ = os.WriteFile(d.cfg.Dirs.Joined(), nil, 0o644) // without it, commands do not wait for a restart
 	d.log.Info("crmd runs", "version", version.Number, "node", d.node, "id", d.id, "cluster", d.file.load().Cluster.Name)
 	err := g.Wait()
 	d.tasks.all.Wait()
@@ -178,6 +182,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.fencer.Close()
 	if errors.Is(err, left) {
 		d.attributes.drop()
+		_ = os.Remove(d.cfg.Dirs.Joined()) // without corosyncd it has no effect
 		return nil
 	}
 	return err

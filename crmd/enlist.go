@@ -50,7 +50,8 @@ func (e *enlistment) enlist(o controller.Enlist) {
 		if err == nil {
 			e.raft.store.Reached(o.Node)
 		}
-		e.control.report(controller.EnlistResult{Node: o.Node, Answer: answer.Enlisted, Attributes: answer.Attributes, Met: answer.Met, Err: err})
+		e.control.report(controller.EnlistResult{Node: o.Node, Answer: answer.Enlisted, Attributes: answer.Attributes, Met: answer.Met,
+			Tickets: answer.Tickets, Err: err})
 		if err == nil {
 			e.mirrors.Expect(daemon, o.Node, answer.Session)
 		}
@@ -60,8 +61,9 @@ func (e *enlistment) enlist(o controller.Enlist) {
 // enlisted is the answer of another node.
 type enlisted struct {
 	api.Enlisted
-	Attributes []attrs.Entry    `json:"attributes,omitempty"`
-	Met        []controller.Met `json:"met,omitempty"`
+	Attributes []attrs.Entry      `json:"attributes,omitempty"`
+	Met        []controller.Met   `json:"met,omitempty"`
+	Tickets    controller.Tickets `json:"tickets,omitzero"`
 }
 
 // serve is the node's side: it obeys the new DC. If the cluster has begun a new configuration log without this node, the node
@@ -93,6 +95,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 		}
 		answer.Enlisted, err = e.worker.Enlist(in)
 		answer.Attributes, answer.Met = e.control.machine.AttrsFor(in.DC), e.control.machine.Met()
+		answer.Tickets = e.control.machine.Tickets()
 		if err == nil {
 			e.control.step(time.Now(), controller.Enticed(e.node, in.DC))
 		}
@@ -109,7 +112,8 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 // mirrored takes the status section of the DC that this node obeys.
 func (e *enlistment) mirrored(dc string, status *cibxml.Element, said api.Mirror) error {
 	e.lag.heard(dc, said.Version)
-	return e.control.input(controller.Mirrored{DC: dc, Status: status, NumUpdates: said.NumUpdates, Acting: said.Acting, Committed: controller.Progress(said.Log)})
+	return e.control.input(controller.Mirrored{DC: dc, Status: status, NumUpdates: said.NumUpdates, Acting: said.Acting, Committed: controller.Progress(said.Log),
+		Tickets: said.Tickets})
 }
 
 func hasMember(v *api.View, name string) bool {

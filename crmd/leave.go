@@ -14,11 +14,18 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/notify"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
 // lastTransition is how long a DC that leaves goes on with what it has begun. What takes longer, the next DC takes over.
 const lastTransition = 10 * time.Second
+
+// lastJoin is how long a DC that leaves waits for members that are joining.
+const lastJoin = 15 * time.Second
+
+// outsiderWait is how long a node that is asked to stop waits for a DC before it counts as an outsider.
+const outsiderWait = 2 * time.Second
 
 // lastAlerts is how long the alert agents of a node that has left may still run.
 const lastAlerts = 5 * time.Second
@@ -49,10 +56,10 @@ func (d *departure) inOrder() {
 	if active := slices.DeleteFunc(d.worker.Active(), device); len(active) > 0 {
 		d.log.Warn("leaving the cluster although resources are active here", "resources", active)
 	}
-	if err := os.WriteFile(d.marker, nil, 0o644); err != nil {
-		d.log.Warn("the guard (sbd) cannot be told that this node leaves in order; without shared disks it takes the node for failed and resets it", "err", err)
-	}
+	d.markLeft()
 	d.tasks.spawn(func(ctx context.Context) {
+		// A member that is just joining cannot take over before it has the log and a vote.
+		_, _ = d.snaps.await(ctx, lastJoin, func(s *snapshot) bool { return !s.awaitsVote })
 		// The next DC does not know which notifications are owed for what has just been done.
 		_, _ = d.snaps.await(ctx, lastTransition, func(s *snapshot) bool { return !s.leads || s.status.State == "S_IDLE" })
 		// It has to know that this node leaves in order.
@@ -64,6 +71,33 @@ func (d *departure) inOrder() {
 		d.agents.Finish(ctx)
 		d.end()
 	})
+}
+
+// ifOutsider ends crmd if no DC can carry out its shutdown and it has started nothing.
+func (d *departure) ifOutsider(c *control) {
+	d.tasks.spawn(func(ctx context.Context) {
+		select {
+		case <-time.After(outsiderWait):
+		case <-ctx.Done():
+			return
+		}
+		outsider, _ := loop.Ask(ctx, c.calls, func() bool { // fails only when crmd ends anyway
+			return c.machine.Outsider() && d.worker.DC() == "" && !d.worker.HasStarted()
+		})
+		if outsider {
+			d.log.Info("stopping without a DC: this node is not part of the cluster, and has started nothing")
+			d.markLeft()
+			d.goodbye(ctx)
+			d.end()
+		}
+	})
+}
+
+// markLeft tells the sbd watcher that this node shuts down cleanly.
+func (d *departure) markLeft() {
+	if err := os.WriteFile(d.marker, nil, 0o644); err != nil {
+		d.log.Warn("the guard (sbd) cannot be told that this node leaves in order; without shared disks it takes the node for failed and resets it", "err", err)
+	}
 }
 
 // fenced leaves the cluster as a node that has been fenced: at once, and only its floating addresses are stopped. Nothing

@@ -41,11 +41,12 @@ func (d *Daemon) publish() {
 	old, m := d.snaps.load(), d.control.machine
 	d.host.tune(m.Document())
 	s := &snapshot{doc: m.Document(), dc: m.DC(), leads: m.Leads(), acting: m.Acting(), obeys: d.worker.DC(), log: api.LogPosition(m.Committed()),
-		next: make(chan struct{})}
+		tickets: m.TicketRevision(), awaitsVote: m.AwaitsVote(), next: make(chan struct{})}
 	s.status = m.Status()
 	s.status.Version, s.status.Node, s.status.NodeID = version.Number, d.node, d.id
 	epoch := s.status.ClusterEpoch
 	s.status.ClusterEpoch, s.status.ClusterEpochBy = content.Number(epoch), api.NodeID(content.BegunBy(epoch))
+	s.status.StaleStatus = d.staleStatus
 	s.status.Fencing = d.fencer.State()
 	s.status.Unconfirmed = unconfirmed(d.store.Content().Trial)
 	if v := d.views.Load(); v != nil {
@@ -60,7 +61,7 @@ func (d *Daemon) publish() {
 		s.dc = s.obeys
 	}
 	if old != nil && s.doc == old.doc && s.dc == old.dc && s.obeys == old.obeys && s.leads == old.leads && s.acting == old.acting && s.log == old.log &&
-		reflect.DeepEqual(s.status, old.status) {
+		s.awaitsVote == old.awaitsVote && reflect.DeepEqual(s.status, old.status) {
 		return // nobody needs to be woken
 	}
 	d.snaps.latest.Store(s)

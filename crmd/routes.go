@@ -22,7 +22,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	mux := ipc.NewMux(d.policy.gate)
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, forwarded: forwarded}
 	cib := cibRoutes{dc: dc, control: &d.control, lag: &d.lag}
-	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft}
+	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft, departure: &d.departure}
 	incidents := incidentRoutes{dc: dc, archive: d.archive, planner: d.planner, timeline: &d.timeline}
 	vitals := vitalsRoutes{dc: dc, control: &d.control, file: &d.file, observer: d.observer, supervisor: d.supervisor}
 	file := fileRoutes{cibRoutes: cib, reconfiguration: &d.reconfiguration}

@@ -21,6 +21,7 @@ type nodeRoutes struct {
 	cibRoutes
 	operations *operations
 	raft       *raft
+	departure  *departure
 }
 
 // setAttr changes a transient attribute. Every node takes it: attributes need no DC.
@@ -126,6 +127,9 @@ func (n nodeRoutes) shutdown(r *http.Request) (any, error) {
 	node := req.Node
 	if node == "" {
 		node = n.dc.node
+	}
+	if node == n.dc.node {
+		n.departure.ifOutsider(n.control)
 	}
 	u := api.AttrUpdate{Op: "update", Name: "shutdown", Node: node, Value: strconv.FormatInt(time.Now().Unix(), 10), Dampen: -1}
 	return n.control.ask(r.Context(), func(ticket int) controller.Input { return controller.AttrRequest{Ticket: ticket, Update: u} })

@@ -14,14 +14,17 @@ import (
 
 // snapshot is what the loop lets everybody read. It is immutable; next is closed when a newer one is there.
 type snapshot struct {
-	doc    *cibxml.Element // the whole CIB, nil before the first configuration
-	status api.CRMStatus
-	dc     string // who leads, as far as this node knows
-	obeys  string // the DC that has enlisted this node
-	leads  bool
-	acting bool
-	log    api.LogPosition // how far the configuration log is committed
-	next   chan struct{}
+	doc     *cibxml.Element // the whole CIB, nil before the first configuration
+	status  api.CRMStatus
+	dc      string // who leads, as far as this node knows
+	obeys   string // the DC that has enlisted this node
+	leads   bool
+	acting  bool
+	log     api.LogPosition // how far the configuration log is committed
+	tickets int64           // revision of the tickets in doc
+	// awaitsVote is set on the DC while a member has not become a raft voter.
+	awaitsVote bool
+	next       chan struct{}
 }
 
 // snapshots has the latest snapshot. There is none before Run.
@@ -49,7 +52,8 @@ func (s *snapshots) cib() (*cibxml.Element, <-chan struct{}) {
 // mirrored is what the other nodes copy.
 func (s *snapshots) mirrored() mirror.State {
 	now := s.load()
-	return mirror.State{Doc: now.doc, Obeys: now.obeys, Leads: now.leads, Acting: now.acting, Log: now.log, Next: now.next}
+	return mirror.State{Doc: now.doc, Obeys: now.obeys, Leads: now.leads, Acting: now.acting, Log: now.log,
+		Tickets: now.tickets, Next: now.next}
 }
 
 // errStopping ends requests that arrive while the daemon stops.

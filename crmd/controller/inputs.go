@@ -62,6 +62,7 @@ type Mirrored struct {
 	NumUpdates int
 	Acting     bool
 	Committed  Progress // see Machine.Committed; zero from an older version
+	Tickets    int64    // revision of the tickets; zero from an older version
 }
 
 // EnlistResult is a node's answer to Enlist.
@@ -71,6 +72,7 @@ type EnlistResult struct {
 	// Attributes are what the node repeats to this one (AttrsFor).
 	Attributes []attrs.Entry
 	Met        []Met
+	Tickets    Tickets
 	Err        error
 }
 

@@ -72,6 +72,7 @@ type Machine struct {
 	role    role
 	members map[string]*member
 	met     []Met // before this crmd started
+	tickets ticketCopy
 	// settledOnce is set once a plan could be made since this node became the DC.
 	settledOnce bool
 	waitUntil   time.Time // the end of the wait for the other nodes
@@ -128,6 +129,8 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 		m.throttles = in
 	case Remembered:
 		m.met = in.Met
+	case Tickets:
+		m.adoptTickets(m.cfg.Node, in)
 	case Mirrored:
 		m.mirrored(in)
 	case EnlistResult:
@@ -156,6 +159,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 	case Cleanup:
 		m.cleanup(now, in)
 	}
+	m.reviseTickets(now)
 	m.advance(now)
 	return m.out
 }

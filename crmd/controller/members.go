@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -138,6 +139,7 @@ func (m *Machine) enlistResult(now time.Time, in EnlistResult) {
 	}
 	m.met = append(m.met, in.Met...)
 	m.met = m.Met()
+	m.adoptTickets(in.Node, in.Tickets)
 	a := in.Answer
 	same := x.seen && x.session == a.Session
 	if x.seen && !same {
@@ -199,7 +201,7 @@ func (m *Machine) takeHistory(name string, history []string) bool {
 
 func (m *Machine) parse(node string, history []string) (resources []*cibxml.Element) {
 	for _, text := range history {
-		e, err := cibxml.Parse(text)
+		e, err := parseReport(text)
 		if err != nil {
 			m.warn("protocol", node, fmt.Sprintf("history from %s is not readable: %v", node, err))
 			continue
@@ -207,6 +209,20 @@ func (m *Machine) parse(node string, history []string) (resources []*cibxml.Elem
 		resources = append(resources, e)
 	}
 	return resources
+}
+
+// parseReport reads XML from another node. An older version copies control characters from an agent's output into it,
+// and without the result the operation would time out.
+func parseReport(text string) (*cibxml.Element, error) {
+	if e, err := cibxml.Parse(text); err == nil {
+		return e, nil
+	}
+	return cibxml.Parse(strings.Map(func(r rune) rune {
+		if r < ' ' && r != '\n' || r == 0xFFFE || r == 0xFFFF {
+			return '?'
+		}
+		return r
+	}, text))
 }
 
 // nodeReported merges updates from a node into the status.
@@ -232,7 +248,7 @@ func (m *Machine) nodeReported(now time.Time, up api.Updates) {
 		x.seq = u.Seq
 		var history *cibxml.Element
 		if u.XML != "" {
-			e, err := cibxml.Parse(u.XML)
+			e, err := parseReport(u.XML)
 			if err != nil {
 				m.warn("protocol", up.Node, fmt.Sprintf("history of %s from %s is not readable: %v", u.Rsc, up.Node, err))
 				continue
@@ -351,4 +367,8 @@ func (m *Machine) mirrored(in Mirrored) {
 		m.role.heard.committed = in.Committed
 	}
 	m.status, m.numUpdates = in.Status, in.NumUpdates
+	m.tickets = ticketCopy{in.Tickets, in.Status.Child("tickets")}
+	if m.tickets.element != nil {
+		m.tickets.revision = max(m.tickets.revision, 1) // an older DC has no revisions
+	}
 }

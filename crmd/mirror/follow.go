@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/url"
 	"time"
@@ -22,12 +21,13 @@ const Path = "/peer/v1/mirror"
 
 // State is what a node publishes of itself.
 type State struct {
-	Doc    *cibxml.Element // the whole CIB
-	Log    api.LogPosition // how far the configuration log is committed
-	Obeys  string          // the DC that has enlisted this node
-	Leads  bool            // this node is the DC
-	Acting bool            // it leads without a raft majority
-	Next   <-chan struct{} // closed when there is a newer state
+	Doc     *cibxml.Element // the whole CIB
+	Log     api.LogPosition // how far the configuration log is committed
+	Tickets int64           // revision of the tickets
+	Obeys   string          // the DC that has enlisted this node
+	Leads   bool            // this node is the DC
+	Acting  bool            // it leads without a raft majority
+	Next    <-chan struct{} // closed when there is a newer state
 }
 
 // Follower keeps this node's copy of the status section that of the DC which it obeys.
@@ -38,7 +38,36 @@ type Follower struct {
 	Client func(node string) *ipc.Client
 	// Take is given every new copy of the status section, with what the DC has said beside it.
 	Take func(dc string, status *cibxml.Element, said api.Mirror) error
-	Log  *slog.Logger
+	// Stale, if set, is told why the copy has not been updated for staleAfter, and "" when that is over.
+	Stale func(reason string)
+	Log   *slog.Logger
+
+	failingSince time.Time // zero while updates arrive
+	stale        bool
+}
+
+// staleAfter is how long updates may fail before the copy counts as stale. A change of DC takes less.
+const staleAfter = 3 * time.Second
+
+// noteResult takes the error with which a mirror has ended, or nil when an update has arrived or none is expected.
+func (f *Follower) noteResult(dc string, err error) {
+	if err == nil {
+		f.failingSince = time.Time{}
+	} else if f.failingSince.IsZero() {
+		f.failingSince = time.Now()
+	}
+	stale := err != nil && time.Since(f.failingSince) >= staleAfter
+	if stale == f.stale {
+		return
+	}
+	reason := ""
+	if f.stale = stale; stale {
+		reason = fmt.Sprintf("cannot follow the status of the DC %s: %v", dc, err)
+		f.Log.Warn("the status on this node is stale", "dc", dc, "err", err)
+	}
+	if f.Stale != nil {
+		f.Stale(reason)
+	}
 }
 
 // retryPause is the pause between two connections to a DC.
@@ -49,14 +78,15 @@ func (f *Follower) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		s := f.Now()
 		if s.Obeys == "" || s.Obeys == f.Node {
+			f.noteResult("", nil)
 			select {
 			case <-s.Next:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		if err := f.follow(ctx, s.Obeys); err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) {
-			f.Log.Debug("mirror of the DC's status", "dc", s.Obeys, "err", err)
+		if err := f.follow(ctx, s.Obeys); ctx.Err() == nil {
+			f.noteResult(s.Obeys, err)
 		}
 		select {
 		case <-time.After(retryPause):
@@ -84,6 +114,7 @@ func (f *Follower) follow(ctx context.Context, dc string) error {
 		if f.Now().Obeys != dc {
 			return errOtherDC
 		}
+		f.noteResult(dc, nil)
 		return f.Take(dc, doc.Child("status"), m)
 	})
 }

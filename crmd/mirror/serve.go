@@ -48,6 +48,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			if sent != status || v != version || log != now.Log {
 				m := step(sent, status)
 				m.NumUpdates, m.Version, m.Acting, m.Log = v.NumUpdates, v.String(), now.Acting, now.Log
+				m.Tickets = now.Tickets
 				if err := stream.Send(m); err != nil {
 					s.Gone(node, session, err.Error())
 					return

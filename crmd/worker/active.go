@@ -25,6 +25,29 @@ func (w *Worker) Parameters(rsc string) map[string]string {
 	return nil
 }
 
+// HasStarted reports whether the cluster has started a resource on this node and not stopped it, also before crmd
+// restarted.
+func (w *Worker) HasStarted() bool {
+	for _, l := range w.runs {
+		if !l.over {
+			return true
+		}
+	}
+	return false
+}
+
+// HasParameter reports whether any resource that the cluster has started on this node has a matching parameter value.
+func (w *Worker) HasParameter(matches func(value string) bool) bool {
+	for _, l := range w.runs {
+		for _, value := range l.Params {
+			if matches(value) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Active lists the resources that this node is known to run, for the log entry when it leaves.
 func (w *Worker) Active() []string {
 	return slices.DeleteFunc(w.hist.Known(), func(rsc string) bool { return !w.hist.Active(rsc) })

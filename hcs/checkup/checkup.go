@@ -117,6 +117,9 @@ func (c *checker) membership() {
 	if crm.Fencing != "" && crm.Fencing != "ok" {
 		c.add(Bad, "see the log of fenced", "fencing does not work on this node: %s", crm.Fencing)
 	}
+	if crm.StaleStatus != "" {
+		c.add(Bad, "run the command on the DC, and see the log of crmd here", "what this node shows is stale: %s", crm.StaleStatus)
+	}
 	for _, n := range slices.Sorted(keys(crm.Unreachable)) {
 		c.add(Bad, "see the log of crmd on "+n+", and whether a firewall closes its port", "crmd on %s does not answer: %s", n, crm.Unreachable[n])
 	}

@@ -47,7 +47,7 @@ const Client = "hcs"
 
 // CRM is the client of this node's crmd.
 func (s *Session) CRM() *ipc.Client {
-	return ipc.NewImpatientClient(s.Dirs.Socket("crmd"), ipc.PersonWaits)
+	return ipc.NewCRMClient(s.Dirs, ipc.PersonWaits)
 }
 
 // Corosync is the client of this node's corosyncd.

@@ -58,7 +58,7 @@ func Open(env *cli.Env) (*Conn, error) {
 // OpenLive connects to the running cluster, whatever the environment says. Whether that runs shows with the
 // first command.
 func OpenLive(env *cli.Env) *Conn {
-	return &Conn{source: &live{client: ipc.NewImpatientClient(env.Dirs.Socket("crmd"), ipc.AgentWaits), groups: env.Getenv("CIB_user_groups")}, env: env}
+	return &Conn{source: &live{client: ipc.NewCRMClient(env.Dirs, ipc.AgentWaits), groups: env.Getenv("CIB_user_groups")}, env: env}
 }
 
 // OpenFile reads a CIB from a file and checks it.

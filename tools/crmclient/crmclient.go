@@ -18,7 +18,7 @@ type Client struct{ ipc *ipc.Client }
 
 // New makes a client. It connects when it is used.
 func New(env *cli.Env) *Client {
-	return &Client{ipc.NewImpatientClient(env.Dirs.Socket("crmd"), ipc.AgentWaits)}
+	return &Client{ipc.NewCRMClient(env.Dirs, ipc.AgentWaits)}
 }
 
 // Close drops the connection.

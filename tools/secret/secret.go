@@ -237,7 +237,7 @@ func (c *call) sync(ctx context.Context, _ []string) error {
 // everywhere changes secrets on all nodes that are there.
 func (c *call) everywhere(ctx context.Context, secrets ...api.Secret) error {
 	var list []api.SecretsReply
-	if err := ipc.NewImpatientClient(c.env.Dirs.Socket("crmd"), ipc.AgentWaits).Call(ctx, http.MethodPost, api.PathSecrets, api.SecretsRequest{All: true, Secrets: secrets}, &list); err != nil {
+	if err := ipc.NewCRMClient(c.env.Dirs, ipc.AgentWaits).Call(ctx, http.MethodPost, api.PathSecrets, api.SecretsRequest{All: true, Secrets: secrets}, &list); err != nil {
 		return err
 	}
 	var failed []string
