@@ -20,8 +20,8 @@ func start(s *session.Session) *cobra.Command {
 	limit := startLimit
 	return verb.New(verb.Verb{
 		Use: "start", Short: "Start the stack on this node", Min: 0, Max: 0,
-		Long: `If systemd runs the machine it starts the daemons; otherwise hcs node run does, in the background. The command returns when the daemons answer. Resources
-start when the node has joined and there is quorum.`,
+		Long: `If systemd runs the machine it starts the daemons; otherwise hcs node run does, in the background. The command returns when the node has
+joined the running nodes and could take their services over. If no other node runs, it returns when the daemons answer. Resources start when there is quorum.`,
 		Flags: func(f *pflag.FlagSet) {
 			verb.Span(f, &limit, "limit", "how long to wait for the stack")
 		},
@@ -40,6 +40,7 @@ start when the node has joined and there is quorum.`,
 				return err
 			}
 			s.Say("The stack runs on this node.")
+			awaitJoin(ctx, s)
 			return doneWith(s, "running", "started")
 		},
 	})
@@ -61,7 +62,7 @@ func stop(s *session.Session) *cobra.Command {
 	limit := stopLimit
 	return verb.New(verb.Verb{
 		Use: "stop", Short: "Stop this node in order: its resources stop or move to others first", Min: 0, Max: 0,
-		Long: "With --all every node and every resource is stopped.",
+		Long: `With --all every node and every resource is stopped. If the other nodes would lose quorum, the command warns, and at a terminal asks first.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&all, "all", false, "every node of the cluster")
 			verb.Span(f, &limit, "limit", "how long to wait for the resources")
@@ -87,6 +88,9 @@ func stopNode(ctx context.Context, s *session.Session, all bool, limit time.Dura
 	asked := err == nil
 	switch {
 	case asked:
+		if err := warnOfStop(ctx, s, &st.View, all); err != nil {
+			return err
+		}
 		if err := askToLeave(ctx, s, st, all); err != nil {
 			return err
 		}

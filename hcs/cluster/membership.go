@@ -1,0 +1,116 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/hcs/session"
+)
+
+const (
+	// joinWait is how long start waits for a node to join the running ones.
+	joinWait = 30 * time.Second
+	// partialWait replaces it while nodes are missing. They may be next in a script, and would be fenced if it waited.
+	partialWait = 5 * time.Second
+	// peerWait is how long a starting node may take to hear the running ones.
+	peerWait = 1500 * time.Millisecond
+	// raftVoters is how many nodes vote in raft at most.
+	raftVoters = 7
+)
+
+// awaitJoin waits until a node that has just started could take over from the running ones, so that a script can stop
+// the next one at once. It also warns about nodes that will be fenced unless they are started.
+func awaitJoin(ctx context.Context, s *session.Session) {
+	began := time.Now()
+	var st *api.CRMStatus
+	done := session.Until(ctx, joinWait, func() bool {
+		var err error
+		if st, err = crmStatus(ctx, s); err != nil {
+			return true
+		}
+		if !st.View.Quorum.Quorate || len(st.View.Members) < 2 {
+			return len(st.View.Nodes) == 1 || time.Since(began) > peerWait // the cluster is not running yet
+		}
+		joined := st.DC != "" && (slices.Contains(st.Voters, st.Node) || len(st.Voters) >= raftVoters)
+		return joined || len(st.View.Members) < len(st.View.Nodes) && time.Since(began) > partialWait
+	})
+	if !done {
+		s.Warn("this node has not joined within %s: do not stop another node yet; see hcs status", joinWait)
+	}
+	doc, err := s.Document(ctx)
+	if st == nil || err != nil {
+		return
+	}
+	if unseen := unseenNodes(&st.View, doc); len(unseen) > 0 && startupFencing(doc) != "" {
+		s.Warn("start %s too: %s", strings.Join(unseen, ", "), startupFencing(doc))
+	}
+}
+
+// unseenNodes lists the configured nodes that are not members, and that the cluster does not know to be down.
+func unseenNodes(v *api.View, doc *cibxml.Element) (names []string) {
+	for _, n := range v.Nodes {
+		if !v.Has(n.ID) && doc.Child("status").Find("node_state", n.ID.String()) == nil {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// startupFencing says what happens to a node that is missing when the cluster starts, "" if nothing does.
+func startupFencing(doc *cibxml.Element) string {
+	options := cib.Section(doc, "crm_config")
+	for _, name := range []string{"stonith-enabled", "startup-fencing"} {
+		if on, err := value.Bool(cib.Option(options, name)); err == nil && !on {
+			return ""
+		}
+	}
+	wait := 20 * time.Second
+	if ms, err := value.Duration(cib.Option(options, "dc-deadtime")); err == nil {
+		wait = time.Duration(ms) * time.Millisecond
+	}
+	return fmt.Sprintf("when the cluster starts, a node that is still missing %s after the others have quorum "+
+		"is fenced (property dc-deadtime)", wait)
+}
+
+// warnOfStop tells what stopping this node, or all of them, does to the others. It returns an error if the
+// administrator declines. Without a terminal nobody is asked, so that scripts and the shutdown of the machine go on.
+func warnOfStop(ctx context.Context, s *session.Session, v *api.View, all bool) error {
+	if all {
+		// With wait_for_all there is no quorum, and so no fencing, before all nodes are back.
+		doc, err := s.Document(ctx)
+		waitsForAll := slices.Contains(v.Quorum.Flags, "WaitForAll")
+		if err == nil && len(v.Nodes) > 1 && !waitsForAll && startupFencing(doc) != "" {
+			s.Warn("start all nodes together later: %s", startupFencing(doc))
+		}
+		return nil
+	}
+	if !costsQuorum(v) {
+		return nil
+	}
+	s.Warn("without this node the cluster loses quorum (now %s), and the other nodes stop their resources "+
+		"unless no-quorum-policy says otherwise", v.Quorum.Reason)
+	if !s.AnswerFrom {
+		return nil
+	}
+	return s.Confirm("Stop this node anyway?")
+}
+
+// costsQuorum reports whether the other members lose quorum when this node leaves.
+func costsQuorum(v *api.View) bool {
+	self := v.Member(v.Local)
+	if self == nil || !v.Quorum.Quorate || len(v.Members) < 2 {
+		return false
+	}
+	left := v.Quorum.Votes - self.Votes
+	if slices.Contains(v.Quorum.Flags, "AutoTieBreaker") && 2*left == v.Quorum.Expected {
+		return v.Members[0].ID == v.Local // by default, the half with the lowest node id goes on
+	}
+	return left < v.Quorum.Needed
+}
