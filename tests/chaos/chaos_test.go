@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -26,11 +27,16 @@ type world struct {
 	*trial.Trial
 	random *rand.Rand
 	last   []func() // what follows when all faults are over
+	// harmed are the nodes that may be fenced in this round.
+	harmed        []string
+	fencesChecked int // how many events of the power switch
 }
 
 const (
 	// services are the primitives j1, j2, ...; the last two are a group.
 	services = 5
+	// links is the number of networks between the nodes.
+	links = 2
 	// stateSize is the room for the daemons' files on each node, so that a fault can fill it. An hour of incidents must not.
 	stateSize = 256 << 20
 	// patience is how long the cluster may take until all runs again after a fault.
@@ -54,15 +60,20 @@ func number(name string, fallback int) int {
 	return fallback
 }
 
-// Whatever happens, no service runs twice, no acknowledged change is lost, and everything runs again when the faults are over.
+// Whatever happens, no service runs twice, no acknowledged change or ticket is lost, no node is fenced that was not harmed, and
+// everything runs again when the faults are over.
 func TestRandomFaults(t *testing.T) {
 	seed := number("HOLDFAST_SEED", int(time.Now().UnixNano()%1e6))
 	minutes := number("HOLDFAST_MINUTES", 0)
 	end := time.Now().Add(time.Duration(minutes) * time.Minute)
 	t.Logf("HOLDFAST_SEED=%d", seed)
-	w := &world{trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3, StateSize: stateSize}}), rand.New(rand.NewPCG(uint64(seed), 0)), nil}
+	w := &world{random: rand.New(rand.NewPCG(uint64(seed), 0)), Trial: trial.Start(t, holdfast.Options{
+		Options: lab.Options{Nodes: 3, Links: links, StateSize: stateSize},
+		Before:  "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"})} // a full /run does not fail the agent
 	w.configure()
 	w.whole()
+	w.settles(w.Nodes()[0], "crm_ticket -t site --grant --force")
+	faults := slices.Concat(harmful, harmless)
 	writers := w.write()
 	count, missed, kills := 0, 0, w.kills()
 	all := len(kills)
@@ -77,8 +88,11 @@ func TestRandomFaults(t *testing.T) {
 			}
 		} else {
 			for range 1 + w.random.IntN(4)/3 { // every fourth time two at once
-				f := faults[w.random.IntN(len(faults))]
-				n := w.Nodes()[w.random.IntN(len(w.Nodes()))]
+				i := w.random.IntN(len(faults))
+				f, n := faults[i], w.Nodes()[w.random.IntN(len(w.Nodes()))]
+				if i < len(harmful) {
+					w.harmed = append(w.harmed, n.Name)
+				}
 				t.Logf("%d: %s %s", count+len(ends), f.name, n.Name)
 				ends = append(ends, f.begin(w, n))
 			}
@@ -93,6 +107,8 @@ func TestRandomFaults(t *testing.T) {
 		if overlaps := w.Overlaps(); len(overlaps) > 0 {
 			t.Fatal(overlaps)
 		}
+		w.checkFences()
+		w.checkTicket()
 	}
 	t.Logf("%d faults, among them %d of the %d kills of a daemon in a state of a transition", count, all-len(kills), all)
 	writers.check()

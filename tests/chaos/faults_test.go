@@ -11,11 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
 
-// faults happen to a node. begin returns how each one ends.
-var faults = []struct {
+// fault happens to a node. begin returns how it ends.
+type fault struct {
 	name  string
 	begin func(w *world, n *lab.Node) func()
-}{
+}
+
+// harmful are the faults for which their node may be fenced.
+var harmful = []fault{
 	{"cut the power of", func(w *world, n *lab.Node) func() {
 		w.Must(n.PowerOff())
 		return func() {}
@@ -25,9 +28,7 @@ var faults = []struct {
 		w.Must(n.PowerOff())
 		return func() { w.Power.Behave(n.Name, power.Behaviour{}) }
 	}},
-	{"kill crmd during a transition on", killed("crmd")},
 	{"kill corosyncd during a transition on", killed("corosyncd")},
-	{"kill fenced during a transition on", killed("fenced")},
 	{"stop crmd for a while on", func(w *world, n *lab.Node) func() { return w.stopped(n, "crmd") }},
 	{"stop corosyncd for a while on", func(w *world, n *lab.Node) func() { return w.stopped(n, "corosyncd") }},
 	{"freeze", func(w *world, n *lab.Node) func() {
@@ -48,7 +49,7 @@ var faults = []struct {
 	}},
 	{"let nobody hear", func(w *world, n *lab.Node) func() {
 		for _, o := range trial.Others(w.Nodes(), n) {
-			w.Must(w.Net.Impair(n.ID, o.ID, 0, fabric.Impairment{Loss: 1}))
+			w.impair(n, o, fabric.Impairment{Loss: 1})
 		}
 		return w.healed
 	}},
@@ -60,54 +61,31 @@ var faults = []struct {
 	{"make the network slow and bad around", func(w *world, n *lab.Node) func() {
 		for _, o := range trial.Others(w.Nodes(), n) {
 			bad := fabric.Impairment{Loss: 0.2, Delay: 50 * time.Millisecond, Jitter: 100 * time.Millisecond}
-			w.Must(errors.Join(w.Net.Impair(n.ID, o.ID, 0, bad), w.Net.Impair(o.ID, n.ID, 0, bad)))
+			w.impair(n, o, bad)
+			w.impair(o, n, bad)
 		}
 		return w.healed
 	}},
 	{"let a bad cable come and go at", func(w *world, n *lab.Node) func() {
 		for range 6 {
-			w.Must(w.Net.Pull(n.ID, 0, true))
+			w.pull(n, true)
 			w.pause(50*time.Millisecond, 700*time.Millisecond)
-			w.Must(w.Net.Pull(n.ID, 0, false))
+			w.pull(n, false)
 			w.pause(50*time.Millisecond, 700*time.Millisecond)
 		}
 		return w.healed
-	}},
-	{"fill the disk of", func(w *world, n *lab.Node) func() {
-		w.run(n, "cat /dev/zero >/var/lib/holdfast/full 2>/dev/null; true")
-		return func() { w.run(n, "rm -f /var/lib/holdfast/full") }
-	}},
-	{"let the monitors fail on", func(w *world, n *lab.Node) func() {
-		w.Must(w.Fault("j1", "monitor", n.Name, "fail 7"))
-		return func() { w.Must(w.Fault("j1", "monitor", n.Name, "")) }
-	}},
-	{"put into standby", func(w *world, n *lab.Node) func() {
-		w.run(n, "hcs node standby "+n.Name)
-		return func() { w.settles(n, "hcs node unstandby "+n.Name) }
-	}},
-	{"restart the stack in order on", func(w *world, n *lab.Node) func() {
-		stopped := make(chan struct{})
-		go func() { // it may have to wait for the end of another fault
-			defer close(stopped)
-			w.run(n, "lab-stack stop")
-		}()
-		w.last = append(w.last, func() {
-			<-stopped
-			w.run(n, "lab-stack start")
-		})
-		return func() {}
 	}},
 }
 
 // killed ends a daemon at some moment of a transition.
 func killed(daemon string) func(w *world, n *lab.Node) func() {
 	return func(w *world, n *lab.Node) func() {
-		w.run(n, "hcs resource move --keep j1 "+n.Name+" || hcs resource move --keep j2 "+n.Name)
+		w.moveTo(n)
 		w.pause(0, 600*time.Millisecond)
 		if _, err := n.Signal(daemon, syscall.SIGKILL); err != nil && !errors.Is(err, lab.ErrOff) {
 			w.T.Logf("%s is away already: %v", daemon, err)
 		}
-		return func() { w.settles(n, "hcs resource clear j1; hcs resource clear j2") }
+		return func() { w.clearMoves(n) }
 	}
 }
 
@@ -125,7 +103,7 @@ func (w *world) healed() {
 	w.T.Helper()
 	w.Must(w.Net.Heal())
 	for _, n := range w.Nodes() {
-		w.Must(w.Net.Pull(n.ID, 0, false))
+		w.pull(n, false)
 	}
 }
 

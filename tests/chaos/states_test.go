@@ -67,6 +67,9 @@ func (w *world) strike(k kill) (hit bool, end func()) {
 	if k.onDC {
 		victim = dc
 	}
+	if k.daemon == "corosyncd" {
+		w.harmed = append(w.harmed, victim.Name)
+	}
 	killed, err := victim.Signal(k.daemon, syscall.SIGKILL)
 	hit = err == nil && killed > 0 && a.lasts()
 	w.T.Logf("kill %s on %s during a %s on %s; the DC is %s; in time: %v", k.daemon, victim.Name, k.state.name, a.on.Name, dc.Name, hit)
@@ -132,9 +135,10 @@ func fence(w *world, dc *lab.Node) action {
 	lost := trial.Others(w.Nodes(), dc)[w.random.IntN(len(w.Nodes())-1)]
 	w.Power.Behave(lost.Name, power.Behaviour{Delay: held})
 	at := len(w.Power.Events())
+	w.harmed = append(w.harmed, lost.Name)
 	w.Must(lost.PowerOff())
 	w.Until(lost.Name+" is being fenced", func(context.Context) (bool, error) {
-		i := slices.IndexFunc(w.Power.Events()[at:], func(e power.Event) bool { return e.Target == lost.Name && (e.Verb == "off" || e.Verb == "reboot") })
+		i := slices.IndexFunc(w.Power.Events()[at:], func(e power.Event) bool { return e.Target == lost.Name && isFence(e) })
 		at += max(i, 0)
 		return i >= 0, nil
 	})

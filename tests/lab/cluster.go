@@ -256,8 +256,8 @@ func (c *Cluster) Outages() []journal.Outage {
 	return all
 }
 
-// Fault makes an operation of ocf:lab:journal fail. how is "fail RC", "hang" or "delay MS"; "" ends the fault. If node is
-// "", the fault applies to every node.
+// Fault makes an operation of ocf:lab:journal fail. how is "fail RC", "fail RC garbage" (with control characters in the
+// exit reason), "hang" or "delay MS"; "" ends the fault. If node is "", the fault applies to every node.
 func (c *Cluster) Fault(resource, op, node, how string) error {
 	path := c.shared(filepath.Join("faults", resource+"."+op))
 	if node != "" {

@@ -26,6 +26,8 @@ type Impairment struct {
 	Jitter time.Duration // the largest additional delay, which is random; frames keep their order
 	// OnlyTCP limits the loss to TCP over IPv4, as a firewall does that lets heartbeats through.
 	OnlyTCP bool
+	// MTU drops larger IP packets without an ICMP message; 0 is no limit. It does not combine with a delay.
+	MTU int
 }
 
 // direction is the way from one node to another on a link.

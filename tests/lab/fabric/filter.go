@@ -30,6 +30,7 @@ type drop struct {
 	from  int
 	share float64
 	tcp   bool // of its TCP segments only
+	mtu   int  // larger packets are all dropped; 0 is no limit
 }
 
 // filter installs a program on the side of the port that sends to the node. It drops frames according to the rules. It is
@@ -43,8 +44,8 @@ func (f *Fabric) filter(at cable) error {
 		if how.Delay > 0 || how.Jitter > 0 {
 			how.Loss = 1 // the relay passes on the frames that are not lost
 		}
-		if how.Loss > 0 {
-			drops = append(drops, drop{d.from, how.Loss, how.OnlyTCP})
+		if how.Loss > 0 || how.MTU > 0 {
+			drops = append(drops, drop{d.from, how.Loss, how.OnlyTCP, how.MTU})
 		}
 	}
 	slices.SortFunc(drops, func(a, b drop) int { return cmp.Compare(a.from, b.from) })
@@ -86,6 +87,14 @@ func (f *Fabric) program(link int, drops []drop) []bpf.Instruction {
 	}
 	for _, d := range drops {
 		var block []bpf.Instruction
+		if d.mtu > 0 {
+			const ethernetHeader = 14
+			block = append(block,
+				bpf.LoadExtension{Num: bpf.ExtLen},
+				bpf.JumpIf{Cond: bpf.JumpLessOrEqual, Val: uint32(d.mtu + ethernetHeader), SkipTrue: 1},
+				bpf.RetConstant{Val: actShot},
+			)
+		}
 		if d.tcp {
 			block = append(block,
 				bpf.LoadAbsolute{Off: 12, Size: 2},

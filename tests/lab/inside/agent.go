@@ -121,6 +121,9 @@ func (w *witness) fault() (rc int, known bool) {
 	number, _ := strconv.Atoi(words[1])
 	switch words[0] {
 	case "fail":
+		if words[2] == "garbage" {
+			os.Stderr.WriteString("ocf-exit-reason:\x1b[31m<\"&\x01\xff\xef\xbf\xbf]]>\n")
+		}
 		return max(number, ocfGeneric), true
 	case "hang":
 		for {

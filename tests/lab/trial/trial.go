@@ -124,7 +124,9 @@ func (x *Trial) Firewall(n *lab.Node) {
 	x.T.Helper()
 	for _, o := range Others(x.Nodes(), n) {
 		closed := fabric.Impairment{Loss: 1, OnlyTCP: true}
-		x.Must(errors.Join(x.Net.Impair(n.ID, o.ID, 0, closed), x.Net.Impair(o.ID, n.ID, 0, closed)))
+		for link := range x.Net.Links() {
+			x.Must(errors.Join(x.Net.Impair(n.ID, o.ID, link, closed), x.Net.Impair(o.ID, n.ID, link, closed)))
+		}
 	}
 }
 
