@@ -3,12 +3,12 @@ package controller
 import "slices"
 
 // Outsider reports whether no DC will hear of a request to shut this node down: the node has never been online, and it
-// cannot lead by itself. That is the state of a node that was removed from the cluster, or has not joined yet.
+// is alone without quorum or a vote. That is the state of a node that was removed, or has not joined yet.
 func (m *Machine) Outsider() bool {
 	if m.role.wasLed || m.DC() != "" || len(m.met) > 0 {
 		return false
 	}
-	canLead := m.raft.Started && slices.Contains(m.raft.Voters, m.cfg.Node)
+	canLead := m.view.Quorum.Quorate && m.raft.Started && slices.Contains(m.raft.Voters, m.cfg.Node)
 	return m.view.Ring.Seq == 0 || len(m.view.Members) == 1 && !canLead
 }
 

@@ -136,7 +136,7 @@ func TestRemovedNode_CanBeStopped(t *testing.T) {
 	w.sh(n3, "lab-stack stop")
 	w.sh(w.Node("n1"), "hcs node remove n3 --yes")
 	w.sh(n3, "lab-stack start")
-	w.prints(n3, "pgrep -x crmd >/dev/null && crmadmin -S n3; hcs cluster status | grep ^crmd", "runs")
+	w.prints(n3, "crm_node --partition | sed s/^/members:/", "members:n3")
 	w.sh(n3, "lab-stack stop")
 	w.expectNoFence()
 }
