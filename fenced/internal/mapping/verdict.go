@@ -2,6 +2,7 @@ package mapping
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -123,12 +124,21 @@ func blockSharedOutlets(all []Verdict) {
 	}
 	for _, group := range byOutlet {
 		for _, v := range group {
-			i := slices.IndexFunc(group, func(o *Verdict) bool { return o.Node != v.Node && o.claim() >= v.claim() })
+			i := slices.IndexFunc(group, func(o *Verdict) bool {
+				return o.Node != v.Node && o.claim() >= v.claim() && !areOnDifferentHosts(v.device, o.device)
+			})
 			if i >= 0 {
 				v.block(sharedOutletText(v, group[i]))
 			}
 		}
 	}
+}
+
+// areOnDifferentHosts reports whether two devices have a loopback address, such as the end of a tunnel, and this node
+// does not run both. The same address may then stand for two BMCs.
+func areOnDifferentHosts(x, y *Device) bool {
+	addr, _ := netip.ParseAddr(x.param("ip", "ipaddr")) // a host name is the same host everywhere
+	return x != y && addr.IsLoopback() && (x.Banned || y.Banned)
 }
 
 // claim ranks the reasons to believe that an outlet is the node's. A SCSI key is no node's when two register it.
