@@ -43,6 +43,17 @@ func (e *Executor) prolong(order *job, answer time.Duration) {
 	order.after = until
 }
 
+// prolongAfterCheck applies the duration of a check that has just ended to the orders that wait for its device. The
+// check has kept the device from being asked about the target, so nothing else may show in time that it is slow.
+func (e *Executor) prolongAfterCheck(dev string, took time.Duration) {
+	for _, order := range e.jobs {
+		if order.kind == orderJob && order.dev == dev && order.started.IsZero() && !order.after.IsZero() {
+			order.wait.answer = max(order.wait.answer, took)
+			e.prolong(order, 0)
+		}
+	}
+}
+
 // waitsForSlow reports whether an order whose head start is over has to wait on, because its device has not told the target's power yet, or is
 // still busy with a check that began earlier.
 func (e *Executor) waitsForSlow(now time.Time, order *job) bool {
