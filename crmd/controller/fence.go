@@ -301,6 +301,9 @@ func (m *Machine) fenced(now time.Time, target, action string, incarnation api.I
 	}
 	if _, seen := m.incarnation(target); seen != incarnation {
 		m.note("fence-late", target, target+" has started anew since; what it runs now is not touched by the fence of its earlier incarnation")
+		if x := m.members[target]; x != nil && x.state == failedCRM && x.Incarnation != incarnation {
+			m.newMember(now, x.Member) // it was the earlier incarnation's crmd that failed; this one gets CRMGrace
+		}
 		return
 	}
 	m.noteSent(now, target)
