@@ -233,7 +233,6 @@ func (s *site) await(device string, state api.MappingState, detail string) {
 		defer func() { s.t.Logf("%s: %+v", on, m) }()
 		s.Eventually(fmt.Sprintf("%s calls %s %s: %s", on, device, state, detail), func() bool {
 			var alarm string
-			time.Sleep(50 * time.Millisecond)
 			m, alarm = s.mapping(on, device)
 			return m.State == state && strings.Contains(m.Detail, detail) && (alarm != "" || state != api.MappingWrong)
 		})
