@@ -17,7 +17,10 @@ import (
 func health(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "health", Short: "Show whether each fence device answers and reaches its nodes, and how past fencing went", Min: 0, Max: 0,
-		Long: "Every node probes its devices from time to time without fencing anybody ([fencing] probe in the cluster file). A device works if it answers and is verified for each of its nodes; one that only answers is unverified. Figures are those of the fencing history of all nodes. Of two nodes that lose each other the one that runs less shoots only when the other one's device would have cut its power; that time is measured by every probe and fence.",
+		Long: `Every node probes its devices periodically without fencing any node ([fencing] probe in the cluster file).
+A device works if it answers and is verified for each of its nodes; one that only answers is unverified. The statistics
+come from the fencing history of all nodes. When two nodes are partitioned, the one with fewer resources delays its
+fence action for as long as the other node needs to fence it. Every probe and fence measures that time.`,
 		Run: func(ctx context.Context, _ []string) error {
 			fencer := s.Fencer()
 			defer fencer.Close()
