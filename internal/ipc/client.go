@@ -142,10 +142,22 @@ func (c *Client) send(ctx context.Context, method, path string, in any) (*http.R
 	e := &Error{}
 	raw, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	if json.Unmarshal(raw, e) != nil || e.Message == "" {
-		return nil, Errorf(1, "%s %s: %s", method, path, resp.Status)
+		e = Errorf(1, "%s %s: %s", method, path, resp.Status)
+		if resp.StatusCode == http.StatusNotFound {
+			return nil, unknownRoute{e}
+		}
 	}
 	return nil, e
 }
+
+// unknownRoute is the answer of a daemon that does not have the requested path.
+type unknownRoute struct{ err *Error }
+
+func (u unknownRoute) Error() string { return u.err.Error() }
+func (u unknownRoute) Unwrap() error { return u.err }
+
+// IsUnknownRoute reports whether a call failed because the daemon, usually an older version, lacks the path.
+func IsUnknownRoute(err error) bool { return errors.As(err, new(unknownRoute)) }
 
 // Watch reads a stream of values and passes each one to fn. It ends when fn fails, when the context ends, or when the
 // stream ends. In the last case it returns io.EOF.
