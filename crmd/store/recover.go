@@ -44,7 +44,7 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 //
 // It may be called only on a node that has every committed entry, while all voters that are not with it are proven dead.
 // That is the survivor with the most recent log, after a confirmed fence. The other survivors, and the dead nodes when they
-// come back, have to call Reset and are then added again.
+// come back, have to call Replace or Reset and are then added again.
 //
 // After a crash or an error, the log is either as it was or recovered. Recover can be repeated.
 func (s *Store) Recover(ctx context.Context, epoch uint64) error {

@@ -128,7 +128,7 @@ func Open(cfg Config) (*Store, error) {
 }
 
 // Content returns the configuration that this node has. It may be old if the node is not connected to the leader. It never
-// goes back, except by Reset. It is immutable.
+// goes back, except by Replace and Reset. It is immutable.
 func (s *Store) Content() *content.Content { return s.fsm.content() }
 
 // Document returns the <cib> without status, or nil when this node has none yet.

@@ -100,6 +100,9 @@ func (d *Disk) path(name ...string) string {
 
 // openState opens the state, or creates an empty one if there is none.
 func (d *Disk) openState() error {
+	if err := d.finishReplace(); err != nil {
+		return err
+	}
 	probes, _ := filepath.Glob(filepath.Join(d.cfg.Dir, probeName)) // the pattern is well-formed
 	for _, leftover := range append(probes, filepath.Join(d.cfg.Dir, newName), filepath.Join(d.cfg.Dir, discardedName)) {
 		if err := os.RemoveAll(leftover); err != nil {
@@ -136,6 +139,14 @@ func (d *Disk) damaged(err error) error {
 
 // create creates an empty state under another name and renames it.
 func (d *Disk) create() error {
+	if err := d.prepareState(); err != nil {
+		return err
+	}
+	return d.activateState()
+}
+
+// prepareState writes an empty state under its temporary name.
+func (d *Disk) prepareState() error {
 	dir := filepath.Join(d.cfg.Dir, newName)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
@@ -156,10 +167,12 @@ func (d *Disk) create() error {
 	if err := d.writeIdentity(filepath.Join(dir, identityName)); err != nil {
 		return err
 	}
-	if err := syncDir(dir); err != nil {
-		return err
-	}
-	if err := os.Rename(dir, d.path()); err != nil {
+	return syncDir(dir)
+}
+
+// activateState gives the prepared state its final name.
+func (d *Disk) activateState() error {
+	if err := os.Rename(filepath.Join(d.cfg.Dir, newName), d.path()); err != nil {
 		return err
 	}
 	return syncDir(d.cfg.Dir)
@@ -257,6 +270,14 @@ func (d *Disk) Reopen() error {
 // Discard deletes the state and starts an empty one. Raft must be stopped. After a crash, either the old or the new state
 // is there.
 func (d *Disk) Discard() error {
+	if err := os.RemoveAll(filepath.Join(d.cfg.Dir, newName)); err != nil { // it would pass for a complete replacement
+		return fmt.Errorf("discard the raft log: %w", err)
+	}
+	return d.retireState()
+}
+
+// retireState moves the state away and opens its successor: the prepared state if there is one, else an empty one.
+func (d *Disk) retireState() error {
 	if err := d.closeFiles(); err != nil {
 		d.cfg.Log.Warn("the raft directory cannot be closed", "err", err)
 	}
