@@ -67,7 +67,7 @@ type enlisted struct {
 }
 
 // serve is the node's side: it obeys the new DC. If the cluster has begun a new configuration log without this node, the node
-// discards its own first.
+// replaces its own first.
 func (e *enlistment) serve(w http.ResponseWriter, r *http.Request) {
 	answer, err := e.follow(r)
 	finish(w, answer, err)
@@ -85,7 +85,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 	case v == nil || !hasMember(v, in.DC):
 		return nil, ipc.Errorf(api.CodeError, "%s does not see %s as a member yet", e.node, in.DC)
 	}
-	if err := e.raft.catchUp(in.Generation.Epoch); err != nil {
+	if err := e.raft.catchUp(in.DC, in.Generation.Epoch); err != nil {
 		return nil, err
 	}
 	var answer enlisted

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,7 +34,9 @@ type raft struct {
 	// file is told that there may be a new cluster file.
 	file   func()
 	branch atomic.Pointer[branch]
-	log    *slog.Logger
+	// replacing serializes catchUp: a DC that times out asks again.
+	replacing sync.Mutex
+	log       *slog.Logger
 }
 
 // applied takes committed content from the store.
@@ -58,7 +61,7 @@ func (r *raft) changed() {
 	r.control.calls.Enqueue(func(now time.Time) {
 		st := r.store.Status()
 		state := controller.RaftState{Leader: st.Leader, Term: st.Term, Voters: st.Voters, Epoch: r.store.Epoch(), Last: r.progress(),
-			Started: r.store.Document() != nil && len(st.Voters) > 0}
+			Learners: st.Learners, Started: r.store.Document() != nil && len(st.Voters) > 0}
 		if st.Leader == r.node && !st.Ready {
 			state.Leader = "" // it leads once it knows everything that was committed before
 		} else if st.Leader == r.node {
@@ -117,6 +120,8 @@ func (r *raft) perform(o controller.Output) {
 			}
 			return r.store.Promote(ctx, o.Node)
 		})
+	case controller.AddLearner:
+		r.task("add learner "+o.Node, voterTimeout, func(ctx context.Context) error { return r.store.AddLearner(ctx, o.Node) })
 	case controller.RemoveVoter:
 		r.task("take the vote of "+o.Node, voterTimeout, func(ctx context.Context) error { return r.store.Remove(ctx, o.Node) })
 	}

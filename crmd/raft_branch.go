@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 )
 
@@ -81,21 +80,6 @@ func (r *raft) since(base *cibxml.Element, file uint64, doc *cibxml.Element) []s
 
 // forkTimeout is short: the DC waits for this node.
 const forkTimeout = time.Second
-
-// catchUp discards this node's configuration log when the cluster has begun a new one without this node: its
-// own is a branch that nobody follows.
-func (r *raft) catchUp(epoch uint64) error {
-	have := r.store.Epoch()
-	if have >= epoch || r.store.Status().Fresh {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(r.tasks.ctx, recoverTimeout)
-	defer cancel()
-	text := r.parting(have, epoch)
-	// Told before it is done: afterwards nothing is left to tell of.
-	r.timeline.note(time.Now(), controller.Note{Kind: "raft", Subject: r.node, Text: text, Loud: true})
-	return r.store.Reset(ctx)
-}
 
 // parting says what this node gives up when it discards its log for that of a later epoch. Its configuration is kept
 // among the scheduler's inputs, which make room by themselves.

@@ -52,6 +52,8 @@ func (w *world) describe(o Output) string {
 		return "recover raft: " + o.Reason
 	case AddVoter:
 		return "add voter " + o.Node
+	case AddLearner:
+		return "add learner " + o.Node
 	case RemoveVoter:
 		return "remove voter " + o.Node
 	case Answer:

@@ -38,7 +38,8 @@ func (m *Machine) votersOutside(v api.View) []string {
 // of others, which may never come back.
 func (m *Machine) mayLack() bool {
 	h := &m.role.heard
-	return !h.known && m.optionBool("stonith-enabled", true) || m.raft.Last.compare(h.committed) < 0
+	known := h.known && slices.Contains(m.raft.Voters, m.cfg.Node) // no commit waits for a learner
+	return !known && m.optionBool("stonith-enabled", true) || m.raft.Last.compare(h.committed) < 0
 }
 
 // Committed is how far the configuration log is committed, as far as this node knows. A DC tells its followers.

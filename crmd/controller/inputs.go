@@ -25,8 +25,10 @@ type RaftState struct {
 	Leader string // node name, "" when none is known
 	Term   uint64
 	Voters []string
-	Epoch  uint64 // cluster epoch
-	Last   Progress
+	// Learners follow the log without a vote.
+	Learners []string
+	Epoch    uint64 // cluster epoch
+	Last     Progress
 	// Committed is how far the log is certainly committed, on its leader; zero on the others.
 	Committed Progress
 	Started   bool // false while the store has no configuration yet, on a machine that is just joining

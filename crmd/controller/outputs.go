@@ -84,6 +84,9 @@ type Recover struct{ Reason string }
 // AddVoter gives a node a vote in raft once it has the log.
 type AddVoter struct{ Node string }
 
+// AddLearner makes a node follow the raft log without a vote, because the cluster has enough voters.
+type AddLearner struct{ Node string }
+
 // RemoveVoter takes a node out of raft.
 type RemoveVoter struct{ Node string }
 
@@ -117,6 +120,7 @@ func (ShareWith) output()   {}
 func (Propose) output()     {}
 func (Recover) output()     {}
 func (AddVoter) output()    {}
+func (AddLearner) output()  {}
 func (RemoveVoter) output() {}
 func (Answer) output()      {}
 func (Note) output()        {}

@@ -12,8 +12,8 @@ func (m *Machine) Outsider() bool {
 	return m.view.Ring.Seq == 0 || len(m.view.Members) == 1 && !canLead
 }
 
-// AwaitsVote reports whether this node leads raft and a member is still to become a voter. Such a member has discarded
-// its log or soon will, and could not go on without this node.
+// AwaitsVote reports whether this node leads raft and a member is still to become a voter. Without this node,
+// such a member could run resources but not change the configuration.
 func (m *Machine) AwaitsVote() bool {
 	if m.raft.Leader != m.cfg.Node || len(m.raft.Voters) >= maxVoters {
 		return false

@@ -49,9 +49,11 @@ func (m *Machine) tendRaft(now time.Time) {
 			m.emit(RemoveVoter{name})
 		case !votes && voters < maxVoters:
 			ask(name, AddVoter{name})
+		case !votes && !slices.Contains(m.raft.Learners, name):
+			ask(name, AddLearner{name})
 		}
 	}
-	for _, v := range m.raft.Voters {
+	for _, v := range slices.Concat(m.raft.Voters, m.raft.Learners) {
 		if !m.configured(v) && m.memberNamed(v) == nil {
 			ask(v, RemoveVoter{v})
 		}

@@ -145,14 +145,9 @@ func (m *Machine) actingDC(now time.Time) (first string, wait bool) {
 			return "", true
 		}
 	}
-	var candidates []string
-	for _, x := range m.view.Members {
-		if slices.Contains(m.raft.Voters, x.Name) {
-			candidates = append(candidates, x.Name)
-		}
-	}
+	candidates := m.listCandidates()
 	if len(candidates) == 0 {
-		return "", true // a partition that has only learners has no DC
+		return "", true
 	}
 	if len(candidates) > 1 && r.askedAt.IsZero() {
 		r.askedAt, r.progress, r.askAgain = now, make(map[string]Progress), time.Time{}
@@ -177,6 +172,22 @@ func (m *Machine) actingDC(now time.Time) (first string, wait bool) {
 		r.next = deadline.Earliest(r.next, r.askAgain)
 	}
 	return first, false
+}
+
+// listCandidates returns the members that may become acting DC: the voters. A quorate partition without a voter is led
+// by one of its other members, so that losing the only voter does not stop failover.
+func (m *Machine) listCandidates() []string {
+	var voters, all []string
+	for _, x := range m.view.Members {
+		all = append(all, x.Name)
+		if slices.Contains(m.raft.Voters, x.Name) {
+			voters = append(voters, x.Name)
+		}
+	}
+	if len(voters) == 0 && m.view.Quorum.Quorate {
+		return all
+	}
+	return voters
 }
 
 func (m *Machine) progressOf(node string) Progress {

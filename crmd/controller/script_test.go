@@ -111,8 +111,9 @@ func (w *world) verb(f []string) []Output {
 		return w.m.Step(w.now, ViewChanged{w.view(f[1:])})
 	case "raft":
 		n := func(name string) uint64 { v, _ := strconv.ParseUint(arg(f, name, "1"), 10, 64); return v }
-		return w.m.Step(w.now, RaftChanged{RaftState{Leader: arg(f, "leader", ""), Voters: list(arg(f, "voters", strings.Join(w.nodes, ","))),
-			Epoch: n("epoch"), Term: n("term"), Started: true, Last: Progress{Epoch: n("epoch"), Term: n("term"), Index: n("index")}}})
+		return w.m.Step(w.now, RaftChanged{RaftState{Leader: arg(f, "leader", ""), Learners: list(arg(f, "learners", "")),
+			Voters: list(arg(f, "voters", strings.Join(w.nodes, ","))),
+			Epoch:  n("epoch"), Term: n("term"), Started: true, Last: Progress{Epoch: n("epoch"), Term: n("term"), Index: n("index")}}})
 	case "progress": // progress NODE index=N
 		i, _ := strconv.ParseUint(arg(f, "index", "1"), 10, 64)
 		return w.m.Step(w.now, PeerProgress{f[1], Progress{1, 1, i}})
