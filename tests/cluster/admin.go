@@ -236,9 +236,12 @@ const markPlaces = 16
 // mark writes something that changes nothing.
 func (a *admin) mark() {
 	a.marks++
-	place := fmt.Sprintf("mark%d", a.marks%markPlaces)
-	a.write(place, fmt.Sprint(a.marks), modify("crm_config",
-		`<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="%s" name="x-%[1]s" value="%d"/></cluster_property_set></crm_config>`, place, a.marks))
+	a.setProperty(fmt.Sprintf("mark%d", a.marks%markPlaces), a.marks)
+}
+
+func (a *admin) setProperty(place string, value int) {
+	a.write(place, fmt.Sprint(value), modify("crm_config",
+		`<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="%s" name="x-%[1]s" value="%d"/></cluster_property_set></crm_config>`, place, value))
 }
 
 // restore ends what keeps resources from running, and has failures forgotten.

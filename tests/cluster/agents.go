@@ -66,6 +66,7 @@ const (
 	halts   fault = "fails after that" // does its work and reports an error
 	lies    fault = "lies"             // a start succeeds although the service has died; a monitor misses one that runs
 	hangs   fault = "hangs"            // gives no answer, and may have done its work
+	garbles fault = "garbles"          // reports an error with bytes that XML cannot hold
 )
 
 func newAgents(c *Cluster) agents { return agents{c: c, botched: make(map[string]bool)} }
@@ -174,6 +175,8 @@ func (a *agents) end(r *agentRun, how fault) {
 		if s := a.find(r.op.Rsc, r.d.n); s != nil && r.op.Task == "start" && !r.before {
 			a.remove(s)
 		}
+	case garbles:
+		out = opqueue.Outcome{RC: lrm.RCError, ExitReason: hostileReason}
 	case lies:
 		out = opqueue.Outcome{RC: a.works(r)}
 		if s := a.find(r.op.Rsc, r.d.n); s != nil && r.op.Task == "start" {

@@ -54,6 +54,9 @@ func (c *Cluster) fences(dc *crm, target *node) {
 	if !dc.received.Quorum.Quorate && !dc.received.Has(target.id) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, target.name)
 	}
+	if c.harmless.active {
+		c.fail("%s has %s fenced, which was not harmed", dc.n.name, target.name)
+	}
 }
 
 // promotes checks that an instance may be promoted.

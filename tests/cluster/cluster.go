@@ -29,6 +29,7 @@ type Cluster struct {
 	agents   agents
 	supply   supply
 	admin    admin
+	harmless harmlessState
 	leaders  map[office]string    // of the log
 	ordered  map[string]time.Time // by order: when a DC has given it
 	wires    []*wire              // faults of the network
@@ -47,7 +48,11 @@ type Cluster struct {
 // newCluster makes a cluster that is switched off. Every node has the configuration.
 func newCluster(seed uint64, s site, trace func(string, ...any)) *Cluster {
 	c := &Cluster{leaders: make(map[office]string), differs: make(map[string]int), ordered: make(map[string]time.Time), rng: rand.New(rand.NewPCG(seed, 11)), site: s, trace: trace}
-	c.net = simnet.New(simnet.Options{Nodes: s.nodes, Seed: seed, Token: token, Grace: time.Second, Quorum: s.quorum})
+	options := simnet.Options{Nodes: s.nodes, Seed: seed, Token: token, Grace: time.Second, Quorum: s.quorum}
+	if s.harmless {
+		options.Links, options.MaxPacket = 2, 1472
+	}
+	c.net = simnet.New(options)
 	c.agents, c.admin = newAgents(c), newAdmin(c)
 	first := s.log()
 	for i, n := range c.net.Nodes {

@@ -57,6 +57,9 @@ func startCRM(n *node) *crm {
 	d.worker = worker.New(n.name, d.session, cores)
 	d.worker.Recall(n.recall())
 	d.machine.Step(d.clock(), controller.Remembered{Met: n.met})
+	if n.c.mistake != forgottenTickets {
+		d.machine.Step(d.clock(), n.tickets)
+	}
 	if len(n.attrs) > 0 {
 		d.machine.Step(d.clock(), controller.AttrReceived{Entries: n.attrs})
 	}
@@ -102,7 +105,7 @@ func (d *crm) step(in controller.Input) {
 	}
 	d.decide(in)
 	d.reportHere()
-	d.n.attrs, d.n.met = d.machine.OwnAttrs(), d.machine.Met()
+	d.n.attrs, d.n.met, d.n.tickets = d.machine.OwnAttrs(), d.machine.Met(), d.machine.Tickets()
 	d.mirror()
 	d.push()
 	d.arm()

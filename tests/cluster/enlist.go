@@ -16,6 +16,7 @@ type enlisted struct {
 	api.Enlisted
 	attributes []attrs.Entry
 	met        []controller.Met
+	tickets    controller.Tickets
 }
 
 // enlist asks a node to take orders.
@@ -28,7 +29,7 @@ func (d *crm) enlist(o controller.Enlist) {
 		return
 	}
 	callCRM(d, o.Node, func(o *crm, reply func(enlisted, error)) { o.join(in, reply) }, func(a enlisted, err error) {
-		d.step(controller.EnlistResult{Node: o.Node, Answer: a.Enlisted, Attributes: a.attributes, Met: a.met, Err: err})
+		d.step(controller.EnlistResult{Node: o.Node, Answer: a.Enlisted, Attributes: a.attributes, Met: a.met, Tickets: a.tickets, Err: err})
 		if err == nil {
 			d.expect(o.Node, a.Session)
 		}
@@ -43,15 +44,36 @@ func (d *crm) enlistedBy(in api.Enlist) (api.Enlisted, error) {
 	return a, err
 }
 
-// join is the node's side. It discards its log first if the cluster went on without it.
+// join is the node's side. It replaces its log first if the cluster went on without it.
 func (d *crm) join(in api.Enlist, reply func(enlisted, error)) {
 	if !slices.Contains(d.members(), in.DC) {
 		reply(enlisted{}, fmt.Errorf("%s does not see %s as a member yet", d.n.name, in.DC))
 		return
 	}
-	if have := d.raft.disk.content().Epoch; d.n.c.mistake != oldLog && have < in.Generation.Epoch && len(d.raft.disk.servers().voters) > 0 {
-		d.raft.discard()
+	outdated := func() bool {
+		return d.n.c.mistake != oldLog && d.raft.disk.content().Epoch < in.Generation.Epoch && len(d.raft.disk.servers().voters) > 0
 	}
+	if !outdated() {
+		d.admit(in, reply)
+		return
+	}
+	callCRM(d, in.DC, func(o *crm, reply func(replica, error)) { reply(o.raft.export(d.n.name), nil) }, func(snapshot replica, err error) {
+		if err != nil {
+			reply(enlisted{}, err)
+			return
+		}
+		if d.n.full || snapshot.content().Epoch < in.Generation.Epoch {
+			snapshot = replica{}
+		}
+		if outdated() {
+			d.raft.replace(snapshot)
+		}
+		d.admit(in, reply)
+	})
+}
+
+// admit makes the node follow the DC.
+func (d *crm) admit(in api.Enlist, reply func(enlisted, error)) {
 	d.after(100*time.Microsecond, func() {
 		if err := d.machine.Admit(in); err != nil {
 			reply(enlisted{}, err)
@@ -68,7 +90,7 @@ func (d *crm) join(in api.Enlist, reply func(enlisted, error)) {
 			a.Fresh = fresh
 			d.report()
 		}
-		reply(enlisted{a, d.machine.AttrsFor(in.DC), d.machine.Met()}, err)
+		reply(enlisted{a, d.machine.AttrsFor(in.DC), d.machine.Met(), d.machine.Tickets()}, err)
 	})
 }
 

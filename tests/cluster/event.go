@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -24,11 +25,14 @@ func (e event) String() string {
 // kind names what happens.
 type kind string
 
-// kinds are what can happen, in a fixed order.
-var kinds = []struct {
+// faultKind is a kind with its effect.
+type faultKind struct {
 	kind kind
 	do   func(c *Cluster, e event)
-}{
+}
+
+// kinds are what can happen, in a fixed order.
+var kinds = []faultKind{
 	{"power cut", func(c *Cluster, e event) { c.nodes[e.node].cut("an accident") }},
 	{"power is back", func(c *Cluster, e event) { c.nodes[e.node].boot() }},
 	{"crmd is killed", func(c *Cluster, e event) { c.nodes[e.node].killCRM(e.last / 2) }},
@@ -148,6 +152,10 @@ func events(rng *rand.Rand, s *site) []event {
 	at := time.Duration(0)
 	// Histories with few kinds of faults combine them in more ways.
 	var some []kind
+	kinds := kinds
+	if s.harmless {
+		kinds = harmlessKinds
+	}
 	for range 2 + rng.IntN(6) {
 		some = append(some, kinds[rng.IntN(len(kinds))].kind)
 	}
@@ -163,7 +171,7 @@ func events(rng *rand.Rand, s *site) []event {
 
 func (c *Cluster) happen(e event) {
 	c.note("--- %s", e)
-	for _, k := range kinds {
+	for _, k := range slices.Concat(kinds, harmlessKinds) {
 		if k.kind == e.kind {
 			k.do(c, e)
 		}

@@ -29,7 +29,9 @@ func newHistory(seed uint64) history {
 // site makes the cluster of the history, with the source of what else is random in it.
 func (h *history) site() (site, *rand.Rand) {
 	rng := rand.New(rand.NewPCG(h.seed, 5))
-	return newSite(rng), rng
+	s := newSite(rng)
+	s.harmless = isHarmless(h.seed)
+	return s, rng
 }
 
 const (
@@ -45,6 +47,7 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 	c := newCluster(h.seed, s, trace)
 	c.mistake, c.inputs = h.mistake, h.inputs
 	c.form()
+	c.harmless = harmlessState{active: s.harmless, granted: []string{""}}
 	end := time.Duration(0)
 	for _, e := range h.events {
 		c.net.At(e.at, func() { c.happen(e) })
@@ -99,6 +102,9 @@ func (c *Cluster) settle() {
 		if why = c.unsettled(); why == "" {
 			if c.net.Run(steady); c.unsettled() == "" {
 				c.admin.lost()
+				if c.harmless.active {
+					c.checkHarmless()
+				}
 				return
 			}
 		}

@@ -23,13 +23,10 @@ func (r *raft) perform(o controller.Output) {
 	case controller.Campaign:
 		preVote := o.Ask && r.n.c.mistake != skippedPreVote
 		r.stand(preVote, !preVote)
+	case controller.AddLearner:
+		r.change(until, always, func(s servers) servers { return s.withLearner(o.Node) })
 	case controller.AddVoter:
-		r.change(until, always, func(s servers) servers {
-			if slices.Contains(s.all(), o.Node) {
-				return s
-			}
-			return servers{s.voters, append(slices.Clone(s.learners), o.Node)}
-		})
+		r.change(until, always, func(s servers) servers { return s.withLearner(o.Node) })
 		r.change(until, func() bool {
 			has := r.has[o.Node]
 			return has > 0 && has+maxLag >= len(r.disk.entries)
@@ -74,11 +71,22 @@ func (r *raft) recover(epoch uint64) {
 	r.stand(false, true)
 }
 
-// discard forgets the log, because the cluster went on without this node.
-func (r *raft) discard() {
-	r.n.c.note("%s discards its log of epoch %s", r.n.name, content.EpochText(r.disk.content().Epoch))
-	r.follow(0, "")
-	*r.disk = replica{}
+// export returns the committed entries for a node of an older epoch. It returns none if raft counts on that node,
+// which must then join without a log.
+func (r *raft) export(node string) replica {
+	snapshot := replica{entries: r.disk.entries[:r.disk.committed], committed: r.disk.committed}
+	if slices.Contains(r.disk.servers().all(), node) || slices.Contains(snapshot.servers().all(), node) {
+		return replica{}
+	}
+	snapshot.term, _ = snapshot.last()
+	return snapshot
+}
+
+// replace exchanges the log for a snapshot of the DC, because the cluster went on without this node.
+func (r *raft) replace(snapshot replica) {
+	r.n.c.note("%s replaces its log of epoch %s by %d entries", r.n.name, content.EpochText(r.disk.content().Epoch), snapshot.committed)
+	r.follow(snapshot.term, "")
+	*r.disk = snapshot
 	r.changed()
 }
 

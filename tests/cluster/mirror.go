@@ -125,13 +125,15 @@ func (d *crm) mirror() {
 func (m *mirror) send(status *cibxml.Element, num int, log controller.Progress) {
 	m.busy, m.status, m.num, m.log = true, status, num, log
 	c, dc, f, acting := m.dc.n.c, m.dc, m.follower, m.dc.machine.Acting()
+	tickets := dc.machine.TicketRevision()
 	c.carry(dc.n, f.n, c.now().Add(time.Minute), func() {
 		f.do(func() {
 			m.heard = c.now()
 			if !f.believes(dc) {
 				m.close(f, "its connection ended")
 			} else if !m.over {
-				f.step(controller.Mirrored{DC: dc.n.name, Status: status, NumUpdates: num, Acting: acting, Committed: log})
+				f.step(controller.Mirrored{DC: dc.n.name, Status: status, NumUpdates: num, Acting: acting, Committed: log,
+					Tickets: tickets})
 			}
 		})
 		c.carry(f.n, dc.n, c.now().Add(time.Minute), func() {

@@ -37,6 +37,7 @@ const (
 	forgottenFlights mistake = "a new plan forgets what is under way"
 	presentStop      mistake = "a resource is stopped with the parameters that it has now"
 	forgottenStart   mistake = "a crmd that restarts forgets with what it has started resources"
+	forgottenTickets mistake = "a crmd that restarts forgets the tickets"
 	blindProbe       mistake = "a probe finds nothing"
 	falseSuccess     mistake = "a start that failed is reported as a success"
 	lostReport       mistake = "a report is acknowledged and does not count"
@@ -60,7 +61,7 @@ const (
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,
 	falseSuccess, lostReport, lostFailure, overtaking, lostAbort, doubleVote, earlyCommit, earlyAnew, oldMirror, oldOrders, oldLog, freshVote,
-	skippedPreVote, needlessElection,
+	skippedPreVote, needlessElection, forgottenTickets,
 }
 
 // proofTooMuch reports whether a fence counts without having been made, or although it has failed.

@@ -39,9 +39,10 @@ type node struct {
 	disk   replica
 	fences fencerDisk
 	run    map[string]worker.Started
-	// attrs and met are what outlasts a restart of crmd: the attributes, and the members that may run resources.
-	attrs []attrs.Entry
-	met   []controller.Met
+	// These outlast a restart of crmd: the attributes, the members that may run resources, and the tickets.
+	attrs   []attrs.Entry
+	met     []controller.Met
+	tickets controller.Tickets
 }
 
 func newNode(c *Cluster, index int, n *simnet.Node, first replica) *node {
@@ -54,7 +55,7 @@ func (n *node) boot() {
 		return
 	}
 	n.power, n.paused, n.left, n.run = true, false, false, make(map[string]worker.Started)
-	n.attrs, n.met = nil, nil
+	n.attrs, n.met, n.tickets = nil, nil, controller.Tickets{}
 	n.boots++
 	n.c.note("%s boots", n.name)
 	n.startStack()

@@ -65,6 +65,7 @@ func (r *raft) state() controller.RaftState {
 	term, index := r.disk.last()
 	s := controller.RaftState{Leader: r.leader, Term: r.disk.term, Voters: r.disk.servers().voters, Epoch: c.Epoch,
 		Last: controller.Progress{Epoch: c.Epoch, Term: term, Index: uint64(index)}, Started: c.Doc != nil && len(r.disk.servers().voters) > 0}
+	s.Learners = r.disk.servers().learners
 	if r.leads && !r.ready() {
 		s.Leader = ""
 	} else if r.leads {

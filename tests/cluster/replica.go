@@ -32,6 +32,13 @@ func (s servers) without(node string) servers {
 	return servers{slices.DeleteFunc(slices.Clone(s.voters), is), slices.DeleteFunc(slices.Clone(s.learners), is)}
 }
 
+func (s servers) withLearner(node string) servers {
+	if slices.Contains(s.all(), node) {
+		return s
+	}
+	return servers{s.voters, append(slices.Clone(s.learners), node)}
+}
+
 func (s servers) all() []string { return slices.Concat(s.voters, s.learners) }
 
 func (r *replica) servers() servers {

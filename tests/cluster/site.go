@@ -19,6 +19,7 @@ type site struct {
 	resources []*resource
 	orders    [][2]*resource // first, then
 	reboots   bool           // the power switch can reboot a machine by itself
+	harmless  bool           // it has two links, and only faults that must not get a node fenced
 }
 
 // resource is a configured primitive.

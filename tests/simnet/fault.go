@@ -36,6 +36,14 @@ func (w *World) Heal() {
 	w.trace("heal")
 }
 
+// SetLinkDown takes one link of all nodes down, or brings it back.
+func (w *World) SetLinkDown(link int, down bool) {
+	if w.Faults.dead == nil {
+		w.Faults.dead = make(map[int]bool)
+	}
+	w.Faults.dead[link] = down
+}
+
 // Fencing acts like a fence device. When a partition that may act has lost nodes, it switches them off after some time, and
 // on again later. If two nodes fence each other, the requests are carried out in order.
 func (w *World) Fencing(delay, off time.Duration) {
