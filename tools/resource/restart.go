@@ -35,6 +35,10 @@ func (c *call) restart(ctx context.Context) error {
 		}
 		return program.Faultf(api.CodeNoSuchObject, "")
 	}
+	if !c.m.State.Rsc(r).Managed {
+		c.out.Errorf("%s is not managed by the cluster and so cannot be restarted", r.Name())
+		return program.Faultf(api.CodeUnsatisfied, "")
+	}
 	c.rsc, c.options.resource = r, r.ID
 	w := &rscwait.Waiter{Env: c.env, Conn: c.conn, Out: c.out, Timeout: c.seconds(0)}
 	restart := &rscwait.Restart{Waiter: w, Name: r.ID, Stop: c.stopByRole, Allow: c.allowByRole()}
