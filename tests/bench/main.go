@@ -53,6 +53,7 @@ var scenarios = []scenario{
 	{"detection", 8, detection, 0},
 	{"detection", 3, detection, 300},
 	{"detection-simulated", 0, detectionSimulated, 0},
+	{"link-down", 0, linkDown, 0},
 }
 
 // shape is the cluster that a scenario needs.

@@ -38,8 +38,8 @@ func move(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		b.add("move", "ms", since(began, up.At))
-		b.add("move:command", "ms", since(began, returned))
+		b.add("move"+b.kind, "ms", since(began, up.At))
+		b.add("move"+b.kind+":command", "ms", since(began, returned))
 		if _, err := run(ctx, s, s.nodes()[0], "", "crm_resource", "--clear", "-r", "g1"); err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func move(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		b.add("move:agents", "ms", agents)
+		b.add("move"+b.kind+":agents", "ms", agents)
 	}
 	return nil
 }
