@@ -56,3 +56,23 @@ func TestExpect_TellsOfAMemberThatDoesNotFollow(t *testing.T) {
 		}
 	})
 }
+
+func TestFollower_ReportsAStaleStatusUntilAnUpdateArrives(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var reasons []string
+		f := Follower{Log: slog.New(slog.DiscardHandler), Stale: func(reason string) { reasons = append(reasons, reason) }}
+		unreadable := errors.New("invalid character")
+		f.noteResult("n1", unreadable)
+		time.Sleep(staleAfter - time.Millisecond)
+		if f.noteResult("n1", unreadable); len(reasons) > 0 {
+			t.Fatalf("stale within the time of a DC change: %q", reasons)
+		}
+		time.Sleep(time.Millisecond)
+		f.noteResult("n1", unreadable)
+		f.noteResult("n1", unreadable)
+		f.noteResult("n1", nil)
+		if want := []string{"cannot follow the status of the DC n1: invalid character", ""}; !slices.Equal(reasons, want) {
+			t.Errorf("got %q, want %q", reasons, want)
+		}
+	})
+}

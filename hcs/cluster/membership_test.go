@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
 
 func TestCostsQuorum(t *testing.T) {
@@ -29,6 +32,29 @@ func TestCostsQuorum(t *testing.T) {
 		}
 		if got := costsQuorum(v); got != c.want {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestStartupFencing_NamesTheUnseenNodesAndTheirDeadline(t *testing.T) {
+	view := &api.View{Members: []api.Member{{ID: 1, Name: "n1"}},
+		Nodes: []api.ConfiguredNode{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}}}
+	for property, want := range map[string]string{
+		`name="stonith-enabled" value="true"`:  "missing 20s after",
+		`name="dc-deadtime" value="2min"`:      "missing 2m0s after",
+		`name="startup-fencing" value="false"`: "",
+		`name="stonith-enabled" value="no"`:    "",
+	} {
+		doc, err := cibxml.Parse(`<cib><configuration><crm_config><cluster_property_set id="s"><nvpair id="p" ` + property +
+			`/></cluster_property_set></crm_config></configuration><status><node_state id="2"/></status></cib>`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := startupFencing(doc); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", property, got, want)
+		}
+		if got := unseenNodes(view, doc); !slices.Equal(got, []string{"n3"}) {
+			t.Errorf("unseen nodes: %v", got)
 		}
 	}
 }

@@ -161,3 +161,19 @@ func TestApply_LeavesWhatAgentsKeepInTheCIB(t *testing.T) {
 		t.Errorf("the agent's property, its attribute and the administrator's are %q", got)
 	}
 }
+
+func TestReadOnlyFileSystems_FailNoOperation(t *testing.T) {
+	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 2},
+		Before: "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"}, 1)
+	n := w.Node(w.Running(w.Ctx)["j1"])
+	// A file system with files open for writing cannot be remounted, so a read-only bind mount covers it.
+	w.sh(n, "for dir in /run /var/lib/holdfast /tmp; do mount --rbind $dir $dir; mount -o remount,bind,ro $dir; done; "+
+		"! touch /run/holdfast/probe")
+	w.moveTo(trial.Others(w.Nodes(), n)[0])
+	w.moveTo(n)
+	w.prints(n, "hcs alarms", "agents.shortage")
+	if status := w.sh(n, "cibadmin -Q -o status"); strings.Contains(status, "fail-count") {
+		t.Errorf("an operation has failed: %s", status)
+	}
+	w.expectNoFence()
+}

@@ -395,3 +395,16 @@ func TestClient_ListsAndDescribes(t *testing.T) {
 		t.Error("Known is wrong")
 	}
 }
+
+func TestUnit_StartsAndStopsWhenItsDropInCannotBeWritten(t *testing.T) {
+	_, c := startFake(t, map[string]*fakeUnit{"web.service": {active: "inactive"}})
+	// A file in place of the directory fails the write as a full /run does, also for root.
+	if err := os.WriteFile(filepath.Join(c.o.DropIns, "web.service.d"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	ctx := within(t, time.Minute)
+	wantAnswer(t, "start", c.Start(ctx, "web"), answerOK)
+	wantAnswer(t, "monitor", c.Monitor(ctx, "web"), answerOK)
+	wantAnswer(t, "stop", c.Stop(ctx, "web"), answerOK)
+	wantAnswer(t, "monitor stopped", c.Monitor(ctx, "web"), Answer{lrm.Done, lrm.RCNotRunning, "inactive"})
+}

@@ -125,3 +125,14 @@ func TestCrashedWatcher_DoesNotBlockItsDevice(t *testing.T) {
 	b.Report(Target{Node: "n2", Incarnation: 1}) // an older version says nothing of its watcher
 	want(t, b.Judge(nil), "a n2 unverified")
 }
+
+func TestLoopbackAddress_OnDifferentHostsIsNoSharedOutlet(t *testing.T) {
+	for address, verdicts := range map[string]string{
+		"127.0.0.1": "a n1 unverified, b n2 unverified",
+		"10.0.0.1":  "a n1 wrong blocked, b n2 wrong blocked",
+	} {
+		own := bmcDevice("a", map[string]string{"ip": address, "pcmk_host_list": "n1"})
+		own.Banned = true // it runs on n2
+		want(t, newBook(own, bmcDevice("b", map[string]string{"ip": address, "pcmk_host_list": "n2"})).Judge(nil), verdicts)
+	}
+}

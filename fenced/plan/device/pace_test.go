@@ -63,6 +63,11 @@ func TestPace_FollowsADeviceThatBecomesSlow(t *testing.T) {
 
 // The device is busy with a check when the link is cut, and much slower than usual: the target's own shot is as slow, and must not be overtaken.
 func TestOrder_WaitsLongerWhileACheckShowsThatItsDeviceIsSlow(t *testing.T) {
+	t.Run("the check outlasts the delay", func(t *testing.T) { testSlowCheck(t, 1500) })
+	t.Run("the check ends during the delay", func(t *testing.T) { testSlowCheck(t, 2100) })
+}
+
+func testSlowCheck(t *testing.T, delayMs int64) {
 	e := ready(t)
 	e.agents["/fence_x"].caps.Notice = 5000
 	answers(t, e, paceKept, 50*time.Millisecond)
@@ -71,7 +76,7 @@ func TestOrder_WaitsLongerWhileACheckShowsThatItsDeviceIsSlow(t *testing.T) {
 	if !called {
 		t.Fatal("the monitor does not run")
 	}
-	e.Step(now, order(1500))
+	e.Step(now, order(delayMs))
 	e.Step(now.Add(1510*time.Millisecond), Wake{})
 	outs := e.Step(now.Add(2*time.Second), Returned{Call: check.ID})
 	var shot time.Duration
