@@ -30,6 +30,8 @@ type world struct {
 	// harmed are the nodes that may be fenced in this round.
 	harmed        []string
 	fencesChecked int // how many events of the power switch
+	// spareLink is the link that may be taken down in this round. Two nodes that lose different links are partitioned.
+	spareLink int
 }
 
 const (
@@ -79,6 +81,7 @@ func TestRandomFaults(t *testing.T) {
 	all := len(kills)
 	for round := 0; count < few || time.Now().Before(end) || minutes > 0 && len(kills) > 0; round++ {
 		var ends []func()
+		w.spareLink = w.random.IntN(links)
 		if round%killEvery == 0 && len(kills) > 0 {
 			hit, end := w.strike(kills[0])
 			if ends = append(ends, end); hit {

@@ -16,7 +16,7 @@ var harmless = []fault{
 	{"kill crmd during a transition on", killed("crmd")},
 	{"kill fenced during a transition on", killed("fenced")},
 	{"take one of two links from", func(w *world, n *lab.Node) func() {
-		w.Must(w.Net.Pull(n.ID, w.random.IntN(links), true))
+		w.Must(w.Net.Pull(n.ID, w.spareLink, true))
 		w.moveTo(n)
 		return func() { w.healed(); w.clearMoves(n) }
 	}},
