@@ -106,11 +106,7 @@ func restartable(ctx context.Context, s *session.Session, id string) error {
 	if strings.EqualFold(state.Meta(doc.Child("configuration"), s.Now(), id, "target-role"), "Stopped") {
 		return session.Fail(api.CodeUsage, "%s is disabled; start it with: hcs resource enable %s", id, id)
 	}
-	r := state.Read(doc, s.Now()).Find(id)
-	if r != nil && !r.Managed {
-		return session.Fail(api.CodeUsage, "cannot restart %s: it is unmanaged or in maintenance; see hcs status", id)
-	}
-	if r != nil && !r.Runs() {
+	if r := state.Read(doc, s.Now()).Find(id); r != nil && !r.Runs() {
 		return session.Fail(api.CodeNoSuchObject, "%s does not run anywhere, so it cannot be restarted. Why: hcs explain %s", id, id)
 	}
 	return nil
