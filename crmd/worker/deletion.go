@@ -15,6 +15,7 @@ func (w *Worker) delete(o api.Order) []Output {
 	w.hist.Delete(o.Rsc)
 	delete(w.expects, o.Rsc)
 	delete(w.limits, o.Rsc)
+	delete(w.calls, o.Rsc)
 	delete(w.refusals, o.Rsc)
 	out := []Output{Unregister{o.Rsc}}
 	if l := w.runs[o.Rsc]; l != nil && l.over {

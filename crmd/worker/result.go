@@ -46,6 +46,10 @@ func waited(r Result) int64 {
 	return r.Order.Waited
 }
 
+// nextCallID numbers a failure that did not come from the executor. The scheduler orders records by call ID, and takes
+// -1 for an operation in flight. This ID is above that of every earlier result, and not above that of the recovery.
+func (w *Worker) nextCallID(rsc string) int { return w.calls[rsc] + 1 }
+
 // Result takes a result of the executor.
 func (w *Worker) Result(r Result) []Output {
 	o := r.Order
@@ -63,6 +67,11 @@ func (w *Worker) Result(r Result) []Output {
 	asked, waits := w.running[o.Key]
 	if !waits && !(r.Again && w.recurring[opKey].Key == o.Key) {
 		return nil // the resource was deleted meanwhile, or the recurring operation was replaced
+	}
+	if r.CallID < 0 {
+		r.CallID = w.nextCallID(o.Rsc)
+	} else {
+		w.calls[o.Rsc] = max(w.calls[o.Rsc], r.CallID)
 	}
 	r.Order.Waited, r.Order.Ends, r.Order.ShutdownLock = asked.Waited, asked.Ends, asked.ShutdownLock
 	if w.refusedAlike(r) {
@@ -99,7 +108,7 @@ func (w *Worker) Fail(rsc string, nowSeconds int64) error {
 	if !ok {
 		return fmt.Errorf("resource %s has no history on %s", rsc, w.node)
 	}
-	call := w.hist.LastCall(rsc) + 1 // newer than what was before, older than the recovery
+	call := w.nextCallID(rsc)
 	op := lrm.Op{Key: lrm.OpKey(rsc, "asyncmon", 0), Task: "asyncmon", Origin: "do_update_resource", RC: lrm.RCError,
 		FeatureSet: cib.FeatureSet, Transition: lrm.Key{Action: call, Transition: -1, UUID: lrm.NoUUID},
 		ExitReason: "Simulated failure", CallID: call, LastRCChange: nowSeconds}

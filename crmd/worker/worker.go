@@ -88,6 +88,8 @@ type Worker struct {
 	cancels map[string]string
 	// limits bound the time for operations that end a resource whose processes hang, in ms, by resource.
 	limits map[string]int64
+	// calls is the highest call ID that the executor has reported, by resource.
+	calls map[string]int
 	// runs is what was started here, by resource. probes has the first answers of resources that are probed twice, by order
 	// key.
 	runs   map[string]*run
@@ -122,7 +124,7 @@ func New(node, session string, cores int) *Worker {
 		running: make(map[string]api.Order), recurring: make(map[string]api.Order), cancels: make(map[string]string), limits: make(map[string]int64),
 		runs: make(map[string]*run), probes: make(map[string]Result), refusals: make(map[string]*refusal), ordered: make(map[string]map[string]string),
 		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(map[subject]api.Order), seen: make(map[string]bool),
-		expects: make(map[string]bool)}
+		expects: make(map[string]bool), calls: make(map[string]int)}
 }
 
 // DC is the node from which this one takes orders; "" before the first DC.

@@ -335,6 +335,30 @@ func TestHung_BoundsWhatEndsTheResourceUntilItStartsAnew(t *testing.T) {
 	}
 }
 
+// A hang was recorded with call ID -1. Under a later DC the scheduler took it for newer than every recovery.
+func TestHung_IsOrderedBetweenTheMonitorAndTheRecovery(t *testing.T) {
+	w := enlisted(t)
+	for call, o := range []api.Order{op(1, "start", 0), op(2, "monitor", 10000)} {
+		give(t, w, o)
+		w.Result(Result{Order: o, CallID: 7 + call})
+	}
+	sent(w)
+	w.Hung(Hang{Resource: "d1", Hang: &api.Hang{}}, 1)
+	w.Hung(Hang{Resource: "d1", Hang: &api.Hang{}}, 2)
+	if err := w.Fail("d1", 3); err != nil {
+		t.Fatal(err)
+	}
+	updates := w.Unsent().Updates
+	for _, u := range updates {
+		if got := u.Event.Op.CallID; got != 9 {
+			t.Errorf("%s has call ID %d, want 9, the lowest that the stop can get", u.Event.Op.Key, got)
+		}
+	}
+	if len(updates) != 3 {
+		t.Errorf("%d failures were reported, want 3", len(updates))
+	}
+}
+
 func TestUnheeded_FollowsTheMonitor(t *testing.T) {
 	w := enlisted(t)
 	give(t, w, op(1, "start", 0))
