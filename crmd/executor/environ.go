@@ -9,6 +9,16 @@ import (
 // exitReasonPrefix marks the line of stderr in which an agent says why it failed.
 const exitReasonPrefix = "ocf-exit-reason:"
 
+// timeoutMarker is the line of stderr by which an agent says that it failed because the service did not answer in time.
+const timeoutMarker = "ocf-timed-out"
+
+func reportsTimeout(stderr string) bool {
+	return slices.Contains(strings.Split(stderr, "\n"), timeoutMarker)
+}
+
+// StateDir is the directory in which agents keep their state (HA_RSCTMP).
+func (e *Executor) StateDir() string { return e.cfg.RscTmp }
+
 // ocfEnvironment is the environment of an OCF agent for one operation.
 func (e *Executor) ocfEnvironment(op Op) []string {
 	instance := op.Instance

@@ -29,6 +29,18 @@ func TestOCF_ExitCodesKeepTheirMeaning(t *testing.T) {
 	}
 }
 
+func TestOCF_AgentReportsItsOwnTimeout(t *testing.T) {
+	l := newLab(t, nil)
+	l.agent("Slow", `echo ocf-timed-out >&2; echo "ocf-exit-reason:no answer" >&2; exit $OCF_RESKEY_code`)
+	for code, want := range map[string]lrm.Status{"1": lrm.Timeout, "0": lrm.Done, "6": lrm.Done} {
+		op := ocfOp("Slow", "monitor")
+		op.Params = map[string]string{"code": code}
+		if r := l.do(op); r.Status != want || r.ExitReason != "no answer" {
+			t.Errorf("exit %s: %v, reason %q", code, r.Status, r.ExitReason)
+		}
+	}
+}
+
 func TestOCF_WhatCannotBeRun(t *testing.T) {
 	l := newLab(t, nil)
 	if err := os.WriteFile(l.write("ocf/test/Plain", "#!/bin/sh\n"), nil, 0o644); err != nil {

@@ -80,6 +80,9 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 	if out.Status == lrm.Done {
 		out.RC = ocfCode(x.Code)
 	}
+	if out.Status == lrm.Done && out.RC == lrm.RCError && reportsTimeout(string(x.Stderr)) {
+		out.Status = lrm.Timeout
+	}
 	if out.ExitReason == "" {
 		out.ExitReason = exitReason(string(x.Stderr))
 	}

@@ -185,13 +185,21 @@ const (
 type Error struct {
 	Code   Code
 	Reason string
+
+	timedOut bool
 }
 
 func (e *Error) Error() string { return e.Reason }
 
-// Errorf makes an Error.
+// Errorf makes an Error. If an argument is an error from an expired deadline, ErrGeneric is reported as a timeout.
 func Errorf(code Code, format string, args ...any) error {
-	return &Error{Code: code, Reason: fmt.Sprintf(format, args...)}
+	e := &Error{Code: code, Reason: fmt.Sprintf(format, args...)}
+	for _, arg := range args {
+		if cause, ok := arg.(error); ok && isTimeout(cause) {
+			e.timedOut = true
+		}
+	}
+	return e
 }
 
 // ErrNotRunning is the result of a monitor when the resource is stopped. It has no reason, because it is no failure.
@@ -206,6 +214,9 @@ func (c *Call) exit(err error) int {
 	var e *Error
 	if errors.As(err, &e) {
 		code = e.Code
+	}
+	if code == ErrGeneric && isTimeout(err) {
+		fmt.Fprintln(c.stderr, timeoutMarker)
 	}
 	if reason := strings.TrimSpace(strings.ReplaceAll(err.Error(), "\n", "; ")); reason != "" {
 		fmt.Fprintf(c.stderr, "%s%s\n", c.reasonPrefix, reason)

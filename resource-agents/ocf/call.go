@@ -1,6 +1,7 @@
 package ocf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -68,11 +69,12 @@ func (c *Call) Timeout() time.Duration {
 // StateFile returns a path for a file in which the agent can keep data about this resource. It is on a file system that is
 // emptied at a reboot.
 func (c *Call) StateFile(suffix string) string {
+	return filepath.Join(c.stateDir(), c.agent.Name+"-"+strings.ReplaceAll(c.Instance, "/", "_")+suffix)
+}
+
+func (c *Call) stateDir() string {
 	dir, _ := c.env("HA_RSCTMP")
-	if dir == "" {
-		dir = "/run/resource-agents"
-	}
-	return filepath.Join(dir, c.agent.Name+"-"+strings.ReplaceAll(c.Instance, "/", "_")+suffix)
+	return cmp.Or(dir, "/run/resource-agents")
 }
 
 // param finds the declaration of a parameter. If there is none, the agent has a bug.

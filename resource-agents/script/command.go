@@ -22,7 +22,7 @@ func startCommand(ctx context.Context, c *ocf.Call) error {
 		return err
 	}
 	if !a.ok() {
-		return ocf.Errorf(ocf.ErrGeneric, "the start command %s", a)
+		return ocf.Errorf(ocf.ErrGeneric, "the start command %v", a.asError())
 	}
 	if err := until(ctx, c, "the start command has succeeded, but the status command says that the service does not run", true); err != nil {
 		return err
@@ -118,6 +118,8 @@ type failure struct {
 
 func (f *failure) Error() string { return "the " + f.command + " command " + f.String() }
 
+func (f *failure) Unwrap() error { return f.asError() }
+
 // unable reports whether a command was not run at all, because its program or user does not exist on this node.
 func unable(err error) bool {
 	var f *failure
@@ -200,5 +202,9 @@ func monitorCommand(ctx context.Context, c *ocf.Call) error {
 			return err
 		}
 	}
-	return watch(ctx, c, s, processOf(c.Text("pidfile")))
+	var watched []proc.Process
+	if p := processOf(c.Text("pidfile")); p.PID != 0 {
+		watched = unwrap(p, proc.Tree(p.PID, maxFamily))
+	}
+	return watch(ctx, c, s, watched)
 }

@@ -3,6 +3,7 @@ package script
 import (
 	"context"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,11 +11,16 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// watch fails when the process was stuck, or the probe failed, in too many successive monitors. A process without a pid is
-// not checked.
-func watch(ctx context.Context, c *ocf.Call, s *state, p proc.Process) error {
+// unwrap lists the programs behind the shell that started them, and then the shells themselves.
+func unwrap(root proc.Process, all []proc.Process) []proc.Process {
+	programs, wrapping := proc.Unwrap(root, all)
+	return append(programs, wrapping...)
+}
+
+// watch fails when one of the processes was stuck, or the probe failed, in too many successive monitors.
+func watch(ctx context.Context, c *ocf.Call, s *state, watched []proc.Process) error {
 	before := *s
-	err := countStuck(c, s, p)
+	err := countStuck(c, s, watched)
 	if err == nil && c.Text("probe") != "" {
 		err = countSilent(ctx, c, s)
 	}
@@ -26,14 +32,20 @@ func watch(ctx context.Context, c *ocf.Call, s *state, p proc.Process) error {
 	return err
 }
 
-// countStuck checks the state of the process. Z can also be a process whose first thread has ended while others are
-// running.
-func countStuck(c *ocf.Call, s *state, p proc.Process) error {
+// countStuck checks the state of the processes. Z can also be a process whose first thread has ended while others are
+// running. Only one and the same process counts, because a shell loop may run many that each wait for a disk briefly.
+func countStuck(c *ocf.Call, s *state, watched []proc.Process) error {
 	limit := c.Int("hang_checks")
-	if limit == 0 || p.PID == 0 || !strings.ContainsRune("TDZ", rune(p.State)) {
-		s.Stuck = 0
+	stuck := slices.DeleteFunc(watched, func(p proc.Process) bool { return !strings.ContainsRune("TDZ", rune(p.State)) })
+	if limit == 0 || len(stuck) == 0 {
+		s.Stuck, s.StuckPID = 0, 0
 		return nil
 	}
+	i := slices.IndexFunc(stuck, func(p proc.Process) bool { return p.PID == s.StuckPID })
+	if i < 0 {
+		i, s.Stuck, s.StuckPID = 0, 0, stuck[0].PID
+	}
+	p := stuck[i]
 	s.Stuck++
 	if s.Stuck < limit {
 		c.Logf("the program is stuck (%v), %d of %d times", p, s.Stuck, limit)
@@ -57,7 +69,7 @@ func countSilent(ctx context.Context, c *ocf.Call, s *state) error {
 		c.Logf("the probe %s, %d of %d times", a, s.Silent, limit)
 		return nil
 	}
-	return ocf.Errorf(ocf.ErrGeneric, "the probe %s, %d times in a row", a, s.Silent)
+	return ocf.Errorf(ocf.ErrGeneric, "the probe %v, %d times in a row", a.asError(), s.Silent)
 }
 
 // processOf reads a pid file. If no process with that pid is running, the result has no pid.

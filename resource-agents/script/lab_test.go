@@ -65,6 +65,10 @@ func (l *lab) want(code int, reason, action string, extra ...string) {
 	got := ocf.Main(l.t.Context(), Agent(), ocf.Process{Args: []string{action}, Stdout: &bytes.Buffer{}, Stderr: &stderr,
 		Env: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
 	_, why, _ := strings.Cut(stderr.String(), "ocf-exit-reason:")
+	timedOut := strings.Contains(stderr.String(), "ocf-timed-out\n")
+	if got == 1 && timedOut != strings.Contains(why, "did not answer in time") {
+		l.t.Errorf("%s: reported as a timeout: %v; %s", action, timedOut, stderr.String())
+	}
 	if got != code || !strings.Contains(why, reason) || reason == "" && why != "" {
 		l.t.Errorf("%s: exit code %d, want %d with %q; %s", action, got, code, reason, stderr.String())
 	}

@@ -52,6 +52,7 @@ func startProgram(ctx context.Context, c *ocf.Call) error {
 	if err != nil {
 		return errors.Join(err, end(ctx, c, s))
 	}
+	c.ReportService(ocf.Service{PID: s.PID, Start: s.Start})
 	return nil
 }
 
@@ -125,7 +126,7 @@ func settled(ctx context.Context, c *ocf.Call, ended <-chan error, size int64) e
 		case a.ok():
 			return nil
 		case time.Now().After(limit):
-			return ocf.Errorf(ocf.ErrGeneric, "the program has started, but the probe %s", a)
+			return ocf.Errorf(ocf.ErrGeneric, "the program has started, but the probe %v", a.asError())
 		}
 		select {
 		case err := <-ended:
@@ -172,6 +173,7 @@ func end(ctx context.Context, c *ocf.Call, s *state) error {
 		return ocf.Errorf(ocf.ErrGeneric, "these processes cannot be killed: %v", left)
 	}
 	removeCgroup(s.Cgroup)
+	c.ReportService(ocf.Service{})
 	return forgetState(c)
 }
 
@@ -206,8 +208,9 @@ func monitorProgram(ctx context.Context, c *ocf.Call) error {
 		}
 		return ocf.ErrNotRunning
 	}
+	c.ReportService(ocf.Service{PID: s.PID, Start: s.Start}) // an older version of the agent may have started it
 	if c.Probe {
 		return nil
 	}
-	return watch(ctx, c, s, p)
+	return watch(ctx, c, s, unwrap(p, s.family()))
 }

@@ -124,6 +124,26 @@ func TestProgram_StoppedProcessIsStuck(t *testing.T) {
 	l.want(7, "", "monitor")
 }
 
+// The monitor looked only at the shell that waits for the program.
+func TestProgram_StoppedBehindAShell(t *testing.T) {
+	l := newLab(t, "command=sh -c 'echo $$ > DIR/child; exec sleep 600' | cat", "hang_checks=2")
+	l.want(0, "", "start")
+	if s, _ := proc.ReadService(l.dir, "app"); s.PID != l.state().PID {
+		t.Errorf("reported %+v, want pid %d", s, l.state().PID)
+	}
+	child := l.pid("child")
+	if err := syscall.Kill(child, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	l.eventually("the program is stopped", func() bool { p, _ := proc.Read(child); return p.State == 'T' })
+	l.want(0, "", "monitor")
+	l.want(1, fmt.Sprintf("[%d]", child), "monitor")
+	l.want(0, "", "stop")
+	if s, ok := proc.ReadService(l.dir, "app"); ok {
+		t.Errorf("reported after the stop: %+v", s)
+	}
+}
+
 func TestProgram_Probe(t *testing.T) {
 	l := newLab(t, "command=sleep 0.3; echo up > DIR/up; exec sleep 600", "probe=[ -e DIR/slow ] && sleep 600; [ -e DIR/up ] || { echo not yet; exit 1; }",
 		"probe_count=2", "probe_timeout=300ms")

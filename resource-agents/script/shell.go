@@ -154,6 +154,15 @@ func (a answer) ok() bool { return !a.silent && a.code == 0 }
 // missing reports whether the shell did not find the command, or was not allowed to run it.
 func (a answer) missing() bool { return !a.silent && (a.code == 126 || a.code == 127) }
 
+// asError returns a command's bad result as an error, which counts as a timeout if the command was killed.
+func (a answer) asError() error { return answerError(a) }
+
+type answerError answer
+
+func (e answerError) Error() string { return answer(e).String() }
+
+func (e answerError) Is(target error) bool { return e.silent && target == context.DeadlineExceeded }
+
 func (a answer) String() string {
 	if a.silent {
 		return "did not answer in time" + a.said

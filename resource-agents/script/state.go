@@ -24,6 +24,8 @@ type state struct {
 	// Stuck counts the successive monitors that found the process stuck, and Silent those whose probe failed.
 	Stuck  int `json:"stuck,omitempty"`
 	Silent int `json:"silent,omitempty"`
+	// StuckPID is the process that Stuck counts.
+	StuckPID int `json:"stuck_pid,omitempty"`
 	// Started is set when a service with its own commands has run here, according to its status command.
 	Started bool `json:"started,omitempty"`
 	// Adopted is set when only the status command says so: the agent has not run the start command.
