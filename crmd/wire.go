@@ -221,13 +221,14 @@ func (d *Daemon) wireHost(file *config) {
 	d.arrivals = arrivals{node: d.node, inventory: d.cfg.Inventory, control: &d.control, worker: d.worker, reports: &d.reports, timeline: &d.timeline}
 	d.departure = departure{marker: d.cfg.Dirs.Left(), worker: d.worker, snaps: &d.snaps, mirrors: &d.mirrors, raft: &d.raft, corosync: d.corosync,
 		agents: d.agents, tasks: &d.tasks, reset: d.cfg.Reset, dropAddresses: d.operations.dropAddresses, log: d.log, left: make(chan struct{})}
-	d.supervisor = supervision.New(supervision.Config{Node: d.node, Settings: d.file.settings, Doc: d.snaps.doc, View: d.views.Load,
+	d.supervisor = supervision.New(supervision.Config{Node: d.node, Settings: d.file.settings, Doc: d.snaps.doc,
+		ReportDir: d.exec.StateDir(),
 		Worker: func(ctx context.Context, read func(*worker.Worker)) error {
 			return d.calls.Do(ctx, func(time.Time) { read(d.worker) })
 		},
 		Preview: func(doc *cibxml.Element) supervision.Verdict {
 			p := d.planner.Preview(doc)
-			return supervision.Verdict{Managed: p.Managed, Banned: p.Banned}
+			return supervision.Verdict{Managed: p.Managed, Instances: p.Instances}
 		},
 		Hang: func(reason string, processes []api.HungProcess) *api.Hang { return d.host.hang(reason, "", processes) },
 		Fail: d.operations.hung, Next: d.observer.Next, Last: d.observer.Last, Programs: d.programs, Spawn: d.tasks.spawn, Log: d.log})

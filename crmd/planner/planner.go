@@ -31,7 +31,9 @@ type Plan struct {
 	Excluded func(resource, node string) bool
 	// Managed tells whether the cluster would act on a resource that is active on a node.
 	Managed func(resource, node string) bool
-	Err     error
+	// Instances counts the instances of a resource that will be active, and how many of them will be promoted.
+	Instances func(resource string) (active, promoted int)
+	Err       error
 }
 
 // Planner runs the scheduler and remembers its last run.

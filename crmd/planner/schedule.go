@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -45,7 +46,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 		m, r = plan(overridden(doc, ids, "allow-migrate", "false"))
 	}
 	p = Plan{Graph: executable(r), Notes: append(account.Changes(r), waiting...), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
-	p.Excluded = excludedBy(r)
+	p.Excluded, p.Instances = excludedBy(r), instancesIn(r)
 	for _, log := range []*report.Log{m.World.Log, r.Log} {
 		if log == nil {
 			continue
@@ -170,5 +171,24 @@ func managedBy(r *sched.Result) func(resource, node string) bool {
 			}
 		}
 		return false
+	}
+}
+
+// instancesIn counts the instances of a resource that a plan assigns to a node, and those that it promotes.
+func instancesIn(r *sched.Result) func(resource string) (active, promoted int) {
+	return func(resource string) (active, promoted int) {
+		id, _, _ := strings.Cut(resource, ":")
+		for _, x := range r.Model.All {
+			if x.Kind != model.Primitive || x.XMLID != id {
+				continue
+			}
+			switch role := r.Assignment.S.Rsc(x).NextRole; {
+			case role == model.Promoted:
+				active, promoted = active+1, promoted+1
+			case role > model.Stopped:
+				active++
+			}
+		}
+		return active, promoted
 	}
 }

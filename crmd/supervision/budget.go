@@ -49,8 +49,9 @@ func (s *Supervisor) Report(ctx context.Context) ([]api.Supervision, error) {
 		for _, b := range c.Budget(t) {
 			x.Budget = append(x.Budget, api.BudgetStage{Name: b.Name, Max: b.Max.Milliseconds()})
 		}
-		d, _ := detect.Hung(limits, "D")
-		x.Uninterruptible = d.Milliseconds()
+		if d, _ := detect.Hung(limits, "D"); !s.checksDisk(r.ID) {
+			x.Uninterruptible = d.Milliseconds()
+		}
 		out = append(out, x)
 	}
 	return out, nil

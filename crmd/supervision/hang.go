@@ -26,7 +26,7 @@ func (s *Supervisor) look(ctx context.Context, active []processes.Resource, v *a
 				continue
 			}
 			all = append(all, supervise.Process{PID: p.PID, Start: p.Start})
-			if why := hangs(limits, p); p.Main && why != "" {
+			if why := hangs(limits, p); p.Main && why != "" && !s.leftToAgent(limits, p) {
 				reason = why
 			}
 		}
@@ -39,7 +39,11 @@ func (s *Supervisor) look(ctx context.Context, active []processes.Resource, v *a
 			return
 		}
 		verdict := s.preview()
-		in := supervise.Hung{Resource: r.ID, Reason: reason, Processes: all, Elsewhere: s.elsewhere(&verdict, r.ID), Spared: s.spared(&verdict, f) != ""}
+		in := supervise.Hung{Resource: r.ID, Reason: reason, Processes: all, Spared: s.spared(&verdict, f) != ""}
+		if !in.Spared {
+			in.Elsewhere = s.canFailOver(&verdict, f)
+			s.step(readFailures(s.cfg.Doc(), s.cfg.Node, r.ID))
+		}
 		if todo := s.step(in); len(todo) > 0 {
 			state := hungProcesses(r.ID, v) // before they are killed
 			for _, o := range todo {
@@ -60,11 +64,16 @@ func hangs(limits map[string]float64, p *api.ProcessVitals) string {
 	return ""
 }
 
-// elsewhere reports whether a resource may run on another member.
-func (s *Supervisor) elsewhere(verdict *Verdict, rsc string) bool {
-	v := s.cfg.View()
-	return v != nil && slices.ContainsFunc(v.Members, func(m api.Member) bool {
-		return m.Name != s.cfg.Node && (verdict.Banned == nil || !verdict.Banned(rsc, m.Name))
+// leftToAgent reports whether a process only waits for a disk, and its agent decides what follows from that.
+func (s *Supervisor) leftToAgent(limits map[string]float64, p *api.ProcessVitals) bool {
+	awake := *p
+	awake.State = "S"
+	return p.State == "D" && hangs(limits, &awake) == "" && s.checksDisk(p.Resource)
+}
+
+func (s *Supervisor) checksDisk(rsc string) bool {
+	return slices.ContainsFunc(s.finder.Found(), func(p processes.Process) bool {
+		return p.Resource == rsc && p.ChecksDisk
 	})
 }
 

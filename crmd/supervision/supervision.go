@@ -23,6 +23,8 @@ import (
 // Config says what a supervisor works with.
 type Config struct {
 	Node string
+	// ReportDir is where agents report the processes of their services.
+	ReportDir string
 	// Settings are those of the cluster file.
 	Settings func() *watch.Settings
 	// Worker reads the worker's state in the goroutine that owns it. It fails only when the daemon ends.
@@ -32,6 +34,8 @@ type Config struct {
 	// Preview says what the cluster would do with a CIB now.
 	Preview func(doc *cibxml.Element) Verdict
 	// View is the one in force, nil before the first.
+	//
+	// Deprecated: the supervisor asks Preview which nodes are available.
 	View func() *api.View
 	// Hang describes the moment at which something was found not to answer.
 	Hang func(reason string, processes []api.HungProcess) *api.Hang
@@ -51,7 +55,11 @@ type Verdict struct {
 	// Managed tells whether the cluster acts on a resource that is active on a node.
 	Managed func(resource, node string) bool
 	// Banned tells whether constraints keep a resource away from a node.
+	//
+	// Deprecated: the supervisor uses Instances.
 	Banned func(resource, node string) bool
+	// Instances counts the instances of a resource that will be active, and how many of them will be promoted.
+	Instances func(resource string) (active, promoted int)
 }
 
 // Supervisor watches while Run runs.
@@ -105,6 +113,9 @@ func (s *Supervisor) resources(ctx context.Context) (out []processes.Resource, e
 				continue
 			}
 			p := processes.Resource{ID: r.ID, Class: r.Class, Type: r.Type, PIDFile: settings.Of(r.ID).PIDFile}
+			if p.PIDFile == "" { // the administrator's setting overrides the agent's report
+				p.ReportDir = s.cfg.ReportDir
+			}
 			params := w.Parameters(r.ID)
 			for _, name := range []string{"pidfile", "pid_file", "pid"} {
 				if v := params[name]; p.PIDFile == "" && strings.HasPrefix(v, "/") {

@@ -79,7 +79,7 @@ type Process struct {
 	Start uint64
 }
 
-// Input is what happens: Hung, Recovered or Configured.
+// Input is what happens: Hung, Recovered, Failures or Configured.
 type Input interface{ input() }
 
 type (
@@ -94,12 +94,20 @@ type (
 	}
 	// Recovered says that none of the resource's processes hangs any more.
 	Recovered struct{ Resource string }
+	// Failures is the fail count of a resource's monitors on this node, and the time of the last failure. The restart
+	// budget follows it, so that a cleanup resets the budget and a restart of crmd does not.
+	Failures struct {
+		Resource string
+		Count    int
+		Last     time.Time
+	}
 	// Configured changes the settings.
 	Configured struct{ Settings Settings }
 )
 
 func (Hung) input()       {}
 func (Recovered) input()  {}
+func (Failures) input()   {}
 func (Configured) input() {}
 
 // Output is what is to be done.
@@ -134,6 +142,7 @@ type hang struct {
 type Machine struct {
 	settings Settings
 	hangs    map[string]*hang
+	started  time.Time // of the first step
 }
 
 // New makes a machine.
@@ -141,7 +150,12 @@ func New(s Settings) *Machine { return &Machine{settings: s, hangs: make(map[str
 
 // Step takes an input and returns what is to be done, in order.
 func (m *Machine) Step(now time.Time, in Input) []Output {
+	if m.started.IsZero() {
+		m.started = now
+	}
 	switch in := in.(type) {
+	case Failures:
+		m.alignRestarts(in)
 	case Configured:
 		m.settings = in.Settings
 	case Recovered:
@@ -154,13 +168,28 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 	return nil
 }
 
-func (m *Machine) hung(now time.Time, in Hung) []Output {
-	c := m.settings.Of(in.Resource)
-	h := m.hangs[in.Resource]
-	if h == nil {
-		h = &hang{}
-		m.hangs[in.Resource] = h
+func (m *Machine) hangOf(rsc string) *hang {
+	if m.hangs[rsc] == nil {
+		m.hangs[rsc] = &hang{}
 	}
+	return m.hangs[rsc]
+}
+
+// alignRestarts forgets the restarts whose failures were cleaned up. Failures from before this machine started count
+// as restarts, because their cause is unknown.
+func (m *Machine) alignRestarts(in Failures) {
+	h := m.hangOf(in.Resource)
+	if !h.acted.IsZero() {
+		return // the fail count may not include the present hang yet
+	}
+	h.restarts = h.restarts[max(0, len(h.restarts)-max(0, in.Count)):]
+	if len(h.restarts) == 0 && in.Count > 0 && in.Last.Before(m.started) {
+		h.restarts = slices.Repeat([]time.Time{in.Last}, min(in.Count, m.settings.Of(in.Resource).Restarts))
+	}
+}
+
+func (m *Machine) hung(now time.Time, in Hung) []Output {
+	c, h := m.settings.Of(in.Resource), m.hangOf(in.Resource)
 	if in.Spared || c.OnHang == Alarm || !h.acted.IsZero() && now.Sub(h.acted) < again {
 		return nil
 	}

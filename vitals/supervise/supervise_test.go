@@ -131,3 +131,28 @@ func TestBudget_ShowsWhatLimitsEachStage(t *testing.T) {
 		})
 	}
 }
+
+func TestFailures_AlignTheRestartBudget(t *testing.T) {
+	c := Default()
+	c.OnHang, c.Kill = Restart, false
+	hung, begin := Hung{Resource: "db", Elsewhere: true}, time.Unix(1_700_000_000, 0)
+	for name, x := range map[string]struct {
+		steps []Input
+		want  string
+	}{
+		"second hang":           {[]Input{hung, Recovered{"db"}, Failures{"db", 1, begin}}, "leave"},
+		"after a cleanup":       {[]Input{hung, Recovered{"db"}, Failures{Resource: "db"}}, "restart"},
+		"count not updated yet": {[]Input{hung, Failures{Resource: "db"}, Recovered{"db"}}, "leave"},
+		"after a crash":         {[]Input{Failures{"db", 1, begin.Add(time.Second)}}, "restart"},
+		"crmd restarted":        {[]Input{Failures{"db", 1, begin.Add(-time.Minute)}}, "leave"},
+		"older than pause":      {[]Input{Failures{"db", 1, begin.Add(-2 * c.Pause)}}, "restart"},
+	} {
+		m := New(Settings{All: c})
+		for _, in := range x.steps {
+			run(m, 0, in)
+		}
+		if got := run(m, time.Minute, hung); got != x.want {
+			t.Errorf("%s: %q, want %q", name, got, x.want)
+		}
+	}
+}

@@ -1,7 +1,7 @@
 // Package processes finds the processes that a node's resources consist of.
 //
-// A process belongs to a resource when the resource's pid file names it, when it runs in the cgroup of the
-// resource's systemd unit, or when it has the environment of the resource's agent, which a daemon keeps. Programs that
+// A process belongs to a resource when its agent reports it or the resource's pid file names it, when it runs in the
+// cgroup of the resource's systemd unit, or when it has the environment of the resource's agent, which a daemon keeps. Programs that
 // an agent runs at the moment do not count: they are descendants of this process.
 package processes
 
@@ -25,6 +25,8 @@ type Resource struct {
 	ID, Class, Type string
 	// PIDFile is where its main process is named, "" when that is not known.
 	PIDFile string
+	// ReportDir is where its agent may report the service's root process. A report takes precedence over PIDFile.
+	ReportDir string
 }
 
 // Process is a process of a resource. Main is the one that the resource stands and falls with: that of its pid
@@ -35,6 +37,8 @@ type Process struct {
 	Start    uint64
 	Comm     string
 	Main     bool
+	// ChecksDisk means that the resource's agent detects a hung disk itself.
+	ChecksDisk bool
 }
 
 const (
@@ -165,6 +169,9 @@ func (f *Finder) ours(pid int) bool {
 
 // of are the processes of a resource, the main one first.
 func (f *Finder) of(r Resource) []Process {
+	if reported := f.reported(r); len(reported) > 0 {
+		return reported
+	}
 	main := f.pidIn(r.PIDFile)
 	var out []Process
 	for pid, o := range f.known {
@@ -186,14 +193,11 @@ func (f *Finder) of(r Resource) []Process {
 	return out[:min(len(out), most)]
 }
 
-// shells run a service as their only child and do nothing but wait for it.
-var shells = []string{"sh", "dash", "bash", "ash", "ksh", "zsh"}
-
 // behindShells is which of these processes does the work of the first.
 func (f *Finder) behindShells(list []Process) int {
 	at := 0
 	for range list {
-		if !slices.Contains(shells, list[at].Comm) {
+		if !proc.IsWrapper(f.known[list[at].PID].Process) {
 			return at
 		}
 		child, children := 0, 0

@@ -72,6 +72,23 @@ func TestLook_FindsByEnvironmentAndPidFile(t *testing.T) {
 	}
 }
 
+// PostgreSQL runs with a cleared environment and has no pidfile parameter, so it was not supervised at all.
+func TestLook_FindsTheReportedService(t *testing.T) {
+	p, err := proc.Read(daemon(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	resources := []Resource{{ID: db, Class: "ocf", ReportDir: t.TempDir()}}
+	for start, want := range map[uint64]string{p.Start: fmt.Sprintf("db:%d:true ", p.PID), p.Start - 1: ""} {
+		if err := proc.WriteService(resources[0].ReportDir, db, proc.Service{PID: p.PID, Start: start}); err != nil {
+			t.Fatal(err)
+		}
+		if got := text(New().look(resources)); got != want {
+			t.Errorf("start time %d of %d: found %q, want %q", start, p.Start, got, want)
+		}
+	}
+}
+
 // A service that an agent had started as `sh -c COMMAND` hung, and the shell that waited for it was taken for the service.
 func TestOf_BehindAShellIsTheServiceThatItRuns(t *testing.T) {
 	const shell, service, worker = 1 << 23, 1<<23 + 1, 1<<23 + 2 // above every real pid
