@@ -65,17 +65,18 @@ func (g *cgroupReader) read(time.Time) filler {
 		return nil
 	}
 	root, names := g.dir(m), cgroupFiles[m.V1]
-	best := api.MemoryVitals{Available: proctext.Unlimited}
+	var limits []cgroupLimit
 	kills := make(map[string]int64)
 	var oom []api.CgroupOOM
 	for p := path.Clean(m.Path); ; p = path.Dir(p) {
 		dir := filepath.Join(root, p)
 		if limit := proctext.Limit(g.file(dir, names.limit)); limit < proctext.Unlimited {
 			used := proctext.Bytes(g.file(dir, names.usage))
-			left := (limit - used + g.reclaimable(dir, m.V1)) >> 10
-			if left = min(max(left, 0), limit>>10); left < best.Available {
-				best = api.MemoryVitals{Limit: p, Total: limit >> 10, Available: left}
+			l := cgroupLimit{path: p, total: limit >> 10, left: (limit - used + g.reclaimable(dir, m.V1)) >> 10}
+			if m.V1 {
+				l.kmem = proctext.Bytes(g.file(dir, "memory.kmem.usage_in_bytes")) >> 10
 			}
+			limits = append(limits, l)
 		}
 		if b := g.file(dir, names.events); b != nil && p != "/" {
 			kills[p] = proctext.Value(b, names.key)
@@ -90,14 +91,28 @@ func (g *cgroupReader) read(time.Time) filler {
 	g.kills = kills
 	return func(v *api.Vitals, fresh bool) {
 		// A limit above what the machine has left is not what runs out first.
-		if best.Limit != "" && best.Available < v.Memory.Available {
-			v.Memory.Limit, v.Memory.Total, v.Memory.Available = best.Limit, best.Total, best.Available
+		for _, l := range limits {
+			if left := l.available(v.Memory.SReclaimable); left < v.Memory.Available {
+				v.Memory.Limit, v.Memory.Total, v.Memory.Available = l.path, l.total, left
+			}
 		}
 		if fresh {
 			v.Cgroups.OOMKills = innermost(oom)
 		}
 		v.Kernel = concerning(v.Kernel, v.Memory.Limit)
 	}
+}
+
+// cgroupLimit is a memory limit and what is left of it, in KiB. kmem is the kernel memory of a version 1 cgroup.
+type cgroupLimit struct {
+	path              string
+	total, left, kmem int64
+}
+
+// available adds the dentry and inode caches. Version 1 does not split kernel memory into reclaimable and other, so
+// the host's reclaimable slab is the bound. memory.kmem-leak watches the unreclaimable part.
+func (l cgroupLimit) available(hostReclaimable int64) int64 {
+	return min(max(l.left+min(l.kmem, hostReclaimable), 0), l.total)
 }
 
 // reclaimable are the bytes of a cgroup that the kernel can take back without hurting anybody: its file cache

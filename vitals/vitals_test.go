@@ -137,6 +137,24 @@ func TestSampler_RecordedInputs(t *testing.T) {
 	}
 }
 
+// A find filled the dentry cache of a version 1 cgroup, and raised a critical alarm.
+func TestSampler_ReclaimableSlabIsAvailable(t *testing.T) {
+	const cgroup = "sys/fs/cgroup/memory/n1/memory."
+	for slab, want := range map[string]int64{"900000": 101 << 10, "10240": 11 << 10} {
+		dir := tree(t, map[string]string{"proc/self/cgroup": "4:memory:/n1\n", "kmsg": "",
+			"proc/meminfo":            "MemTotal: 16777216 kB\nMemAvailable: 8388608 kB\nSReclaimable: " + slab + " kB\n",
+			cgroup + "limit_in_bytes": "157286400\n", cgroup + "usage_in_bytes": "156237824\n",
+			cgroup + "kmem.usage_in_bytes": "104857600\n"})
+		s, err := New(Config{Proc: dir + "/proc", Sys: dir + "/sys", Kmsg: dir + "/kmsg", Report: func(*api.Vitals) {}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m := s.Once(time.Now()).Memory; m.Available != want || m.Limit != "/n1" {
+			t.Errorf("SReclaimable %s kB: %d KiB available in %q, want %d", slab, m.Available, m.Limit, want)
+		}
+	}
+}
+
 func TestSampler_PressureFilesThatCannotBeReadTellNothing(t *testing.T) {
 	// A directory opens and cannot be read, like these files where the kernel has them and psi=1 is missing.
 	dir := tree(t, map[string]string{"pressure/cpu/x": "", "pressure/memory/x": "", "pressure/io/x": "", "loadavg": "9.0 9.0 9.0 1/2 3\n"})
