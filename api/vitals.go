@@ -24,11 +24,27 @@ type Vitals struct {
 	Timeouts []TimeoutProblem `json:"timeouts,omitempty"`
 	// Shortage is what crmd has lacked lately for running agents, "" for nothing.
 	Shortage string `json:"shortage,omitempty"`
+	// Crashes are the daemons that were restarted after a crash since the boot.
+	Crashes []DaemonCrashes `json:"crashes,omitempty" older:"omit"`
+	// Degraded are the resources whose monitor reports that they run in a degraded state.
+	Degraded []DegradedResource `json:"degraded,omitempty" older:"omit"`
 	// Certificates are those by which the nodes know each other.
 	Certificates []CertificateVitals `json:"certificates,omitempty"`
 	// Late is by how many ms the sampler itself came late: how long a normal process waits for a CPU.
 	Late  int64         `json:"late"`
 	Stale []StaleSource `json:"stale,omitempty"`
+}
+
+// DaemonCrashes says when a daemon was restarted after a crash: Unix ms, oldest first.
+type DaemonCrashes struct {
+	Daemon string  `json:"daemon"`
+	At     []int64 `json:"at"`
+}
+
+// DegradedResource is a resource whose monitor returns OCF_DEGRADED or OCF_DEGRADED_PROMOTED, with the agent's reason.
+type DegradedResource struct {
+	Resource string `json:"resource"`
+	Reason   string `json:"reason"`
 }
 
 // Host are facts of a node that last as long as its boot.

@@ -67,6 +67,7 @@ func (v vitalsRoutes) vitals(r *http.Request) (any, error) {
 		for _, x := range v.observer.Samples(time.Now().Add(-time.Duration(seconds) * time.Second).UnixMilli()) {
 			sample := *x
 			sample.Processes = rights.Keep(x.Processes, func(p api.ProcessVitals) bool { return sight.Sees(p.Resource) })
+			sample.Degraded = rights.Keep(x.Degraded, func(d api.DegradedResource) bool { return sight.Sees(d.Resource) })
 			out.Samples = append(out.Samples, sample)
 		}
 		return out, nil
@@ -133,6 +134,9 @@ func (v vitalsRoutes) throttle(r *http.Request) (any, error) {
 			n.Waiting = rights.Keep(n.Waiting, func(w api.ThrottleWaiter) bool { return sight.Operation(w.Action) })
 			if n.Node == v.dc.node {
 				n.Inputs = v.observer.Throttle().Inputs
+				continue
+			}
+			if r.URL.Query().Get("inputs") == "false" {
 				continue
 			}
 			all.Go(func() {

@@ -155,6 +155,7 @@ func (d *Daemon) open(file *config) (err error) {
 	v := d.cfg.Vitals
 	v.Heartbeat, v.Fencing, v.Processes = d.neighbours.Heartbeats, d.fencer.BrokenPaths, func() []vitals.Watch { return d.supervisor.Watches() }
 	v.Certificates, v.Shortage = d.certificates.vitals, d.exec.Shortage
+	v.RunDir, v.Degraded = dirs.Run, func() []api.DegradedResource { return d.supervisor.Degraded() }
 	d.observer, err = observer.New(observer.Config{Node: d.node, Vitals: v, Settings: observed(file, dirs.State("crmd"), d.control.machine.ThrottleOf(d.node)),
 		Alarm: d.host.alarmed, Mode: d.host.loaded, Used: d.host.used, Log: d.log})
 	return err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/crashlog"
 )
 
 // Config says what is measured. Empty paths are the real ones; functions that are nil measure nothing.
@@ -31,6 +32,10 @@ type Config struct {
 	Fencing   func(context.Context) []api.FencePath
 	// Shortage is what crmd has lacked lately for running agents. It is asked every period and must not wait.
 	Shortage func() error
+	// RunDir is where the daemons record their crashes; with "" none are read.
+	RunDir string
+	// Degraded lists the resources that run in a degraded state. It is asked every period and must not wait.
+	Degraded func() []api.DegradedResource
 	// Certificates are those that end. It is asked every period and must not wait.
 	Certificates func() []api.CertificateVitals
 	// Complete adds what the owner knows: peers, throttle, timeouts. It must not wait.
@@ -107,6 +112,9 @@ func New(cfg Config) (*Sampler, error) {
 	if cfg.Fencing != nil {
 		s.add("fencing", fencingEvery, s.readFencing)
 	}
+	if cfg.RunDir != "" {
+		s.add("crashes", crashesEvery, s.readCrashes)
+	}
 	s.Watch(cfg.Disks)
 	s.followDisks(func(*source) {})
 	return s, nil
@@ -117,6 +125,7 @@ const (
 	cgroupCountEvery = time.Minute
 	zoneEvery        = 30 * time.Second
 	fencingEvery     = 10 * time.Second
+	crashesEvery     = 3 * time.Second
 	callTimeout      = 900 * time.Millisecond
 )
 
@@ -238,6 +247,9 @@ func (s *Sampler) assemble(now time.Time) *api.Vitals {
 			v.Shortage = err.Error()
 		}
 	}
+	if s.cfg.Degraded != nil {
+		v.Degraded = s.cfg.Degraded()
+	}
 	if s.cfg.Certificates != nil {
 		v.Certificates = s.cfg.Certificates()
 	}
@@ -292,4 +304,12 @@ func (s *Sampler) readFencing(time.Time) filler {
 	defer cancel()
 	paths := s.cfg.Fencing(ctx)
 	return func(v *api.Vitals, _ bool) { v.Fencing = paths }
+}
+
+func (s *Sampler) readCrashes(time.Time) filler {
+	var list []api.DaemonCrashes
+	for _, d := range crashlog.Read(s.cfg.RunDir) {
+		list = append(list, api.DaemonCrashes{Daemon: d.Name, At: d.Crashes})
+	}
+	return func(v *api.Vitals, _ bool) { v.Crashes = list }
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
 	"github.com/holdfast-ha/holdfast/corosyncd"
+	"github.com/holdfast-ha/holdfast/internal/crashlog"
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
@@ -48,7 +49,7 @@ func run() int {
 		fmt.Fprintln(queue, err)
 		return exitConfig
 	}
-	if err := d.Run(ctx); err != nil {
+	if err := crashlog.Track(paths.FromEnv().Run, "corosyncd", log, func() error { return d.Run(ctx) }); err != nil {
 		log.Error("corosyncd ends", "err", err)
 		return 1
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
 	"github.com/holdfast-ha/holdfast/crmd"
 	"github.com/holdfast-ha/holdfast/internal/cores"
+	"github.com/holdfast-ha/holdfast/internal/crashlog"
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
@@ -42,7 +43,7 @@ func run(level string) (code int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	err = d.Run(ctx)
+	err = crashlog.Track(paths.FromEnv().Run, "crmd", log, func() error { return d.Run(ctx) })
 	select {
 	case <-d.Left():
 		return 0, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
 	"github.com/holdfast-ha/holdfast/fenced"
+	"github.com/holdfast-ha/holdfast/internal/crashlog"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/version"
@@ -49,5 +50,5 @@ func run(level, agents string) error {
 	if err != nil {
 		return err
 	}
-	return d.Run(ctx)
+	return crashlog.Track(cfg.Dirs.Run, "fenced", log, func() error { return d.Run(ctx) })
 }

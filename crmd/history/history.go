@@ -325,6 +325,18 @@ func (h *History) Promoted(rsc string) bool {
 	return false
 }
 
+// Degraded returns the exit reason of a resource's recurring monitor, if its last result was degraded.
+func (h *History) Degraded(rsc string) (reason string, ok bool) {
+	if e := h.resources[rsc]; e != nil {
+		for _, op := range e.recurring {
+			if op.Status == lrm.Done && op.RC != op.RC.Effective() {
+				return op.ExitReason, true
+			}
+		}
+	}
+	return "", false
+}
+
 // Active reports whether the last thing known of a resource is that it runs here, for the warning when a node
 // leaves with resources.
 func (h *History) Active(rsc string) bool {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
 // alarmed opens, renews or ends the record of an alarm of this node, and adds it to what it may explain. An
@@ -18,7 +19,8 @@ func (m *Machine) alarmed(now time.Time, a api.Alarm) {
 		return
 	}
 	r := m.find(func(r *record) bool {
-		return r.Kind == api.IncidentAlarm && len(r.Evidence) > 0 && r.Evidence[0].Alarm != nil && same(*r.Evidence[0].Alarm, a)
+		own := r.alarm()
+		return own != nil && (same(*own, a) || r.resumed && own.Name == a.Name && own.Subject == a.Subject)
 	})
 	if r == nil {
 		if a.Severity == api.Info {
@@ -31,7 +33,9 @@ func (m *Machine) alarmed(now time.Time, a api.Alarm) {
 		r = m.start(now, api.IncidentAlarm, a.Name, a.Summary)
 		r.Node, r.Started, r.Advice = a.Node, a.Raised, a.Advice
 	}
-	worse := r.Severity != a.Severity || len(r.Evidence) == 0
+	reworded := a.Name == degradedAlarm && r.alarm() != nil && !lrm.SameWording(r.alarm().Summary, a.Summary)
+	worse := r.Severity != a.Severity || len(r.Evidence) == 0 || reworded || r.resumed
+	r.resumed = false
 	r.Severity, r.Headline = a.Severity, a.Name+": "+a.Summary
 	e := api.IncidentEvidence{At: a.Updated, Node: a.Node, Text: a.Summary, Alarm: &a}
 	// The first entry is the alarm as it is now; those behind it are how it was when it was raised and when it
@@ -39,7 +43,7 @@ func (m *Machine) alarmed(now time.Time, a api.Alarm) {
 	if len(r.Evidence) == 0 {
 		r.Evidence = []api.IncidentEvidence{e}
 	}
-	if first := r.Evidence[0].Alarm; len(r.Evidence) == 1 || first.Severity != a.Severity {
+	if first := r.Evidence[0].Alarm; len(r.Evidence) == 1 || first.Severity != a.Severity || reworded {
 		m.evidence(now, r, api.IncidentEvidence{At: a.Updated, Node: a.Node, Text: a.Severity + ": " + a.Summary, Facts: a.Evidence})
 	}
 	r.Evidence[0] = e
@@ -52,6 +56,21 @@ func (m *Machine) alarmed(now time.Time, a api.Alarm) {
 	}
 	m.explain(now, a)
 }
+
+// alarm returns the alarm that a record is about, nil for a record of another kind.
+func (r *record) alarm() *api.Alarm {
+	if r.Kind != api.IncidentAlarm || len(r.Evidence) == 0 {
+		return nil
+	}
+	return r.Evidence[0].Alarm
+}
+
+const (
+	// degradedAlarm quotes an agent, so other words mean another state, such as read-only after a warning.
+	degradedAlarm = "resource.degraded"
+	// crashAlarm keeps its record over a restart of crmd. A crash loop would otherwise flood the archive.
+	crashAlarm = "daemon.crashed"
+)
 
 // renewal is how often the record of an alarm that lasts is written again.
 const renewal = time.Minute
@@ -168,6 +187,9 @@ func (m *Machine) stored(now time.Time, in api.Incident) {
 	in = clone(in) // the archive has it too, and may be writing it
 	r := &record{Incident: in, touched: now}
 	switch {
+	case in.Owner == m.node && r.alarm() != nil && r.alarm().Name == crashAlarm:
+		r.resumed = true
+		m.open = append(m.open, r)
 	case in.Owner == m.node && !r.recovers():
 		m.open = append(m.open, r)
 		m.note(now, r, "crmd on "+m.node+" has restarted")

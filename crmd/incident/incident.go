@@ -60,6 +60,8 @@ type record struct {
 	api.Incident
 	touched time.Time
 	changed bool
+	// resumed marks an alarm's record from before a restart of crmd. It ends unless the alarm is raised again.
+	resumed bool
 	// down are the changes of the last plan that leave a resource without a node.
 	down []Change
 	// remains is the resource whose stop failed here, until it stops.
@@ -138,7 +140,7 @@ func (m *Machine) Deadline() time.Time {
 
 // endsByItself: it is over when nothing has come for a while.
 func (r *record) endsByItself() bool {
-	return r.Kind == api.IncidentMonitor || r.Kind == api.IncidentQuorum
+	return r.Kind == api.IncidentMonitor || r.Kind == api.IncidentQuorum || r.resumed
 }
 
 // tend ends what is over because nothing more came, and forgets nodes that do not come back.

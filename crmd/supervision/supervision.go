@@ -67,10 +67,11 @@ type Supervisor struct {
 	cfg    Config
 	finder *processes.Finder
 
-	mu      sync.Mutex
-	machine *supervise.Machine
-	active  []processes.Resource
-	probes  map[string]*probe // by resource
+	mu       sync.Mutex
+	machine  *supervise.Machine
+	active   []processes.Resource
+	degraded []api.DegradedResource
+	probes   map[string]*probe // by resource
 }
 
 // New makes a supervisor.
@@ -89,13 +90,13 @@ func (s *Supervisor) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		active, err := s.resources(ctx)
+		active, degraded, err := s.resources(ctx)
 		if err != nil {
 			return
 		}
 		s.finder.Watch(active)
 		s.mu.Lock()
-		s.active = active
+		s.active, s.degraded = active, degraded
 		s.mu.Unlock()
 		s.tendProbes(ctx, active)
 		if v := s.cfg.Last(); v != nil {
@@ -104,10 +105,20 @@ func (s *Supervisor) Run(ctx context.Context) {
 	}
 }
 
-// resources are those that are active here.
-func (s *Supervisor) resources(ctx context.Context) (out []processes.Resource, err error) {
+// Degraded lists the resources that run here in a degraded state, as of the last sample. It does not wait.
+func (s *Supervisor) Degraded() []api.DegradedResource {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.degraded
+}
+
+// resources are those that are active here, and those of them that are degraded.
+func (s *Supervisor) resources(ctx context.Context) ([]processes.Resource, []api.DegradedResource, error) {
+	var out []processes.Resource
+	var degraded []api.DegradedResource
 	settings := s.cfg.Settings().Supervise
-	err = s.cfg.Worker(ctx, func(w *worker.Worker) {
+	err := s.cfg.Worker(ctx, func(w *worker.Worker) {
+		degraded = w.Degraded()
 		for _, r := range w.Running() {
 			if r.Class == "stonith" {
 				continue
@@ -125,7 +136,10 @@ func (s *Supervisor) resources(ctx context.Context) (out []processes.Resource, e
 			out = append(out, p)
 		}
 	})
-	return out, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return out, degraded, nil
 }
 
 // Watches are the processes to sample. It does not wait.

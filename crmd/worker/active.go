@@ -3,6 +3,7 @@ package worker
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/history"
 )
 
@@ -15,6 +16,16 @@ func (w *Worker) Running() []history.Resource {
 		}
 	}
 	return out
+}
+
+// Degraded lists the resources whose recurring monitor reports that they run in a degraded state.
+func (w *Worker) Degraded() (list []api.DegradedResource) {
+	for _, rsc := range w.hist.Known() {
+		if reason, ok := w.hist.Degraded(rsc); ok {
+			list = append(list, api.DegradedResource{Resource: rsc, Reason: reason})
+		}
+	}
+	return list
 }
 
 // Parameters are the parameters with which the resource runs here.

@@ -74,7 +74,7 @@ func Names() []string {
 var rules = []Rule{
 	memoryExhaustion, zoneAccounting, kmemLeak, cgroupOOM, oomKill, swapOff, cpuOverload, cpuSteal, ioStall, diskDamaged,
 	diskNearlyFull, heartbeatStall, heartbeatNetwork, linkFlap, processHung, clockJump, throttleHigh, fencePathBroken,
-	configTimeouts, certificateEnding, fenceIneffective, agentShortage,
+	configTimeouts, certificateEnding, fenceIneffective, agentShortage, daemonCrashed, resourceDegraded,
 }
 
 // look is what a rule sees.

@@ -144,6 +144,12 @@ func TestDetect_OneSubjectEach(t *testing.T) {
 			v.Fencing = []api.FencePath{{ID: "ipmi-n2", Error: "n2 kept running", Survived: true}}
 		}, []string{"0 +fence.ineffective critical ipmi-n2"}},
 		{"a full /run", 1, func(_ int, v *api.Vitals) { v.Shortage = "no space left on device" }, []string{"0 +agents.shortage warning"}},
+		{"a crash loop", 1, func(_ int, v *api.Vitals) {
+			v.Crashes = []api.DaemonCrashes{{Daemon: "fenced", At: []int64{v.At - 1000, v.At}}}
+		}, []string{"0 +daemon.crashed warning fenced"}},
+		{"a read-only database", 1, func(_ int, v *api.Vitals) {
+			v.Degraded = []api.DegradedResource{{Resource: "db", Reason: "read-only"}}
+		}, []string{"0 +resource.degraded warning db"}},
 		{"timeouts", 1, func(_ int, v *api.Vitals) { v.Timeouts = []api.TimeoutProblem{{Setting: "stonith-timeout", Text: "x"}} }, []string{"0 +config.timeouts warning stonith-timeout"}},
 		{"certificates that nobody renews", 301, func(_ int, v *api.Vitals) {
 			day := (24 * time.Hour).Milliseconds()

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -73,6 +74,23 @@ func lookProcess(l *look, p *api.ProcessVitals) Finding {
 	}
 	f.Evidence = append(f.Evidence, fact("load", num(l.now.CPU.Load[0]), ""), fact("available memory", kib(l.now.Memory.Available), ""), fact("io pressure, full", l.psi(l.now.Pressure.IO.Full10), ""))
 	return f
+}
+
+var resourceDegraded = Rule{
+	Name:  "resource.degraded",
+	Title: "a resource runs, but its agent reports a problem",
+	Doc: "A recurring monitor returns OCF_DEGRADED or OCF_DEGRADED_PROMOTED, for example for a database that a full disk " +
+		"has made read-only. The cluster does not recover the resource, because a restart would not help.",
+	Advice: []string{"Fix the cause that the agent names. The alarm clears with the next healthy monitor."},
+	look: func(l *look) []Finding {
+		var out []Finding
+		for _, d := range l.now.Degraded {
+			reason := cmp.Or(d.Reason, "its agent gives no reason")
+			out = append(out, Finding{Subject: d.Resource, Level: Warning, Summary: d.Resource + " is degraded: " + reason,
+				Evidence: []api.Evidence{fact("exit reason", reason, "")}})
+		}
+		return out
+	},
 }
 
 var fencePathBroken = Rule{

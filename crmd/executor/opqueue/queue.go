@@ -111,9 +111,12 @@ type operation struct {
 	ran       bool
 	last      Outcome
 	changedAt int64
-	cancelled bool // it is being killed
-	deleted   bool // its resource was unregistered while it ran
-	again     bool // run it again at once, because the present run has outdated parameters
+	// reason is the exit reason that was reported last, at reportedAt.
+	reason     string
+	reportedAt time.Time
+	cancelled  bool // it is being killed
+	deleted    bool // its resource was unregistered while it ran
+	again      bool // run it again at once, because the present run has outdated parameters
 }
 
 // Step takes one input and returns what has to be done, in order.

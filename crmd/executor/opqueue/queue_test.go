@@ -115,6 +115,28 @@ func TestQueue_RecurringReportsFirstAndChanges(t *testing.T) {
 		"2050 report 1 a_monitor_500 complete rc 0 changed", "2550 begin a_monitor_500")
 }
 
+// The status kept a warning about a disk after the database had become read-only.
+func TestQueue_DegradedReportsNewReasons(t *testing.T) {
+	s := newScript(t)
+	s.step(Submit{op("a", "monitor", 20000)})
+	for i, c := range []struct {
+		rc       lrm.RC
+		reason   string
+		reported bool
+	}{
+		{lrm.RCDegraded, "72 % full", true}, {lrm.RCDegraded, "read-only at 88 %", true},
+		{lrm.RCDegraded, "read-only at 89 %", false}, {lrm.RCDegraded, "read-only at 89 %", true},
+		{lrm.RCError, "broken", true}, {lrm.RCError, "still broken", false},
+	} {
+		s.log = nil
+		s.step(Finished{Run: s.runs["a_monitor_20000"], Outcome: Outcome{RC: c.rc, ExitReason: c.reason}})
+		if got := len(s.log) > 0; got != c.reported {
+			t.Errorf("result %d, %q: reported %v", i, c.reason, got)
+		}
+		s.wake()
+	}
+}
+
 func TestQueue_RecurringKeepsTheTimeOfItsLastChange(t *testing.T) {
 	s := newScript(t)
 	var got []string

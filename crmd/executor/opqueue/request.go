@@ -133,13 +133,14 @@ func (q *Queue) conclude(now time.Time, r *resource, o *operation, out Outcome) 
 		r.queue = append(r.queue, o)
 		return
 	}
-	changed := o.last.Status != out.Status || o.last.RC != out.RC
+	changed := o.last.Status != out.Status || o.last.RC != out.RC || o.hasNewReason(now, out)
 	if o.changedAt == 0 || changed {
 		o.changedAt = o.began.Unix()
 	}
 	if first := !o.reported; first || changed || !o.op.Recurring() {
 		res := q.result(o, out)
 		res.First, res.Changed = first, changed && !first
+		o.reason, o.reportedAt = out.ExitReason, now
 		q.emit(Report{res})
 	}
 	if !o.op.Recurring() {
@@ -153,6 +154,19 @@ func (q *Queue) conclude(now time.Time, r *resource, o *operation, out Outcome) 
 	o.reported, o.last = true, out
 	o.notBefore = now.Add(wait)
 	r.waiting = append(r.waiting, o)
+}
+
+// reasonRefresh is how often a degraded result is reported again when only the numbers in its reason have changed.
+// Each report runs the scheduler and the alert agents.
+const reasonRefresh = 30 * time.Second
+
+// hasNewReason reports whether a degraded result says something new. No recovery follows such a result, so its reason
+// would otherwise stay in the status after it has become untrue.
+func (o *operation) hasNewReason(now time.Time, out Outcome) bool {
+	if out.RC == out.RC.Effective() || out.ExitReason == o.reason {
+		return false
+	}
+	return !lrm.SameWording(out.ExitReason, o.reason) || now.Sub(o.reportedAt) >= reasonRefresh
 }
 
 func (q *Queue) result(o *operation, out Outcome) Result {
