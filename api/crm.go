@@ -10,7 +10,7 @@ const (
 	PathFail      = "/v1/fail"      // POST FailRequest: pretend that a resource failed
 	PathRemove    = "/v1/nodes"     // DELETE ?name=: forget a node
 	PathShutdown  = "/v1/shutdown"  // POST ShutdownRequest: stop this node's resources and leave
-	PathThrottle  = "/v1/throttle"  // GET -> ThrottleStatus
+	PathThrottle  = "/v1/throttle"  // GET [?inputs=false] -> ThrottleStatus
 	PathNotes     = "/v1/notes"     // GET ?subject= -> []Note of the last scheduler runs
 	PathTokens    = "/v1/tokens"    // POST TokenRequest -> Token; GET -> []Token; DELETE ?id=
 	PathFile      = "/v1/file"      // GET -> ClusterFile; PUT ClusterFile: replace the cluster file everywhere
@@ -173,8 +173,10 @@ type ThrottleStatus struct {
 
 // ThrottleNode is one node's throttle.
 type ThrottleNode struct {
-	Node    string `json:"node"`
-	Mode    string `json:"mode"` // negligible, low, medium, high, extreme
+	Node string `json:"node"`
+	Mode string `json:"mode"` // negligible, low, medium, high, extreme
+	// Setting is what the cluster file says of the mode: auto, off, or a fixed mode.
+	Setting string `json:"setting,omitempty" older:"omit"`
 	Limit   int    `json:"limit"`
 	Running int    `json:"running"`
 	// Maximum is the limit without load.
@@ -197,6 +199,11 @@ type ThrottleWaiter struct {
 	Since  int64  `json:"since"`
 	// For is how long it has waited, in ms.
 	For int64 `json:"for"`
+	// Resource and Task are those of the action; Resource is "" for a cluster action.
+	Resource string `json:"resource,omitempty" older:"omit"`
+	Task     string `json:"task,omitempty" older:"omit"`
+	// Reason says which limit holds it back.
+	Reason string `json:"reason,omitempty" older:"omit"`
 }
 
 // TimelineEvent is a step of a failover as the cluster saw it, for `hcs explain` and the demo.

@@ -23,7 +23,10 @@ func readThrottle(f *clusterfile.File) (throttle.Config, map[string]throttle.Con
 	nodes := map[string]throttle.Config{}
 	for _, n := range f.Nodes {
 		if n.Rest.Has("throttle") {
-			nodes[n.Name] = throttleSection(n.Rest.Table("throttle"), all)
+			s := n.Rest.Table("throttle")
+			c := throttleSection(s, all)
+			c.OwnLoadThreshold, c.OwnActionLimit = s.Has("load_threshold"), s.Has("node_action_limit")
+			nodes[n.Name] = c
 		}
 	}
 	return all, nodes
@@ -31,6 +34,9 @@ func readThrottle(f *clusterfile.File) (throttle.Config, map[string]throttle.Con
 
 // throttleSection applies the settings of a section to a configuration.
 func throttleSection(s *clusterfile.Section, c throttle.Config) throttle.Config {
+	c.Mode = throttle.Setting(s.Word("mode", string(c.Mode), throttle.Settings()...))
+	// A file that tunes the cluster-wide limit wants it, also one from before there was a switch.
+	c.PerNode = !s.Bool("cluster_limit", !c.PerNode || s.Has("cluster_high") || s.Has("cluster_extreme"))
 	c.LoadThreshold = percentage(s, "load_threshold", c.LoadThreshold)
 	c.SingleCore = number(s, "single_core", c.SingleCore)
 	c.StoreLimit = number(s, "store_limit", c.StoreLimit)

@@ -160,10 +160,10 @@ func (m *Machine) ThrottleOf(node string) throttle.Config {
 	if !differs {
 		c = all
 	}
-	if c.NodeActionLimit == all.NodeActionLimit {
+	if !c.OwnActionLimit && c.NodeActionLimit == all.NodeActionLimit {
 		c.NodeActionLimit = m.optionInt("node-action-limit", c.NodeActionLimit)
 	}
-	if s := m.option("load-threshold"); s != "" && c.LoadThreshold == all.LoadThreshold {
+	if s := m.option("load-threshold"); s != "" && !c.OwnLoadThreshold && c.LoadThreshold == all.LoadThreshold {
 		if n, err := strconv.ParseFloat(trimPercent(s), 64); err == nil {
 			c.LoadThreshold = n / 100
 		}

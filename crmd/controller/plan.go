@@ -35,6 +35,8 @@ type planning struct {
 	later   string    // why a new plan is needed once the running transition has ended
 	recheck time.Time // when to plan although nothing has happened
 	load    map[string]int
+	// recovery says which resources go first where the throttle holds actions back.
+	recovery recovery
 	// changed are the resources for which something was reported since the last run began.
 	changed map[string]bool
 	// held is until when the running transition only probes; see probing. It is zero for any other transition.
@@ -185,6 +187,7 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	p.graph, p.source, p.aborted, p.yielded = in.Graph, in.Source, time.Time{}, nil
 	p.announced = make(map[string]announcement)
 	p.recheck = m.recheckAt(now, in.Graph.RecheckBy)
+	p.recovery = p.recovery.update(in.Graph, in.Changes)
 	unprobed := m.unprobed(in.Graph)
 	if len(unprobed) > 0 {
 		p.later = "Resources were probed"
@@ -204,6 +207,7 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	m.fencing.forgetCleared(in.Graph)
 	p.engine = transition.New(in.Graph, m.limits(), m.inFlight(), now)
 	p.engine.Refused(m.refused())
+	p.engine.Prioritize(p.recovery.includes)
 	m.adopt(now, p.engine.Adopted())
 	if p.reason != "" { // something has changed since the run began
 		p.engine.Leave(func(a *graph.Action) bool { return a.Resource != nil && p.changed[a.Resource.ID] })
@@ -262,12 +266,15 @@ func (m *Machine) tendEngine(now time.Time) {
 // limits are the limits that the throttle sets now.
 func (m *Machine) limits() transition.Limits {
 	c := m.ThrottleOf("")
-	l := transition.Limits{Node: make(map[string]int), Maximum: make(map[string]int), Exempt: c.Exempt}
+	l := transition.Limits{Node: make(map[string]int), Maximum: make(map[string]int), Exempt: c.Exempt,
+		Strict: make(map[string]bool)}
 	var nodes []throttle.Node
 	for name, x := range m.members {
-		n := throttle.Node{Mode: x.mode, Maximum: m.maximum(x)}
+		own := m.ThrottleOf(name)
+		n := throttle.Node{Mode: own.Mode.Apply(x.mode), Maximum: m.maximum(x)}
 		nodes = append(nodes, n)
-		l.Node[name], l.Maximum[name] = m.ThrottleOf(name).Jobs(n.Mode, n.Maximum), n.Maximum
+		l.Node[name], l.Maximum[name] = own.Jobs(n.Mode, n.Maximum), n.Maximum
+		l.Strict[name] = own.NodeActionLimit > 0
 	}
 	if m.plan.graph != nil {
 		l.Batch = m.plan.graph.BatchLimitN

@@ -1,11 +1,13 @@
 package controller
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
 )
 
 // Leads reports whether this node is the DC.
@@ -45,7 +47,9 @@ func (m *Machine) Throttle(now time.Time) api.ThrottleStatus {
 	out := api.ThrottleStatus{BatchLimit: limits.Total, Exempt: limits.Exempt}
 	for _, name := range slices.Sorted(maps.Keys(m.members)) {
 		x := m.members[name]
-		n := api.ThrottleNode{Node: name, Mode: x.mode.String(), Limit: limits.Node[name], Maximum: limits.Maximum[name], Inputs: []api.ThrottleInput{}}
+		setting := m.ThrottleOf(name).Mode
+		n := api.ThrottleNode{Node: name, Mode: setting.Apply(x.mode).String(), Setting: string(setting),
+			Limit: limits.Node[name], Maximum: limits.Maximum[name], Inputs: []api.ThrottleInput{}}
 		if e := m.plan.engine; e != nil {
 			for _, a := range e.Pending() {
 				if a.Node == name {
@@ -54,11 +58,32 @@ func (m *Machine) Throttle(now time.Time) api.ThrottleStatus {
 			}
 			for _, h := range e.Held() {
 				if h.Action.Node == name {
-					n.Waiting = append(n.Waiting, api.ThrottleWaiter{Action: h.Action.Key, Since: h.Since.UnixMilli(), For: now.Sub(h.Since).Milliseconds()})
+					n.Waiting = append(n.Waiting, describeWaiter(now, h, &n, &limits))
 				}
 			}
 		}
 		out.Nodes = append(out.Nodes, n)
 	}
 	return out
+}
+
+func describeWaiter(now time.Time, h transition.Held, n *api.ThrottleNode, l *transition.Limits) api.ThrottleWaiter {
+	w := api.ThrottleWaiter{Action: h.Action.Key, Task: transition.Class(h.Action), Since: h.Since.UnixMilli(),
+		For: now.Sub(h.Since).Milliseconds()}
+	if h.Action.Resource != nil {
+		w.Resource = h.Action.Resource.ID
+	}
+	switch h.Limit {
+	case transition.BatchLimit:
+		w.Reason = fmt.Sprintf("batch-limit is %d", l.Batch)
+	case transition.ClusterLimit:
+		w.Reason = fmt.Sprintf("a loaded node lowers the job limit of the whole cluster to %d (cluster_limit)", l.Total)
+	case transition.MigrationLimit:
+		w.Reason = "migration-limit is reached"
+	case transition.NodeMaximum:
+		w.Reason = fmt.Sprintf("the job limit of %s is %d", n.Node, n.Maximum)
+	case transition.NodeLimit:
+		w.Reason = fmt.Sprintf("%s is in mode %s, with a job limit of %d", n.Node, n.Mode, n.Limit)
+	}
+	return w
 }

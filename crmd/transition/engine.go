@@ -79,6 +79,8 @@ type synapse struct {
 	outdated bool // it must not start any more
 	deadline time.Time
 	held     time.Time // since when only a limit keeps it from starting; zero when that is not so
+	heldBy   Limit
+	recovers bool // it belongs to a recovery
 }
 
 // Engine runs one graph. One goroutine owns it.
@@ -261,13 +263,13 @@ func (e *Engine) fire(now time.Time) []Output {
 		}
 	}
 	slices.SortStableFunc(ready, func(a, b *synapse) int {
-		return cmp.Or(cmp.Compare(e.urgency(a.Action), e.urgency(b.Action)), cmp.Compare(b.Priority, a.Priority),
-			cmp.Compare(a.Action.ID, b.Action.ID))
+		return cmp.Or(cmp.Compare(e.rank(a), e.rank(b)), cmp.Compare(e.urgency(a.Action), e.urgency(b.Action)),
+			cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Action.ID, b.Action.ID))
 	})
 	var out []Output
-	busy := e.load()
+	busy := e.usage()
 	for _, s := range ready {
-		if !e.allowed(busy, s.Action) {
+		if s.heldBy = e.findLimit(busy, s); s.heldBy != "" {
 			if s.held.IsZero() {
 				s.held = now
 			}
@@ -278,7 +280,7 @@ func (e *Engine) fire(now time.Time) []Output {
 			run.Waited = now.Sub(s.held)
 		}
 		s.state, s.held, s.deadline = fired, time.Time{}, now.Add(e.timeout(s.Action))
-		busy.add(e, s.Action)
+		busy.add(e, s)
 		out = append(out, run)
 	}
 	return out

@@ -145,6 +145,36 @@ func TestStep_DemotionDoesNotWaitForLoadBecauseOfWhatComesBefore(t *testing.T) {
 	expect(t, "all is ready", e.Step(start, Done{3, true}), "run 4")
 }
 
+// A failover waited for a slow routine start that had taken the node's only job.
+func TestStep_RecoveryDoesNotWaitForRoutineWork(t *testing.T) {
+	one := map[string]int{"n1": 1}
+	for name, c := range map[string]struct {
+		limits Limits
+		want   string
+		held   Limit
+	}{
+		"loaded node":        {Limits{Node: one}, "run 3", NodeLimit},
+		"derived maximum":    {Limits{Maximum: one}, "run 3", NodeMaximum},
+		"cluster-wide limit": {Limits{Total: 1}, "run 3", ClusterLimit},
+		"node-action-limit":  {Limits{Maximum: one, Strict: map[string]bool{"n1": true}}, "", NodeMaximum},
+		"batch-limit":        {Limits{Batch: 1}, "", BatchLimit},
+	} {
+		g := build(t, "1 start n1", "2 start n1", "3 start n1", "4 start n1")
+		for i, id := range []string{"slow", "routine", "web", "web2"} {
+			g.Synapses[i].Action.Resource = &graph.Primitive{ID: id}
+		}
+		e := New(g, c.limits, []Work{WorkOf(g.Synapses[0].Action)}, start)
+		e.Prioritize(func(rsc string) bool { return strings.HasPrefix(rsc, "web") })
+		expect(t, name, e.Step(start, Wake{}), c.want)
+		if h := e.Held(); h[len(h)-1].Action.ID != 4 || h[len(h)-1].Limit != c.held {
+			t.Errorf("%s: held %+v", name, h)
+		}
+		if c.want == "" {
+			expect(t, name+", the next free job", e.Step(start, Done{1, true}), "run 3")
+		}
+	}
+}
+
 func TestStep_ProbesWaitForOtherWorkOnly(t *testing.T) {
 	lim := Limits{Total: 1, Node: map[string]int{"n1": 1, "n2": 1}, Maximum: map[string]int{"n1": 3, "n2": 3}}
 	e := New(build(t, "1 monitor n1", "2 monitor n1", "3 monitor n1", "4 monitor n1", "5 monitor n2"), lim, nil, start)

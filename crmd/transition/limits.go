@@ -21,7 +21,20 @@ type Limits struct {
 	Exempt  []string
 	Batch   int
 	Maximum map[string]int
+	// Strict names the nodes whose Maximum an administrator has set. There, recovery shares it with routine work.
+	Strict map[string]bool
 }
+
+// Limit names one of the limits.
+type Limit string
+
+const (
+	BatchLimit     Limit = "batch"
+	ClusterLimit   Limit = "cluster" // Limits.Total
+	MigrationLimit Limit = "migration"
+	NodeMaximum    Limit = "maximum"
+	NodeLimit      Limit = "load"
+)
 
 // Class is the name of an action's kind in Limits.Exempt. It is the action's task, but a monitor that runs only once is a
 // probe.
@@ -52,6 +65,51 @@ func (e *Engine) urgency(a *graph.Action) int {
 // Refused names the resources that could not be started before.
 func (e *Engine) Refused(resources map[string]bool) { e.refused = resources }
 
+// Prioritize names the resources that are being recovered. Their actions go before routine work, and only other
+// recovery counts against their limits, so that a slow routine start cannot delay a failover. Batch, and the Maximum of
+// a Strict node, still count every action.
+func (e *Engine) Prioritize(recovering func(resource string) bool) {
+	for _, s := range e.synapses {
+		a := s.Action
+		s.recovers = a.Task == graph.TaskFence ||
+			a.Resource != nil && recovering(a.Resource.ID) && Class(a) != "monitor" && !isMigration(a)
+	}
+}
+
+// isRecovery leaves out retries of a failed start, for the reason that urgency gives.
+func (e *Engine) isRecovery(s *synapse) bool {
+	a := s.Action
+	return s.recovers && (a.Task != "start" || !e.refused[a.Resource.ID])
+}
+
+// rank is 0 for what goes first.
+func (e *Engine) rank(s *synapse) int {
+	if e.isRecovery(s) {
+		return 0
+	}
+	return 1
+}
+
+// usage counts all actions in flight, and those that belong to a recovery.
+type usage struct{ all, recovery *load }
+
+func (e *Engine) usage() usage {
+	u := usage{newLoad(), newLoad()}
+	for _, s := range e.synapses {
+		if s.state == fired {
+			u.add(e, s)
+		}
+	}
+	return u
+}
+
+func (u usage) add(e *Engine, s *synapse) {
+	u.all.add(e, s.Action)
+	if e.isRecovery(s) {
+		u.recovery.add(e, s.Action)
+	}
+}
+
 // load counts the actions in flight, in the way in which the limits count them.
 type load struct {
 	total, all    int // all includes exempt actions
@@ -59,15 +117,7 @@ type load struct {
 	migrations    []*graph.Action
 }
 
-func (e *Engine) load() *load {
-	l := &load{onNode: make(map[string]int), allOn: make(map[string]int)}
-	for _, s := range e.synapses {
-		if s.state == fired {
-			l.add(e, s.Action)
-		}
-	}
-	return l
-}
+func newLoad() *load { return &load{onNode: make(map[string]int), allOn: make(map[string]int)} }
 
 func (l *load) add(e *Engine, a *graph.Action) {
 	l.all++
@@ -89,20 +139,27 @@ func (l *load) add(e *Engine, a *graph.Action) {
 	}
 }
 
-func (e *Engine) allowed(busy *load, a *graph.Action) bool {
-	maximum := e.limits.Maximum[host(a)]
-	switch {
-	case e.limits.Batch > 0 && busy.all >= e.limits.Batch:
-		return false
-	case ofDevice(a):
-		return true
-	case maximum > 0 && a.Task != graph.TaskFence && busy.allOn[host(a)] >= maximum:
-		return false
-	case slices.Contains(e.limits.Exempt, Class(a)):
-		return true
+// findLimit returns the limit that keeps an action from starting, "" if none does.
+func (e *Engine) findLimit(u usage, s *synapse) Limit {
+	a, busy := s.Action, u.all
+	if e.isRecovery(s) {
+		busy = u.recovery
 	}
-	if e.limits.Total > 0 && busy.total >= e.limits.Total {
-		return false
+	maximum, jobs := e.limits.Maximum[host(a)], busy.allOn[host(a)]
+	if e.limits.Strict[host(a)] {
+		jobs = u.all.allOn[host(a)]
+	}
+	switch {
+	case e.limits.Batch > 0 && u.all.all >= e.limits.Batch:
+		return BatchLimit
+	case ofDevice(a):
+		return ""
+	case maximum > 0 && a.Task != graph.TaskFence && jobs >= maximum:
+		return NodeMaximum
+	case slices.Contains(e.limits.Exempt, Class(a)):
+		return ""
+	case e.limits.Total > 0 && busy.total >= e.limits.Total:
+		return ClusterLimit
 	}
 	if isMigration(a) && e.graph.MigrationLimit > 0 {
 		n := 0
@@ -112,11 +169,13 @@ func (e *Engine) allowed(busy *load, a *graph.Action) bool {
 			}
 		}
 		if n >= e.graph.MigrationLimit {
-			return false
+			return MigrationLimit
 		}
 	}
-	limit, limited := e.limits.Node[host(a)]
-	return !limited || a.Task == graph.TaskFence || busy.onNode[host(a)] < limit
+	if limit, limited := e.limits.Node[host(a)]; limited && a.Task != graph.TaskFence && busy.onNode[host(a)] >= limit {
+		return NodeLimit
+	}
+	return ""
 }
 
 func ofDevice(a *graph.Action) bool { return a.Resource != nil && a.Resource.Class == "stonith" }
@@ -140,6 +199,7 @@ func shareNode(a, b *graph.Action) bool {
 type Held struct {
 	Action *graph.Action
 	Since  time.Time
+	Limit  Limit
 }
 
 // Held lists them, longest first.
@@ -147,7 +207,7 @@ func (e *Engine) Held() []Held {
 	var out []Held
 	for _, s := range e.synapses {
 		if s.state == waiting && !s.held.IsZero() {
-			out = append(out, Held{s.Action, s.held})
+			out = append(out, Held{s.Action, s.held, s.heldBy})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Held) int { return a.Since.Compare(b.Since) })

@@ -130,17 +130,33 @@ var sections = []section{
 		{"io_fence", "How disk reservations (fence_scsi, fence_mpath) are used for a node that has other fence devices too. off: the fencing levels decide. first: the node loses write access first, then its power; both must succeed. sufficient: the cluster goes on as soon as the node has no write access; the power follows. Default: off."},
 		{"sbd", "A table with the times watchdog, msgwait, loop and io of the shared disks. The other timeouts are checked against these where the disks cannot be read."},
 	}},
-	{"[throttle]", "How many actions a loaded node may run at once. The defaults are Pacemaker's numbers.", [][2]string{
-		{"load_threshold", "The load from which the throttle reacts, as a share of the cores, such as \"80%\". \"0%\" means that load is ignored."},
-		{"factors", "A table with the multiples of load_threshold from which the load counts as low, medium and high."},
-		{"single_core", "The number of cores that is assumed for a machine with one core."},
-		{"store_limit, store_limit_single, store_factors", "The share of a core that crmd may use, and its multiples for low, medium, high and extreme."},
-		{"shares", "A table with what each mode leaves of the job limit: a fraction, or a number of jobs (\"1 job\")."},
-		{"jobs_per_core, node_action_limit", "The job limit of an idle node: a number for each core, or a fixed number."},
-		{"cluster_high, cluster_extreme", "The share of nodes that may be busy at once while a node is in that mode."},
-		{"sample", "How often load is measured, such as \"30s\"."},
+	{"[throttle]", "How many actions a loaded node may run at once. hcs throttle shows and changes it.", [][2]string{
+		{"mode", "auto follows the inputs. off ignores them, so that only the job limit of an idle node applies. " +
+			"negligible, low, medium, high and extreme are fixed modes. Default: auto."},
+		{"load_threshold", "The load from which the throttle reacts, as a share of the cores. \"0%\" means that load is " +
+			"ignored. The cluster property load-threshold overrides it, except in a node's own table. Default: 80%."},
+		{"factors", "A table with the multiples of load_threshold from which the load counts as low, medium and high. " +
+			"Default: low = 1.2, medium = 1.6, high = 2."},
+		{"single_core", "The number of cores that is assumed for a machine with one core. Default: 0.6."},
+		{"store_limit, store_limit_single", "The share of a core that crmd may use, and the same on a machine with one " +
+			"core. A lower load_threshold replaces them. Default: 0.95 and 0.4."},
+		{"store_factors", "A table with the multiples of that share for each mode. " +
+			"Default: low = 0.8, medium = 0.9, high = 1, extreme = 1.5."},
+		{"shares", "A table with what each mode leaves of the job limit: a fraction, or a number of jobs. " +
+			"Default: negligible = 1, low = 0.5, medium = 0.25, high = \"1 job\", extreme = \"1 job\"."},
+		{"jobs_per_core", "The job limit of an idle node, for each core. Recovery may run as many actions again, " +
+			"so that it does not wait for routine work. Default: 2."},
+		{"node_action_limit", "A fixed job limit in place of jobs_per_core, for recovery and routine work together. " +
+			"The cluster property node-action-limit overrides it, except in a node's own table. Default: 0, not set."},
+		{"cluster_limit", "Whether a node in mode high or extreme also limits the whole cluster, as in Pacemaker. " +
+			"Default: false, or true if cluster_high or cluster_extreme is set."},
+		{"cluster_high, cluster_extreme", "That limit, as a share of the number of members. Default: 0.5 and 0.25."},
+		{"sample", "How often load and store are measured. Default: 30s."},
 		{"inputs", "What the throttle measures. load and store are Pacemaker's inputs, and the default. These react within seconds: cpu, memory, memory_full, io and io_full (pressure stall information over 10 s), queue (runnable tasks per core) and late (how many ms a process waits for a CPU)."},
-		{"thresholds", "A table for each input other than load and store, with the values from which it counts as low, medium, high and extreme; 0 means never. Example: cpu = { low = 50, medium = 70, high = 90 }."},
+		{"thresholds", "A table for each input other than load and store, with the values from which it counts as low, medium, high and extreme; 0 means never. " +
+			"Example: cpu = { low = 50, medium = 70, high = 90 }. Default, in that order: cpu 50, 70, 90, 0; " +
+			"memory 10, 20, 40, 70; memory_full 2, 5, 15, 40; io 40, 60, 80, 0; io_full 15, 30, 50, 80; " +
+			"queue 2, 4, 8, 0; late 100, 300, 1000, 5000."},
 		{"fast_sample", "How often the inputs other than load and store are measured. Default: 1s."},
 		{"fall", "How long the measurements must allow a lower mode before the node changes to it. Default: 0s, as in Pacemaker."},
 		{"exempt", "A list of the actions that do not wait because of load: fence, stop, demote, notify, cancel, monitor (recurring), probe, start, promote, ... Probes wait only while something else runs on their node. The job limit of an idle node and batch-limit apply to every action. Default: fence, stop, demote, notify, cancel, monitor."},

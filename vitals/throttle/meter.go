@@ -11,7 +11,8 @@ import (
 // owns it.
 type Meter struct {
 	cfg  Config
-	mode Mode
+	mode Mode // by the inputs
+	told Mode // in force at the last sample
 	// inputs are the last judgement of each selected input.
 	inputs []api.ThrottleInput
 	slow   time.Time // when load and store were sampled last
@@ -34,7 +35,7 @@ func (m *Meter) Configure(cfg Config) {
 }
 
 // Mode is the node's mode.
-func (m *Meter) Mode() Mode { return m.mode }
+func (m *Meter) Mode() Mode { return m.cfg.Mode.Apply(m.mode) }
 
 // Inputs are the selected inputs with their thresholds, as sampled last. One that does not count yet is left out.
 func (m *Meter) Inputs() []api.ThrottleInput {
@@ -78,11 +79,14 @@ func (m *Meter) Sample(now time.Time, s Sample, used time.Duration) bool {
 		}
 	}
 	m.inputs = all
-	return m.settle(now)
+	m.settle(now)
+	changed := m.Mode() != m.told
+	m.told = m.Mode()
+	return changed
 }
 
 // settle takes the worst mode of the inputs; a lower one only after it has held for as long as is configured.
-func (m *Meter) settle(now time.Time) bool {
+func (m *Meter) settle(now time.Time) {
 	worst := Negligible
 	for _, in := range m.inputs {
 		if !m.cold(in.Name) {
@@ -90,16 +94,14 @@ func (m *Meter) settle(now time.Time) bool {
 		}
 	}
 	if worst >= m.mode {
-		changed := worst > m.mode
 		m.mode, m.lower = worst, time.Time{}
-		return changed
+		return
 	}
 	if m.lower.IsZero() {
 		m.lower = now
 	}
 	if now.Sub(m.lower) < time.Duration(m.cfg.FallMs)*time.Millisecond {
-		return false
+		return
 	}
 	m.mode, m.lower = worst, time.Time{}
-	return true
 }

@@ -124,6 +124,7 @@ func TestJudge_EqualsPacemakersFormula(t *testing.T) {
 			store = float64(r.IntN(25)) / 100
 		}
 		cfg := Default()
+		cfg.PerNode = false
 		if r.IntN(4) == 0 {
 			cfg.LoadThreshold = float64(r.IntN(150)) / 100
 		}
@@ -169,6 +170,22 @@ func TestConfig_JudgesAsARealPacemakerDid(t *testing.T) {
 		cfg.LoadThreshold = x.percent / 100
 		if mode, inputs := cfg.Judge(Sample{Cores: 2, Load: x.load}); mode != x.mode {
 			t.Errorf("load-threshold %v%%, load %v: mode %s, Pacemaker took %s: %+v", x.percent, x.load, mode, x.mode, inputs)
+		}
+	}
+}
+
+func TestMeter_SettingOverridesTheInputs(t *testing.T) {
+	cfg := Default()
+	cfg.Inputs = []string{Queue}
+	m, now := NewMeter(cfg), time.Unix(1000, 0)
+	for _, c := range []struct {
+		setting Setting
+		want    Mode
+	}{{Auto, High}, {Off, Negligible}, {"medium", Medium}, {Auto, High}} {
+		cfg.Mode, now = c.setting, now.Add(time.Second)
+		m.Configure(cfg)
+		if changed := m.Sample(now, Sample{Cores: 2, Fast: map[string]float64{Queue: 9}}, 0); !changed || m.Mode() != c.want {
+			t.Errorf("%s: mode %s, changed %v", c.setting, m.Mode(), changed)
 		}
 	}
 }

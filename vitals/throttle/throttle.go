@@ -1,6 +1,7 @@
 // Package throttle decides how many jobs a node may run at once, from how loaded it is.
 //
-// The rule is Pacemaker's. Pacemaker's fixed numbers are fields of Config here, with the same values as defaults.
+// The rule is Pacemaker's, except that a node's load limits only that node by default. Pacemaker's fixed numbers are
+// fields of Config here, with the same values as defaults.
 package throttle
 
 import (
@@ -35,6 +36,30 @@ func ParseMode(s string) Mode {
 	return Low
 }
 
+// Setting says where a node's mode comes from: Auto, Off, or the name of a fixed mode. "" is Auto.
+type Setting string
+
+const (
+	// Auto derives the mode from the inputs.
+	Auto Setting = "auto"
+	// Off ignores the inputs. The job limit of an idle node still applies.
+	Off Setting = "off"
+)
+
+// Settings lists the valid values of a Setting.
+func Settings() []string { return append([]string{string(Auto), string(Off)}, modeNames[:]...) }
+
+// Apply returns the mode that is in force when the inputs say measured.
+func (s Setting) Apply(measured Mode) Mode {
+	switch s {
+	case "", Auto:
+		return measured
+	case Off:
+		return Negligible
+	}
+	return ParseMode(string(s))
+}
+
 // Share is what a mode leaves of the job maximum: Fraction of it, or exactly Jobs when that is not 0.
 type Share struct {
 	Fraction float64
@@ -51,6 +76,11 @@ func (s Share) of(maximum int) int {
 
 // Config is every number of the throttle.
 type Config struct {
+	Mode Setting
+	// PerNode makes a node's load limit only that node. Without it, ClusterHigh and ClusterExtreme apply too.
+	PerNode bool
+	// OwnLoadThreshold and OwnActionLimit mark values that are set for this one node, which no cluster property overrides.
+	OwnLoadThreshold, OwnActionLimit bool
 	// LoadThreshold is the share of a node's cores that load may use (load-threshold); 0 or less switches
 	// the load input off and leaves the configuration store's.
 	LoadThreshold float64
@@ -116,9 +146,10 @@ func SampleOf(h *api.Host, v *api.Vitals) Sample {
 		IOFull: v.Pressure.IO.Full10, Queue: float64(v.CPU.Running) / float64(cores), Late: float64(v.Late)}}
 }
 
-// Default is Pacemaker 2.1's throttle.
+// Default is Pacemaker 2.1's throttle without its cluster-wide limit.
 func Default() Config {
 	return Config{
+		Mode: Auto, PerNode: true,
 		LoadThreshold: 0.8, Factors: [3]float64{1.2, 1.6, 2.0}, SingleCore: 0.6,
 		StoreLimit: 0.95, StoreLimitSingle: 0.4, StoreFactors: [4]float64{0.8, 0.9, 1.0, 1.5},
 		Shares:      [5]Share{{Fraction: 1}, {Fraction: 0.5}, {Fraction: 0.25}, {Jobs: 1}, {Jobs: 1}},
@@ -254,8 +285,11 @@ type Node struct {
 }
 
 // Total is how many actions of a transition may be in flight at once: batchLimit, lowered while nodes are
-// highly loaded. 0 is no limit.
+// highly loaded unless PerNode is set. 0 is no limit.
 func (c Config) Total(batchLimit int, nodes []Node) int {
+	if c.PerNode {
+		return batchLimit
+	}
 	limit := batchLimit
 	lower := func(share float64) {
 		n := max(1, int(float64(len(nodes))*share))

@@ -74,7 +74,11 @@ func TestTotal_SmallestLimitCounts(t *testing.T) {
 		{0, nodes(Extreme, High, Low, Low), 1},
 		{0, nodes(High), 1},
 	}
+	c.PerNode = false
 	for _, k := range cases {
+		if got := Default().Total(k.batch, k.nodes); got != k.batch {
+			t.Errorf("batch %d nodes %v: the load of a node limits the cluster to %d by default", k.batch, k.nodes, got)
+		}
 		if got := c.Total(k.batch, k.nodes); got != k.want {
 			t.Errorf("batch %d nodes %v: got %d, want %d", k.batch, k.nodes, got, k.want)
 		}
