@@ -45,6 +45,14 @@ type Departed struct {
 	Reason string `json:"reason"`
 	// LastHeard is when the node last gave a sign of life, Unix ms on the observer's clock.
 	LastHeard int64 `json:"last_heard"`
+	// BrokenPath is set if gossip showed that the node was alive when it was lost.
+	BrokenPath BrokenPath `json:"broken_path,omitzero" older:"omit"`
+}
+
+// BrokenPath says that a node did not answer From, but answered an indirect probe through Via.
+type BrokenPath struct {
+	From string `json:"from"`
+	Via  string `json:"via"`
 }
 
 // Quorum is votequorum's verdict on a view.

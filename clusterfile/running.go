@@ -30,12 +30,6 @@ func (f *File) Restarts(now *File) []Restart {
 	if f.System.Nice != now.System.Nice {
 		list = append(list, Restart{"system.priority", "corosyncd asks for its priority when it starts; " + stopAndStart})
 	}
-	// hashicorp/raft cannot change the lease of a leader while it is running. A shorter token needs no restart. The only
-	// effect is that the cluster waits longer than necessary for the leader of the log, if it is silent and the heartbeats
-	// find no problem.
-	if f.Totem.Token > now.Totem.Token {
-		list = append(list, Restart{"totem.token", "heartbeats and fencing use it at once. Until crmd is restarted, a DC that is slow for twice the old token time is replaced; " + stopAndStart})
-	}
 	return append(list, f.Quorum.restarts(now.Quorum)...)
 }
 

@@ -25,7 +25,7 @@ const (
 var inForce = map[string]string{
 	"cluster.name": refused, "cluster.port": refused, "cluster.crmd_port": refused, "cluster.fenced_port": refused,
 
-	"totem.token": restart, "totem.token_coefficient": everyone, "totem.consensus": everyone, "totem.stall_grace": everyone,
+	"totem.token": everyone, "totem.token_coefficient": everyone, "totem.consensus": everyone, "totem.stall_grace": everyone,
 	"totem.token_retransmits_before_loss_const": corosyncd, "totem.join": corosyncd, "totem.token_warning": corosyncd, "totem.link_mode": corosyncd,
 	"totem.interface": corosyncd, "totem.interface.linknumber": corosyncd, "totem.interface.knet_link_priority": corosyncd,
 	"totem.interface.knet_ping_timeout": corosyncd, "totem.interface.knet_pong_count": corosyncd,

@@ -183,6 +183,7 @@ func (d *Daemon) open(nodes []engine.Node) (net.Listener, error) {
 		Self: d.self.Name, Cluster: file.Cluster.Name, Nodes: gossipNodes(nodes), Port: file.Cluster.Port,
 		Keys: gossipKeys(d.clusterKeys.ring), MTU: frame.MaxGossip, Sender: d.links, Links: d.linksTo, Streams: d.cfg.Network,
 		Meta: gossip.Meta{ID: d.self.ID, Version: version.Number, Format: frame.Version, Public: d.clusterKeys.identity.Public()}, Log: d.cfg.Log,
+		Token: file.Totem.Effective(), Reached: d.noteReached,
 	})
 	if err != nil {
 		d.links.Close()

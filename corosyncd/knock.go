@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/corosyncd/engine"
+	"github.com/holdfast-ha/holdfast/corosyncd/gossip"
 )
 
 // knock is a silent peer whose machine is asked whether corosyncd runs there.
@@ -31,6 +32,7 @@ func (d *Daemon) answerKnocks(ctx context.Context) {
 	for {
 		select {
 		case k := <-d.core.knocks:
+			d.gossip.Probe(k.peer)
 			if busy[k.peer] || len(busy) == maxKnocks {
 				continue
 			}
@@ -47,6 +49,11 @@ func (d *Daemon) answerKnocks(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// noteReached tells the engine that a node has answered an indirect probe.
+func (d *Daemon) noteReached(r gossip.Reach) {
+	_, _ = d.core.give(context.Background(), engine.Reached{ID: r.Target, From: r.From, Via: r.Via}) // fails at shutdown
 }
 
 // refuses reports whether a machine refuses connections to corosyncd's port on any link.

@@ -35,6 +35,7 @@ func (d *Daemon) reload(ctx context.Context) error {
 		return err
 	}
 	d.use(file)
+	d.gossip.SetToken(file.Totem.Effective())
 	if err := d.device.Use(ctx, d.deviceSettings(file)); err != nil {
 		return err
 	}

@@ -44,20 +44,21 @@ func (c *config) throttles() controller.ThrottleChanged {
 
 // clusterFile keeps this node's cluster file the one that the cluster agreed on.
 type clusterFile struct {
-	path     string
-	givenUp  string // where a file is kept that the cluster has given up
-	node     string
-	store    *store.Store
-	control  *control
-	corosync *ipc.Client
-	news     chan struct{} // capacity 1: there may be a new file
-	now      atomic.Pointer[config]
-	conf     string            // corosync.conf
-	others   *clusterfile.File // what conf is to say; only run uses it
-	behind   bool              // corosyncd has not read the file in force; only run uses it
-	untold   string            // why that could not be written
-	log      *slog.Logger
-	level    *slog.LevelVar // of log; nil does not follow the file
+	path      string
+	givenUp   string // where a file is kept that the cluster has given up
+	node      string
+	store     *store.Store
+	control   *control
+	corosync  *ipc.Client
+	news      chan struct{} // capacity 1: there may be a new file
+	now       atomic.Pointer[config]
+	conf      string            // corosync.conf
+	others    *clusterfile.File // what conf is to say; only run uses it
+	behind    bool              // corosyncd has not read the file in force; only run uses it
+	heartbeat time.Duration     // raft's, once the file has changed; only run uses it
+	untold    string            // why that could not be written
+	log       *slog.Logger
+	level     *slog.LevelVar // of log; nil does not follow the file
 }
 
 // load is the file in force.
@@ -177,7 +178,7 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 				return err
 			}
 		}
-		c.others, c.behind = parsed.File, true
+		c.others, c.behind, c.heartbeat = parsed.File, true, raftHeartbeat(parsed)
 		node.SetLevel(c.level, parsed.File)
 		// One call: a step between the file and the throttle would tune this host with the old limits, and no later one would.
 		err = c.control.calls.Post(func(now time.Time) {
@@ -189,6 +190,7 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 		}
 		c.log.Info("the cluster file has changed", "version", f.Version)
 	}
+	defer c.retimeRaft(ctx) // last, because it may wait for an election
 	if !c.behind {
 		return nil
 	}
@@ -199,4 +201,14 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 	}
 	c.behind = false
 	return nil
+}
+
+// retimeRaft makes raft's election timeout follow the token of the file in force.
+func (c *clusterFile) retimeRaft(ctx context.Context) {
+	if c.heartbeat == 0 {
+		return
+	}
+	if err := c.store.SetHeartbeat(ctx, c.heartbeat); err != nil && ctx.Err() == nil {
+		c.log.Warn("cannot apply the new token to raft's election timeout; restart crmd", "err", err)
+	}
 }

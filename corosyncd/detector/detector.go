@@ -200,11 +200,15 @@ func (d *Detector) peer(id api.NodeID) *peer {
 // hear notes a heartbeat. It only moves deadlines back, so that d.next stays a lower bound, except for a node
 // that comes up.
 func (d *Detector) hear(now time.Time, p *peer, h *Heard) {
+	token := max(d.cfg.Token, h.Token)
+	if token < p.token {
+		d.soonest(now) // its deadlines have moved forward
+	}
+	p.token = token
 	d.hearLink(now, p, h)
 	p.heard, p.asked, p.warned = now, time.Time{}, false
 	p.forgiven, p.paused = 0, 0
 	p.starved, p.ended = h.Starved, false
-	p.token = max(d.cfg.Token, h.Token)
 	if p.state != up || p.incarnation != h.Incarnation {
 		p.state, p.incarnation = up, h.Incarnation
 		d.out = append(d.out, Up{Peer: p.id, Incarnation: h.Incarnation})
@@ -255,7 +259,7 @@ func (d *Detector) check(now time.Time) {
 			if !l.Up {
 				continue
 			}
-			if due := l.Heard.Add(d.cfg.Links[link].Timeout); due.After(now) {
+			if due := l.Heard.Add(p.linkTimeout(&d.cfg, link)); due.After(now) {
 				d.soonest(due)
 				continue
 			}

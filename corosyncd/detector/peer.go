@@ -64,6 +64,16 @@ func (p *peer) limit(c *Config) time.Duration {
 	return p.token + min(grace, max(c.StallGrace, leastForgiven*c.Interval))
 }
 
+// linkTimeout is longer for a node that has a longer token, because its heartbeats come less often. The nodes do not
+// apply a new token at the same moment.
+func (p *peer) linkTimeout(c *Config, link int) time.Duration {
+	timeout := c.Links[link].Timeout
+	if p.token <= c.Token {
+		return timeout
+	}
+	return time.Duration(float64(timeout) * float64(p.token) / float64(c.Token))
+}
+
 // leastForgiven is for how many intervals this node forgives its own lateness even without a grace: what has arrived
 // meanwhile lies in the socket and must be read first.
 const leastForgiven = 2

@@ -107,6 +107,7 @@ type peer struct {
 	differs     differs
 	keys        uint32 // digest of the cluster keys that it can open
 	file        uint32 // digest of its cluster file
+	relayed     relayed
 }
 
 // link is the numbering of heartbeats to and from a peer on one link.
@@ -203,6 +204,9 @@ func (e *Engine) Reconfigure(now time.Time, cfg Config) []Output {
 	cfg.Incarnation, cfg.KeysDigest = e.cfg.Incarnation, e.cfg.KeysDigest
 	cfg = e.withFormer(cfg)
 	outs := e.member.Reconfigure(now, members(cfg.Nodes), memberTiming(cfg.Timing))
+	if cfg.Timing.Interval != e.cfg.Timing.Interval {
+		e.beats.next = now // the next heartbeat was scheduled by the old interval
+	}
 	e.apply(now, cfg)
 	e.out = append(e.out, Relinked{})
 	e.memberSaid(now, outs)
@@ -232,6 +236,8 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 		e.promptly(now)
 	case Ended:
 		e.detectorSaid(now, e.detector.Step(now, detector.Ended{Peer: in.ID}))
+	case Reached:
+		e.noteReached(now, in)
 	case Fenced:
 		if i := e.member.Index(in.ID); i >= 0 && i != e.self {
 			e.membership(now, member.Fenced{Node: i, Incarnation: in.Incarnation})

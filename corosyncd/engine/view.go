@@ -47,6 +47,7 @@ func (e *Engine) adopt(now time.Time) {
 	v := quorum.View{}
 	view := e.member.View()
 	for i, n := range e.cfg.Nodes {
+		e.settleRelayed(now, i, view.Has(i))
 		if view.Has(i) {
 			v.Members = append(v.Members, n.ID)
 		} else if mark, _ := e.member.Mark(i); mark == frame.MarkLeft {
@@ -137,6 +138,9 @@ func (e *Engine) View(now time.Time) *api.View {
 			d := api.Departed{ID: n.ID, Name: n.Name, Incarnation: incarnation, How: how, Reason: why}
 			if !heard.IsZero() {
 				d.LastHeard = heard.UnixMilli()
+			}
+			if how == api.DepartureLost {
+				d.BrokenPath = e.peers[i].relayed.path
 			}
 			v.Departed = append(v.Departed, d)
 		}

@@ -24,8 +24,12 @@ func (d *delegate) NodeMeta(limit int) []byte {
 	return raw
 }
 
-// NotifyMsg takes a command. The bytes are memberlist's.
+// NotifyMsg takes a command or a step of a probe. The bytes are memberlist's.
 func (d *delegate) NotifyMsg(raw []byte) {
+	if p, ok := decodeProbe(raw); ok {
+		(*Gossip)(d).enqueue(p)
+		return
+	}
 	var c Command
 	if len(raw) > maxCommand || json.Unmarshal(raw, &c) != nil {
 		return

@@ -1,12 +1,13 @@
 // Package gossip spreads what is not a heartbeat: hashicorp/memberlist over the nodes' links.
 //
 // It carries the members' metadata, goodbyes as a second way, and commands that an administrator gives to all
-// members. memberlist's own failure detection is a second opinion that nothing here acts on: the heartbeats
-// decide who is alive.
+// members. Its indirect probes tell a broken path from a dead node. They are evidence only: the heartbeats decide who
+// is a member.
 package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -59,7 +60,11 @@ type Config struct {
 	Streams Streams
 	// Meta is what the other members are told about this node.
 	Meta Meta
-	Log  *slog.Logger
+	// Token is the heartbeat timeout, from which memberlist's probe and suspicion times are derived; 0 means 1 s.
+	Token time.Duration
+	// Reached is called when a node has answered an indirect probe, but not the node that asked for it. It may be nil.
+	Reached func(Reach)
+	Log     *slog.Logger
 }
 
 // Meta is what a node says about itself.
@@ -112,7 +117,9 @@ type Gossip struct {
 	transport atomic.Pointer[transport]
 	commands  chan Command
 	present   chan struct{} // has a value when members changed
-	moved     chan struct{} // has a value when this node's addresses changed
+	moved     chan struct{} // has a value when this node's addresses or the token changed
+	probes    chan probe
+	token     atomic.Int64 // a time.Duration
 	mu        sync.Mutex
 	list      *memberlist.Memberlist // nil while Run does not run
 	nodes     []Node
@@ -127,7 +134,8 @@ func New(cfg Config) (*Gossip, error) {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
 	g := &Gossip{cfg: cfg, keys: keys, nodes: cfg.Nodes, commands: make(chan Command, maxCommands), present: make(chan struct{}, 1),
-		moved: make(chan struct{}, 1)}
+		moved: make(chan struct{}, 1), probes: make(chan probe, maxProbes)}
+	g.token.Store(int64(cmp.Or(cfg.Token, time.Second)))
 	t, err := newTransport(g)
 	if err != nil {
 		return nil, err
@@ -156,6 +164,11 @@ func (g *Gossip) Commands() <-chan Command { return g.commands }
 // Run takes part until ctx ends, and says goodbye then. It joins what it started; memberlist's own goroutines
 // end within streamTimeout.
 func (g *Gossip) Run(ctx context.Context) error {
+	probing, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+	wg.Go(func() { g.serveProbes(probing) })
 	for {
 		if err := g.takePart(ctx); err != nil || ctx.Err() != nil {
 			return err
@@ -183,65 +196,51 @@ func (g *Gossip) takePart(ctx context.Context) error {
 	defer wg.Wait()
 	transport := g.transport.Load()
 	transport.start(&wg)
-	list, err := memberlist.Create(g.config(transport))
-	if err != nil {
-		transport.Shutdown()
-		return fmt.Errorf("gossip: %w", err)
+	defer transport.Shutdown()
+	for {
+		// memberlist cannot change its times while it runs, so another token needs another instance. The sockets stay
+		// open and there is no leave message, so that the other nodes notice nothing.
+		token := g.currentToken()
+		list, err := memberlist.Create(g.config(sharedTransport{transport}, token))
+		if err != nil {
+			return fmt.Errorf("gossip: %w", err)
+		}
+		g.setList(list)
+		if g.rejoin(ctx, list, token) {
+			_ = list.Shutdown() // always nil
+			continue
+		}
+		g.setList(nil)
+		// The heartbeats have said goodbye already; this tells whoever missed them.
+		if err := list.Leave(leaveTimeout); err != nil {
+			g.cfg.Log.Debug("gossip goodbye", "err", err)
+		}
+		return list.Shutdown()
 	}
-	g.mu.Lock()
-	g.list = list
-	g.mu.Unlock()
-	g.rejoin(ctx, list)
-	g.mu.Lock()
-	g.list = nil
-	g.mu.Unlock()
-	// The heartbeats have said goodbye already; this tells whoever missed them.
-	if err := list.Leave(leaveTimeout); err != nil {
-		g.cfg.Log.Debug("gossip goodbye", "err", err)
-	}
-	return list.Shutdown()
 }
 
-func (g *Gossip) config(t *transport) *memberlist.Config {
-	c := memberlist.DefaultLANConfig()
-	c.Name = g.cfg.Self
-	c.Label = g.cfg.Cluster
-	c.Transport = t
-	c.Keyring = g.keys
-	c.AdvertisePort, c.BindPort = g.cfg.Port, g.cfg.Port
-	c.RequireNodeNames = true
-	c.EnableCompression = false
-	c.TCPTimeout = streamTimeout
-	c.DisableTcpPings = true
-	c.UDPBufferSize = g.cfg.MTU
-	// Four sends, memberlist's default for small clusters, leave one cluster in five with a node that has not
-	// heard of another for seconds.
-	c.RetransmitMult = 8
-	c.PushPullInterval = 5 * time.Second
-	// An idle node should sleep: this is half as often as memberlist would, and as it does in wide area networks.
-	c.GossipInterval, c.ProbeInterval = 500*time.Millisecond, 2*time.Second
-	c.SuspicionMaxTimeoutMult = 1
-	c.AwarenessMaxMultiplier = 2
-	c.DNSConfigPath = "/dev/null" // addresses are given, nothing is looked up
-	c.Delegate = (*delegate)(g)
-	c.Alive = (*delegate)(g)
-	c.Conflict = (*delegate)(g)
-	c.Logger = memberlistLog(g.cfg.Log)
-	return c
+func (g *Gossip) setList(list *memberlist.Memberlist) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.list = list
 }
 
 // rejoin joins members of the view that memberlist does not know. memberlist never looks again for a node
-// that it has given up.
-func (g *Gossip) rejoin(ctx context.Context, list *memberlist.Memberlist) {
+// that it has given up. It returns true when the token has changed, and false when this membership ends.
+func (g *Gossip) rejoin(ctx context.Context, list *memberlist.Memberlist, token time.Duration) bool {
 	t := time.NewTicker(rejoinEvery)
 	defer t.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			return
+			return false
 		case <-g.moved:
 			if !slices.Equal(g.own(), g.transport.Load().addrs) {
-				return
+				return false
+			}
+			if g.currentToken() != token {
+				g.wake(g.present) // the next instance joins at once
+				return true
 			}
 		case <-t.C:
 		case <-g.present:
@@ -252,7 +251,7 @@ func (g *Gossip) rejoin(ctx context.Context, list *memberlist.Memberlist) {
 		}
 		for _, addr := range g.missing(known) {
 			if ctx.Err() != nil {
-				return
+				return false
 			}
 			if _, err := list.Join([]string{addr}); err != nil {
 				g.cfg.Log.Debug("gossip join", "node", addr, "err", err)
@@ -279,8 +278,12 @@ func (g *Gossip) SetMembers(names []string) {
 	g.mu.Lock()
 	g.members = slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == g.cfg.Self })
 	g.mu.Unlock()
+	g.wake(g.present)
+}
+
+func (g *Gossip) wake(c chan struct{}) {
 	select {
-	case g.present <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -310,10 +313,7 @@ func (g *Gossip) SetNodes(nodes []Node) {
 	g.mu.Lock()
 	g.nodes = nodes
 	g.mu.Unlock()
-	select {
-	case g.moved <- struct{}{}:
-	default:
-	}
+	g.wake(g.moved)
 }
 
 // own are this node's addresses, each once.

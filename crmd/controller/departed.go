@@ -36,7 +36,8 @@ func (m *Machine) markDeparted(now time.Time) {
 		if inOrder {
 			m.happened(incident.Left{Node: d.Name})
 		} else {
-			m.happened(incident.Lost{Node: d.Name, Reason: d.Reason, LastHeard: d.LastHeard, Resources: m.activeOn(d.Name)})
+			m.happened(incident.Lost{Node: d.Name, Reason: d.Reason, LastHeard: d.LastHeard, Resources: m.activeOn(d.Name),
+				BrokenPath: d.BrokenPath})
 		}
 		m.status = status.SetState(m.status, node, st)
 		m.status = status.DropAttrs(m.status, node)

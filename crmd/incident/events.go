@@ -20,6 +20,8 @@ type Lost struct {
 	Digests      []api.Digest
 	// Fenced tells that the node was still heard when it was fenced.
 	Fenced bool
+	// BrokenPath is set if the node still answered through another one.
+	BrokenPath api.BrokenPath
 }
 
 // Heard tells that crmd of a lost node still answered, or did not, After the question.

@@ -86,6 +86,16 @@ func diagnoseLoss(in *api.Incident) {
 		in.Cause = api.Cause{Name: "isolated", Confidence: api.Possible, Because: because,
 			Text: fmt.Sprintf("%s no longer heard %s and lost quorum: it was cut off itself, or the others are down", in.Owner, node)}
 		in.Advice = []string{"Look at it from the nodes that had quorum: hcs explain there tells what became of " + in.Owner + "."}
+	case saw(in, answeredRelay):
+		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Certain,
+			Text: node + " was alive, but the network path between it and another node was broken"}
+		for _, e := range in.Evidence {
+			if strings.Contains(e.Text, answeredRelay) {
+				in.Cause.Because = append(in.Cause.Because, e.Text)
+			}
+		}
+		in.Advice = []string{"Check routes, firewall rules, VLANs and switch ports between these two nodes.",
+			"Give the cluster a second link over other hardware."}
 	case len(able) > 0:
 		take(in, able, fmt.Sprintf("%s was in trouble before it was lost: %s", node, able[0].text))
 	case saw(in, answered):

@@ -39,6 +39,10 @@ func (m *Machine) nodeLost(now time.Time, ev Lost) {
 	if ev.LastHeard > 0 && ev.LastHeard < r.Started {
 		m.evidence(now, r, api.IncidentEvidence{At: ev.LastHeard, Node: m.node, Text: "last heartbeat of " + ev.Node})
 	}
+	if p := ev.BrokenPath; p.Via != "" {
+		m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node,
+			Text: fmt.Sprintf("%s did not answer %s, but %s through %s", ev.Node, p.From, answeredRelay, p.Via)})
+	}
 	m.note(now, r, ev.Node+" lost: "+ev.Reason)
 	r.add(ev.Resources...)
 	m.digests(now, r, ev.Node, ev.Digests)
@@ -103,10 +107,11 @@ func (m *Machine) heard(now time.Time, ev Heard) {
 
 // These are recognised by diagnose.
 const (
-	answered   = "the network works and the host stalls"
-	aliveAgain = "it had been alive all the time"
-	ranOn      = "it ran on and heard nobody"
-	askedFor   = " was asked for by "
+	answered      = "the network works and the host stalls"
+	answeredRelay = "answered an indirect gossip probe"
+	aliveAgain    = "it had been alive all the time"
+	ranOn         = "it ran on and heard nobody"
+	askedFor      = " was asked for by "
 )
 
 func (m *Machine) joined(now time.Time, ev Joined) {

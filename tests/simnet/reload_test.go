@@ -36,6 +36,18 @@ func TestReload_ShorterTokenLosesNobody(t *testing.T) {
 			if v := d.status().View; v.Ring != ring || len(v.Members) != 3 {
 				t.Errorf("%s went from %s to %s with %v", d.name, ring, v.Ring, ids(&v))
 			}
+			var links []api.LinkStatus
+			if err := d.call("GET", api.PathLinks, nil, &links); err != nil {
+				t.Fatal(err)
+			}
+			for _, l := range links {
+				if l.Flaps > 0 {
+					t.Errorf("the link from %s to node %d flapped %d times", d.name, l.Node, l.Flaps)
+				}
+			}
+			if versions := d.status().Versions; len(versions) != 3 {
+				t.Errorf("the gossip of %s knows only %v", d.name, versions)
+			}
 		}
 	})
 }
