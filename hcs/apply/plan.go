@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/crm"
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/clusterfile/watch"
 	"github.com/holdfast-ha/holdfast/hcs/agents"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/removal"
@@ -82,6 +83,10 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 	}
 	for _, i := range want.file.Ignored {
 		p.Advice = append(p.Advice, fmt.Sprintf("%s:%d: %s has no effect: %s", want.path, i.Line, i.Key, i.Why))
+	}
+	options := merged.Configuration.Child("crm_config")
+	for _, o := range watch.FindOverrides(want.file, func(name string) string { return cib.Option(options, name) }) {
+		p.Advice = append(p.Advice, o.String())
 	}
 	if names := neverInFile(in.Base, p.Changes); len(names) > 0 {
 		p.Advice = append(p.Advice, fmt.Sprintf("removed because %s does not have them: %s. They were made by other commands; hcs config export writes a file that has them",

@@ -43,6 +43,8 @@ type Facts struct {
 	Alarms    []api.Alarm
 	// Unfenced says for lost nodes why the DC could not fence them.
 	Unfenced map[string]string
+	// Throttled are the nodes with the actions that wait for the throttle.
+	Throttled []api.ThrottleNode
 }
 
 // Find lists what needs attention, the worst first.
@@ -61,6 +63,7 @@ func Find(f Facts) []Problem {
 		c.failures()
 		c.settings()
 	}
+	c.throttle()
 	c.paths()
 	c.links()
 	c.alarms()
@@ -330,7 +333,7 @@ func (c *checker) alarms() {
 	for _, a := range c.Alarms {
 		k := key{a.Name, a.Subject, a.Severity}
 		switch {
-		case a.Severity != api.Critical && a.Severity != api.Warning || !c.member(a.Node):
+		case a.Severity != api.Critical && a.Severity != api.Warning || !c.member(a.Node) || c.repeatsFailure(a):
 			continue
 		case nodes[k] == nil:
 			order = append(order, k)

@@ -1,15 +1,24 @@
 package checkup
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 )
 
 func (c *checker) failures() {
 	for _, f := range c.Cluster.Failures {
+		if isDegraded(f) {
+			c.add(Bad, "fix the cause; the next healthy monitor clears this", "%s is degraded on %s: %s", f.Resource, f.Node,
+				cmp.Or(f.Reason, "its agent gives no reason"))
+			continue
+		}
 		what := fmt.Sprintf("%s of %s failed on %s: %s", f.Operation, f.Resource, f.Node, f.RCText)
 		if f.Status != "complete" {
 			what = fmt.Sprintf("%s of %s failed on %s: %s", f.Operation, f.Resource, f.Node, strings.ToLower(f.Status))
@@ -20,6 +29,19 @@ func (c *checker) failures() {
 		what += c.lasting(&f)
 		c.add(Bad, "when the cause is gone: hcs resource cleanup "+f.Resource, "%s", what)
 	}
+}
+
+// isDegraded reports whether a result says that the resource runs with a problem, which is no failure.
+func isDegraded(f state.Failure) bool {
+	return f.Status == "complete" && lrm.RC(f.RC) != lrm.RC(f.RC).Effective()
+}
+
+// repeatsFailure reports whether an alarm only says what the line about a degraded result says.
+func (c *checker) repeatsFailure(a api.Alarm) bool {
+	return a.Name == "resource.degraded" && c.Cluster != nil &&
+		slices.ContainsFunc(c.Cluster.Failures, func(f state.Failure) bool {
+			return isDegraded(f) && f.Node == a.Node && f.Resource == a.Subject
+		})
 }
 
 // lasting says how long a failure has consequences.

@@ -101,7 +101,8 @@ func (c *checker) alone(x account.Condition) {
 			c.add(Attention, "hcs explain "+r, "%s still runs on %s as it was configured before; %s", r, on, x.Why)
 			return
 		}
-		c.add(Bad, "hcs explain "+r, "%s does not run yet: %s", r, x.Why)
+		why, advice := c.explainWait(r, x.Why, "hcs explain "+r)
+		c.add(Bad, advice, "%s does not run yet: %s", r, why)
 	case account.Forbidden:
 		c.add(Bad, c.ways(x), "%s does not run: %s", r, x.Why)
 	}

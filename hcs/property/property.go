@@ -3,6 +3,7 @@ package property
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -234,8 +235,16 @@ func changeNode(ctx context.Context, s *session.Session, node string, pairs []bu
 }
 
 func change(ctx context.Context, s *session.Session, force bool, said string, pairs []build.Pair) error {
-	_, err := s.Change(ctx, said, s.Timely(ctx, force, s.Effective(func(conf *cibxml.Element) (*cibxml.Element, error) { return edit.SetProperties(conf, pairs), nil })))
-	return err
+	e, err := s.Change(ctx, said, s.Timely(ctx, force, s.Effective(func(conf *cibxml.Element) (*cibxml.Element, error) { return edit.SetProperties(conf, pairs), nil })))
+	if err != nil {
+		return err
+	}
+	for _, o := range s.FindOverrides(ctx, e.After.Child("configuration")) {
+		if slices.ContainsFunc(pairs, func(p build.Pair) bool { return p.Name == o.Property }) {
+			s.Warn("%s", o)
+		}
+	}
+	return nil
 }
 
 // Description is a property as "describe" prints it with --json.

@@ -171,6 +171,7 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 	facts := checkup.Facts{}
 	if !s.Blind(doc) {
 		facts = checkup.Facts{Cluster: st, Diagnosis: diagnose(s, doc), Unfenced: why}
+		facts.Throttled = keepWaiters(fetchWaiters(ctx, s, facts.Diagnosis), e)
 	}
 	for _, p := range checkup.Find(facts) {
 		if subject == "" || slices.ContainsFunc(e.about(), func(name string) bool { return mentions(p.Text, name) }) {

@@ -15,12 +15,16 @@ import (
 
 // Overview is what status prints with --json.
 type Overview struct {
+	Health   checkup.Health      `json:"health"`
 	Cluster  *state.Cluster      `json:"cluster,omitempty"`
 	CRM      *api.CRMStatus      `json:"crm,omitempty"`
 	Corosync *api.CorosyncStatus `json:"corosync,omitempty"`
 	Links    []api.LinkStatus    `json:"links"`
 	Alarms   []api.Alarm         `json:"alarms"`
 	Problems []checkup.Problem   `json:"problems"`
+	// Preferences are those of the active resources whose location constraints rank the nodes.
+	Preferences []state.Preference `json:"preferences,omitempty"`
+	Databases   []Database         `json:"databases,omitempty"`
 }
 
 // gather asks the daemons. A daemon that does not answer leaves its part out; that none does is an error.
@@ -55,6 +59,9 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	case err == nil:
 		o.Cluster = state.Read(doc, s.Now())
 		diagnosis = diagnose(s, doc)
+		if o.CRM != nil {
+			o.Databases = fetchDatabases(ctx, s, doc)
+		}
 	case s.CIBFile != "", session.Code(err) == api.CodePermission:
 		return nil, err
 	}
@@ -63,9 +70,12 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	if s.CIBFile == "" {
 		askFencer(ctx, s, &facts)
 		facts.Unfenced = unfenced(ctx, s, o.Cluster)
+		facts.Throttled = fetchWaiters(ctx, s, diagnosis)
 	}
 	if partial {
 		facts.Cluster = nil // what is hidden would be taken for missing
+	} else {
+		o.Preferences = diagnosis.Preferences()
 	}
 	o.Problems = checkup.Find(facts)
 	if partial {
@@ -74,6 +84,10 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	if s.CIBFile == "" && o.CRM == nil {
 		o.Problems = append([]checkup.Problem{{Severity: checkup.Bad, Text: "crmd does not run on this node: nothing is known of its resources",
 			Advice: "hcs cluster start, or see the log of crmd"}}, o.Problems...)
+	}
+	o.Health = checkup.JudgeHealth(facts, o.Problems)
+	if slices.ContainsFunc(o.Databases, func(d Database) bool { return d.ReadOnly }) {
+		o.Health = checkup.Unavailable
 	}
 	return o, nil
 }

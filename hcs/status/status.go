@@ -25,7 +25,9 @@ func Status(s *session.Session) *cobra.Command {
 	var check, active bool
 	return verb.New(verb.Verb{
 		Use: "status", Short: "Show the state of the cluster: nodes, resources and what needs attention", Min: 0, Max: 0,
-		Long: "With --check the exit status is 1 when something does not work.",
+		Long: `The first word is healthy, degraded (every service runs, but something needs attention) or unavailable (a
+service that should run does not, a database takes no writes, or there is no quorum). With --check the exit status is 1
+when something does not work.`,
 		Examples: `  hcs status --watch
   hcs status --json | jq '.problems[].text'`,
 		Flags: func(f *pflag.FlagSet) {
@@ -85,6 +87,8 @@ func overview(s *session.Session, o *Overview) {
 		} else {
 			show.Resources(s, o.Cluster.Resources)
 		}
+		printDatabases(s, o.Databases)
+		printPlacement(s, o)
 	}
 	s.Say("")
 	if len(o.Problems) == 0 {
@@ -94,9 +98,13 @@ func overview(s *session.Session, o *Overview) {
 	show.Problems(s, o.Problems)
 }
 
+var healthTones = map[checkup.Health]render.Tone{
+	checkup.Healthy: render.Good, checkup.Degraded: render.Attention, checkup.Unavailable: render.Bad,
+}
+
 // headline says the most important things in one line.
 func headline(p render.Painter, o *Overview) string {
-	var parts []string
+	parts := []string{p.Paint(healthTones[o.Health], string(o.Health))}
 	name := "(no name)"
 	if o.Cluster != nil && o.Cluster.Name != "" {
 		name = o.Cluster.Name

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 )
 
@@ -23,8 +24,9 @@ func Throttle(s *session.Session) *cobra.Command {
 	var every time.Duration
 	return verb.New(verb.Verb{
 		Use: "throttle", Short: "Show how many actions each node may run at once, and why", Min: 0, Max: 0,
-		Long: `A loaded node may run fewer actions at once. Its maximum is for a node without load, its limit is for the present load. All numbers of this rule are settings in the
-section [throttle] of the cluster file. Measurements and thresholds are shown for this node and for nodes that have reported them.`,
+		Long: `A loaded node may run fewer actions at once. Its maximum is for a node without load, its limit is for the
+present load. Recovery does not wait for routine work. All numbers of this rule are settings in the section [throttle]
+of the cluster file. Measurements and thresholds are shown for this node and for nodes that have reported them.`,
 		Flags: func(f *pflag.FlagSet) { Watch(f, &every) },
 		Run: func(ctx context.Context, _ []string) error {
 			return Repeat(ctx, s, every, func(s *session.Session) error { return throttle(ctx, s) })
@@ -51,6 +53,15 @@ func throttle(ctx context.Context, s *session.Session) error {
 			render.C(strconv.Itoa(len(n.Waiting))), render.C(inputs(n.Inputs)))
 	}
 	t.Write(s.Out)
+	for _, n := range st.Nodes {
+		switch n.Setting {
+		case "", "auto":
+		case "off":
+			s.Say("The throttle of %s is off: its inputs are ignored.", n.Node)
+		default:
+			s.Say("The mode of %s is fixed: its inputs are ignored.", n.Node)
+		}
+	}
 	if len(st.Exempt) > 0 {
 		s.Say("\nThese do not wait because of load, only for the maximum: %s.", strings.Join(words(st.Exempt), ", "))
 	}
@@ -60,10 +71,47 @@ func throttle(ctx context.Context, s *session.Session) error {
 	}
 	for _, n := range st.Nodes {
 		for _, w := range n.Waiting {
-			s.Say("%s has waited for %s for %s", w.Action, n.Node, render.Span(s.Now().Sub(render.Millis(w.Since))))
+			line := fmt.Sprintf("%s has waited for %s for %s", w.Action, n.Node, render.Span(s.Now().Sub(render.Millis(w.Since))))
+			s.Say("%s", strings.TrimSuffix(line+": "+w.Reason, ": "))
+		}
+	}
+	if doc, err := s.Document(ctx); err == nil {
+		for _, o := range s.FindOverrides(ctx, doc.Child("configuration")) {
+			s.Say("%s", o)
 		}
 	}
 	return nil
+}
+
+// waitersTimeout bounds the request for the waiting actions, so that status also answers while there is no DC.
+const waitersTimeout = time.Second
+
+// fetchWaiters asks the DC which actions wait for the throttle, if the scheduler has any left to run.
+func fetchWaiters(ctx context.Context, s *session.Session, d *state.Diagnosis) []api.ThrottleNode {
+	if s.CIBFile != "" || d == nil || d.Plan == nil || !d.Plan.Model.Quorum || len(d.Plan.Transition.Graph(0).Synapses) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, waitersTimeout)
+	defer cancel()
+	crm := s.CRM()
+	defer crm.Close()
+	var st api.ThrottleStatus
+	_ = crm.Call(ctx, http.MethodGet, api.PathThrottle+"?inputs=false", nil, &st) // shown when it is there
+	return st.Nodes
+}
+
+// keepWaiters drops the waiting actions of other resources than the one that is explained.
+func keepWaiters(nodes []api.ThrottleNode, e *Explanation) []api.ThrottleNode {
+	if e.Resource == nil {
+		return nodes
+	}
+	for i := range nodes {
+		nodes[i].Waiting = slices.DeleteFunc(nodes[i].Waiting, func(w api.ThrottleWaiter) bool {
+			id, _, _ := strings.Cut(w.Resource, ":")
+			return !slices.Contains(e.about(), id)
+		})
+	}
+	return nodes
 }
 
 // words are classes of actions as the cluster file names them.

@@ -1,0 +1,58 @@
+package checkup
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/sched/account"
+)
+
+// Health is the state of the whole cluster in one word.
+type Health string
+
+const (
+	// Healthy means that nothing needs attention. What an administrator has asked for, such as standby, does not count.
+	Healthy Health = "healthy"
+	// Degraded means that every service runs, but something needs attention.
+	Degraded Health = "degraded"
+	// Unavailable means that a service which should run does not, or that this partition may run none.
+	Unavailable Health = "unavailable"
+)
+
+// JudgeHealth sums up the facts, and the problems that were found in them.
+func JudgeHealth(f Facts, problems []Problem) Health {
+	switch {
+	case isUnavailable(f):
+		return Unavailable
+	case slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity != Note }):
+		return Degraded
+	}
+	return Healthy
+}
+
+func isUnavailable(f Facts) bool {
+	quorate := f.Cluster == nil || f.Cluster.Quorate
+	if f.Corosync != nil {
+		quorate = f.Corosync.View.Quorum.Quorate
+	}
+	if f.Cluster == nil || f.Diagnosis == nil {
+		return !quorate
+	}
+	if !quorate && f.Cluster.QuorumPolicy != "ignore" && f.Cluster.QuorumPolicy != "freeze" {
+		return true
+	}
+	return len(f.Diagnosis.Unpromoted) > 0 || slices.ContainsFunc(f.Diagnosis.Conditions, func(c account.Condition) bool {
+		return c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged && isDown(f, c)
+	})
+}
+
+// isDown reports whether a service has no instance that works. A fence device is no service.
+func isDown(f Facts, c account.Condition) bool {
+	r := f.Cluster.Find(c.Resource)
+	if r == nil || r.Kind == "fence" {
+		return false
+	}
+	return !slices.ContainsFunc(r.Active, func(p state.Place) bool {
+		return p.Role != "Stopped" && !p.Failed && !p.Unclean && p.Pending != "start"
+	})
+}
