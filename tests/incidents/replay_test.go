@@ -24,12 +24,24 @@ import (
 
 var update = flag.Bool("update", false, "write docs/incidents anew")
 
-// pageFormat takes the title of an incident, its name and the output of hcs explain.
+// pageFormat takes the title of an incident, its name, its test on real processes and the output of hcs explain.
 const pageFormat = "# %s\n\n" +
 	"This is a reconstruction, not a recording of a real failure. The kernel's figures are scripted in\n" +
 	"`tests/incidents/testdata/%s.txtar`, and the times of fencing and recovery are constants of the test.\n" +
 	"The real detectors and `hcs explain` make the output below of them: `go test ./tests/incidents -update`.\n\n" +
+	"%s\n\n" +
 	"```\n%s```\n"
+
+// liveTests says, by the name of an incident, how it is provoked on real processes.
+var liveTests = map[string]string{
+	"1-memory-exhausted": "`go test ./tests/observe -run Incident1` provokes it on real processes with default settings.",
+	"2-token-lost": "`go test ./tests/observe -run Incident2` stalls a real heartbeat daemon with default settings.\n" +
+		"The kernel's wrong zone accounting cannot be provoked.",
+	"3-hung-primary": "`go test ./tests/observe -run Incident3` provokes it on PostgreSQL with default settings.",
+	"4-kmem-leak":    "No test provokes it on real processes: it needs a kernel with that bug.",
+	"5-load-169": "`HOLDFAST_LOAD=1m go test ./tests/observe -run Incident5` provokes it on real processes with default " +
+		"settings.",
+}
 
 // told compares what hcs explain says with the documentation.
 func (w *watched) told(name, title string, in api.Incident, want ...string) {
@@ -42,7 +54,7 @@ func (w *watched) told(name, title string, in api.Incident, want ...string) {
 			w.t.Errorf("the story lacks %q", x)
 		}
 	}
-	doc := fmt.Sprintf(pageFormat, title, name, text.String())
+	doc := fmt.Sprintf(pageFormat, title, name, liveTests[name], text.String())
 	path := filepath.Join("..", "..", "docs", "incidents", name+".md")
 	if *update {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
