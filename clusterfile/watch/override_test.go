@@ -23,7 +23,8 @@ func TestRead_ThrottleModeAndClusterLimit(t *testing.T) {
 			t.Errorf("%q: %s, on n1 %s, want %s (%v)", text, got, node.Mode, want, err)
 		}
 	}
-	if _, err := read("[throttle]\nmode = \"of\"\n"); err == nil || !strings.Contains(err.Error(), ":8: throttle.mode") {
+	_, err := read("[throttle]\nmode = \"of\"\n")
+	if err == nil || !strings.Contains(err.Error(), ":8: throttle.mode") {
 		t.Errorf("an invalid mode: %v", err)
 	}
 }

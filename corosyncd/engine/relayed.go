@@ -25,7 +25,8 @@ func (e *Engine) noteReached(now time.Time, in Reached) {
 	if i < 0 || from < 0 || via < 0 || e.peers[i].relayed.final {
 		return
 	}
-	e.peers[i].relayed = relayed{path: api.BrokenPath{From: e.cfg.Nodes[from].Name, Via: e.cfg.Nodes[via].Name}, at: now}
+	path := api.BrokenPath{From: e.cfg.Nodes[from].Name, Via: e.cfg.Nodes[via].Name}
+	e.peers[i].relayed = relayed{path: path, at: now}
 }
 
 // settleRelayed keeps the evidence about a node that has just left the view, if it is recent. A dead node is silent for

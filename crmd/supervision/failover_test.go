@@ -25,7 +25,8 @@ func nodeState(id int, score, task string, resources ...string) string {
 <lrm_rsc_op id="%[1]s_last_0" operation_key="%[1]s_%[2]s_0" operation="%[2]s" call-id="5" rc-code="0" op-status="0"
  interval="0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x"/></lrm_resource>`, r, task)
 	}
-	return fmt.Sprintf(`<node_state id="%[1]d" uname="n%[1]d" in_ccm="true" crmd="online" join="member" expected="member">
+	return fmt.Sprintf(`<node_state id="%[1]d" uname="n%[1]d" in_ccm="true"
+ crmd="online" join="member" expected="member">
 <transient_attributes id="%[1]d"><instance_attributes id="status-%[1]d">
 <nvpair id="score%[1]d" name="master-app" value="%[2]s"/></instance_attributes></transient_attributes>
 <lrm id="%[1]d"><lrm_resources>%[3]s</lrm_resources></lrm></node_state>`, id, score, history)

@@ -78,6 +78,8 @@ func rank(s Severity) int {
 type checker struct {
 	Facts
 	list []Problem
+	// explained are the waiting actions that the line about their resource has named.
+	explained []*api.ThrottleWaiter
 }
 
 func (c *checker) add(s Severity, advice, format string, args ...any) {

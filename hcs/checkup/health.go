@@ -41,7 +41,10 @@ func isUnavailable(f Facts) bool {
 	if !quorate && f.Cluster.QuorumPolicy != "ignore" && f.Cluster.QuorumPolicy != "freeze" {
 		return true
 	}
-	return len(f.Diagnosis.Unpromoted) > 0 || slices.ContainsFunc(f.Diagnosis.Conditions, func(c account.Condition) bool {
+	if len(f.Diagnosis.Unpromoted) > 0 {
+		return true
+	}
+	return slices.ContainsFunc(f.Diagnosis.Conditions, func(c account.Condition) bool {
 		return c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged && isDown(f, c)
 	})
 }

@@ -24,17 +24,21 @@ func (c *checker) findWaiter(rsc string) *api.ThrottleWaiter {
 // explainWait completes the line about a resource that is about to start.
 func (c *checker) explainWait(rsc, why, advice string) (string, string) {
 	if w := c.findWaiter(rsc); w != nil {
+		c.explained = append(c.explained, w)
 		return why + ", but waits for the throttle: " + w.Reason, throttleAdvice
 	}
 	return why, advice
 }
 
-// throttle has one line for each node and limit behind which actions wait.
+// throttle has one line for each node and limit behind which other actions wait.
 func (c *checker) throttle() {
 	for _, n := range c.Throttled {
 		var reasons []string
 		actions := make(map[string][]string)
-		for _, w := range n.Waiting {
+		for i, w := range n.Waiting {
+			if slices.Contains(c.explained, &n.Waiting[i]) {
+				continue
+			}
 			if !slices.Contains(reasons, w.Reason) {
 				reasons = append(reasons, w.Reason)
 			}
@@ -49,7 +53,8 @@ func (c *checker) throttle() {
 			if reason != "" { // a DC of an older version does not say
 				why = "; " + reason
 			}
-			c.add(Attention, throttleAdvice, "waiting for the throttle on %s: %s%s", n.Node, names(actions[reason]), why)
+			waiting := names(actions[reason])
+			c.add(Attention, throttleAdvice, "waiting for the throttle on %s: %s%s", n.Node, waiting, why)
 		}
 	}
 }

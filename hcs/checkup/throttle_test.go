@@ -22,7 +22,7 @@ func TestFind_NamesTheThrottle(t *testing.T) {
 	}
 	for _, want := range []string{
 		"web does not run yet: it is about to start on n1, but waits for the throttle: " + reason,
-		"waiting for the throttle on n1: start of web, probe of db; " + reason,
+		"waiting for the throttle on n1: probe of db; " + reason,
 	} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is missing in:\n%s", want, text.String())

@@ -172,14 +172,16 @@ var sections = []section{
 		{"starved", "A table with the values from which a host counts as starved. cpu, memory and io are pressure stall information in percent (some, full, full; 60, 10, 50). load_per_core is used where the kernel has no such information (4). late is how long a process waits for a processor (1s). 0 means never."},
 	}},
 	{"[supervise]", "What the cluster does when the processes of a resource hang (see the detector process.hung). It only raises an alarm if it would not start the resource again: in maintenance, with is-managed=false, without a recurring monitor, with a monitor whose on-fail is ignore or block, and where nothing runs because there is no fence device.", [][2]string{
-		{"on_hang", "failover: the resource leaves the node. restart: it is restarted on the same node first. alarm: the cluster only raises an alarm. Default: failover."},
-		{"restarts, pause", "With on_hang = restart: how many restarts are allowed within the time pause. After that the resource leaves the node. Default: 1 in 6h."},
+		{"on_hang", "failover: the resource leaves the node, with its group, if another node can take over; otherwise it is " +
+			"restarted. restart: it is restarted on the same node first. alarm: the cluster only raises an alarm. " +
+			"Default: failover."},
+		{"restarts, pause", "With on_hang = restart: how many restarts are allowed within the time pause. After that the resource leaves the node. A cleanup resets the count. Default: 1 in 6h."},
 		{"kill", "true: hung processes are killed before the resource is stopped. Without this a stop may never get an answer, and the node is fenced when the stop times out. false: the agent's stop has to deal with them. Default: true."},
 		{"stop_within", "How long demote and stop may take together after the hung processes of a resource were killed. After that the node is fenced. It has no effect with kill = false or without fencing. Default: 5s; the service then runs elsewhere within 30 seconds if its start takes at most 20. With 0s only the timeouts of the operations count. hcs explain RESOURCE shows the calculation."},
 		{"probe_interval, probe_timeout", "How often the probes of single resources run, and how long one may take. Default: 10s, 5s."},
 	}},
 	{"[supervise.RESOURCE]", "The same keys for one resource, and:", [][2]string{
-		{"pidfile", "The file with the process id of the service. It is needed only if the agent has no parameter pid or pidfile and the process does not have the agent's environment."},
+		{"pidfile", "The file with the process id of the service. The agents ocf:holdfast:* report their processes. For others it is needed only if the agent has no parameter pid or pidfile and the process does not have the agent's environment."},
 		{"probe", "A program with its arguments that exits with 0 when the resource works. The detector process.hung counts its failures (probes)."},
 	}},
 	{"[detector.\"NAME\"]", "Settings of a detector, which raises an alarm. hcs alarms --detectors lists the detectors with their thresholds. Each threshold is a key here.", [][2]string{

@@ -111,8 +111,8 @@ func printDatabases(s *session.Session, list []Database) {
 		if d.ReadOnly {
 			remark = render.T(render.Bad, "read-only")
 		}
-		t.Row(render.C(d.Name), primary, render.C(cmp.Or(d.Site, "-")), render.C(strconv.Itoa(d.Replicas)), render.C(lag),
-			remark)
+		t.Row(render.C(d.Name), primary, render.C(cmp.Or(d.Site, "-")), render.C(strconv.Itoa(d.Replicas)),
+			render.C(lag), remark)
 	}
 	t.Write(s.Out)
 }

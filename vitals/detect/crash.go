@@ -11,8 +11,9 @@ import (
 var daemonCrashed = Rule{
 	Name:  "daemon.crashed",
 	Title: "a daemon of Holdfast crashed and was restarted",
-	Doc: "How often corosyncd, crmd or fenced exited without a clean shutdown and was restarted. Resources keep running, " +
-		"but the node recovers nothing while crmd is down, and is fenced if corosyncd stays down.",
+	Doc: "How often corosyncd, crmd or fenced exited without a clean shutdown and was restarted. " +
+		"Resources keep running, but the node recovers nothing while crmd is down, " +
+		"and is fenced if corosyncd stays down.",
 	Thresholds: []Threshold{
 		{"window", "seconds", 900, "crashes within this time count; a single one is only information"},
 		{"warning", "count", 2, "crashes of one daemon"},
@@ -25,8 +26,9 @@ var daemonCrashed = Rule{
 	look: func(l *look) []Finding {
 		var out []Finding
 		window := time.Duration(l.limit("window") * float64(time.Second))
+		oldest := l.now.At - window.Milliseconds()
 		for _, d := range l.now.Crashes {
-			recent := slices.DeleteFunc(slices.Clone(d.At), func(at int64) bool { return l.now.At-at > window.Milliseconds() })
+			recent := slices.DeleteFunc(slices.Clone(d.At), func(at int64) bool { return at < oldest })
 			if len(recent) > 0 {
 				out = append(out, describeCrashes(l, d.Daemon, recent, window))
 			}

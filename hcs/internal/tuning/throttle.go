@@ -37,8 +37,8 @@ func newModeVerb(s *session.Session) *cobra.Command {
 	var node string
 	return verb.New(verb.Verb{
 		Use: "mode MODE", Short: "Switch the throttle off, fix its mode, or let it follow the load", Min: 1, Max: 1,
-		Long: `MODE is auto, off, or a fixed mode: negligible, low, medium, high or extreme. With off, load is ignored and
-only the job limit of an idle node applies. A node's own setting overrides that of the cluster.`,
+		Long: `MODE is auto, off, or a fixed mode: negligible, low, medium, high or extreme. With off, load is ignored
+and only the job limit of an idle node applies. A node's own setting overrides that of the cluster.`,
 		Examples: `  hcs throttle mode off
   hcs throttle mode high --node n3
   hcs throttle mode auto`,
@@ -66,7 +66,7 @@ func newSetVerb(s *session.Session) *cobra.Command {
 			for _, arg := range args {
 				key, value, _ := strings.Cut(arg, "=")
 				if value == "" {
-					return session.Fail(api.CodeUsage, "invalid setting %q: use KEY=VALUE, or hcs throttle unset KEY", arg)
+					return session.Fail(api.CodeUsage, "invalid setting %q: use KEY=VALUE", arg)
 				}
 				if slices.Contains(listKeys, key) && !strings.HasPrefix(value, "[") {
 					value = formatList(value)
@@ -162,7 +162,8 @@ func editFile(
 		}
 		text = next
 	}
-	file, err := clusterfile.Parse("the changed cluster file", []byte(text), func(f *clusterfile.File) { watch.Read(f) })
+	readWatch := func(f *clusterfile.File) { watch.Read(f) }
+	file, err := clusterfile.Parse("the changed cluster file", []byte(text), readWatch)
 	if err != nil {
 		return nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.", err)
 	}
