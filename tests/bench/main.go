@@ -47,10 +47,14 @@ var scenarios = []scenario{
 	{"bulk", 3, bulk, 0},
 	{"power-on", 3, powerUp, 0},
 	{"overload", 3, overload, 0},
+	{"detectors", 3, compareDetectors, 0},
+	{"failover-beside-overload", 3, failoverBesideOverload, 0},
+	{"hung-primary", 3, hungPrimary, 0},
 	{"failover-2", 2, failover, 0},
 	{"failover-2-slow", 2, slowFailover, 0},
 	{"detection", 2, detection, 0},
 	{"detection", 8, detection, 0},
+	{"detectors", 8, compareDetectors, 0},
 	{"detection", 3, detection, 300},
 	{"detection-simulated", 0, detectionSimulated, 0},
 }
@@ -74,7 +78,16 @@ type bench struct {
 
 func (b *bench) add(name, unit string, value float64) { b.samples.add(name, unit, value) }
 
-func main() { cluster.Main(work) }
+func main() {
+	if len(os.Args) > 3 && os.Args[1] == swimNodeArg {
+		if err := runSwimNode(os.Args[2:]); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
+	cluster.Main(work)
+}
 
 func work() int {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))

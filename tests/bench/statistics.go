@@ -72,6 +72,10 @@ var promises = map[string]promise{
 	"overload:20-more-loaded": {most: math.Inf(1), ratio: 1.0 / 3},
 	"overload:moved":          {},
 	"overload:failures":       {},
+
+	"failover-beside-dc:extra":    {most: 200},
+	"failover-beside-other:extra": {most: 200},
+	"hung-primary":                {most: 6000},
 }
 
 // kept reports how a line breaks its promise.
