@@ -35,18 +35,6 @@ type Vitals struct {
 	Stale []StaleSource `json:"stale,omitempty"`
 }
 
-// DaemonCrashes says when a daemon was restarted after a crash: Unix ms, oldest first.
-type DaemonCrashes struct {
-	Daemon string  `json:"daemon"`
-	At     []int64 `json:"at"`
-}
-
-// DegradedResource is a resource whose monitor returns OCF_DEGRADED or OCF_DEGRADED_PROMOTED, with the agent's reason.
-type DegradedResource struct {
-	Resource string `json:"resource"`
-	Reason   string `json:"reason"`
-}
-
 // Host are facts of a node that last as long as its boot.
 type Host struct {
 	Kernel string `json:"kernel"` // release, such as 4.19.90-25.15.v2101.ky10.x86_64

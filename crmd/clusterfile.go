@@ -117,6 +117,7 @@ func (c *clusterFile) run(ctx context.Context) {
 			}
 		}
 		c.tellOthers()
+		c.retimeRaft(ctx) // last, because it may wait for an election
 		select {
 		case <-c.news:
 		case <-time.After(min(again, othersPause)):
@@ -190,7 +191,6 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 		}
 		c.log.Info("the cluster file has changed", "version", f.Version)
 	}
-	defer c.retimeRaft(ctx) // last, because it may wait for an election
 	if !c.behind {
 		return nil
 	}
@@ -209,6 +209,6 @@ func (c *clusterFile) retimeRaft(ctx context.Context) {
 		return
 	}
 	if err := c.store.SetHeartbeat(ctx, c.heartbeat); err != nil && ctx.Err() == nil {
-		c.log.Warn("cannot apply the new token to raft's election timeout; restart crmd", "err", err)
+		c.log.Warn("cannot apply the new token to raft's election timeout", "err", err)
 	}
 }
