@@ -33,7 +33,9 @@ func failoverBesideOverload(ctx context.Context, b *bench) error {
 	if runtime.NumCPU() < 2 {
 		return errors.New("cannot give the overloaded node a core of its own: this machine has only one")
 	}
-	defer s.down() // its nodes are pinned, which must not affect the next scenario
+	// The pinning must not affect the next scenario.
+	defer s.down()
+	defer pinProcess(os.Getpid(), func(int) bool { return true })
 	for _, asDC := range []bool{true, false} {
 		if err := configure(ctx, s, group(s, "10s")+slowStart); err != nil {
 			return err
@@ -157,27 +159,35 @@ func measurePowerCut(ctx context.Context, s stack, victim string) (t failoverTim
 	return failoverTimes{since(cut, asked), since(cut, start.At), since(cut, answer.At)}, nil
 }
 
-// pinNodes gives core 0 to one node, and the remaining cores to the others. Their children inherit that.
+// pinNodes gives core 0 to one node, and the remaining cores to the others. Their children inherit that. This process
+// stays off core 0 too, because it is the power switch and the client.
 func pinNodes(s stack, alone string) error {
 	for _, node := range s.nodes() {
-		var cores unix.CPUSet
-		for core := range runtime.NumCPU() {
-			if (core == 0) == (node == alone) {
-				cores.Set(core)
-			}
-		}
 		all, err := lab.ProcessesOf(s.pid(node))
 		if err != nil {
 			return err
 		}
 		for _, p := range all {
-			threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.PID)) // none if it has exited
-			for _, thread := range threads {
-				id, _ := strconv.Atoi(thread.Name())
-				if err := unix.SchedSetaffinity(id, &cores); err != nil && !errors.Is(err, unix.ESRCH) {
-					return fmt.Errorf("pin %s of %s: %w", p.Name, node, err)
-				}
+			if err := pinProcess(p.PID, func(core int) bool { return (core == 0) == (node == alone) }); err != nil {
+				return fmt.Errorf("pin %s of %s: %w", p.Name, node, err)
 			}
+		}
+	}
+	return pinProcess(os.Getpid(), func(core int) bool { return core != 0 })
+}
+
+func pinProcess(pid int, allowed func(core int) bool) error {
+	var cores unix.CPUSet
+	for core := range runtime.NumCPU() {
+		if allowed(core) {
+			cores.Set(core)
+		}
+	}
+	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // none if it has exited
+	for _, thread := range threads {
+		id, _ := strconv.Atoi(thread.Name())
+		if err := unix.SchedSetaffinity(id, &cores); err != nil && !errors.Is(err, unix.ESRCH) {
+			return err
 		}
 	}
 	return nil
