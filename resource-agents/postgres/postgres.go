@@ -89,7 +89,11 @@ func checkWord(s string) error {
 
 // with gives an action the instance that the call is about.
 func with(run func(context.Context, *instance) error) func(context.Context, *ocf.Call) error {
-	return func(ctx context.Context, c *ocf.Call) error { return run(ctx, open(c)) }
+	return func(ctx context.Context, c *ocf.Call) error {
+		x := open(c)
+		defer x.reportPostmaster()
+		return run(ctx, x)
+	}
 }
 
 func validate(c *ocf.Call) error {
