@@ -24,6 +24,10 @@ type Vitals struct {
 	Timeouts []TimeoutProblem `json:"timeouts,omitempty"`
 	// Shortage is what crmd has lacked lately for running agents, "" for nothing.
 	Shortage string `json:"shortage,omitempty"`
+	// Crashes are the daemons that were restarted after a crash since the boot.
+	Crashes []DaemonCrashes `json:"crashes,omitempty" older:"omit"`
+	// Degraded are the resources whose monitor reports that they run in a degraded state.
+	Degraded []DegradedResource `json:"degraded,omitempty" older:"omit"`
 	// Certificates are those by which the nodes know each other.
 	Certificates []CertificateVitals `json:"certificates,omitempty"`
 	// Late is by how many ms the sampler itself came late: how long a normal process waits for a CPU.

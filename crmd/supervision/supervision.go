@@ -23,6 +23,8 @@ import (
 // Config says what a supervisor works with.
 type Config struct {
 	Node string
+	// ReportDir is where agents report the processes of their services.
+	ReportDir string
 	// Settings are those of the cluster file.
 	Settings func() *watch.Settings
 	// Worker reads the worker's state in the goroutine that owns it. It fails only when the daemon ends.
@@ -32,6 +34,8 @@ type Config struct {
 	// Preview says what the cluster would do with a CIB now.
 	Preview func(doc *cibxml.Element) Verdict
 	// View is the one in force, nil before the first.
+	//
+	// Deprecated: the supervisor asks Preview which nodes are available.
 	View func() *api.View
 	// Hang describes the moment at which something was found not to answer.
 	Hang func(reason string, processes []api.HungProcess) *api.Hang
@@ -51,7 +55,11 @@ type Verdict struct {
 	// Managed tells whether the cluster acts on a resource that is active on a node.
 	Managed func(resource, node string) bool
 	// Banned tells whether constraints keep a resource away from a node.
+	//
+	// Deprecated: the supervisor uses Instances.
 	Banned func(resource, node string) bool
+	// Instances counts the instances of a resource that will be active, and how many of them will be promoted.
+	Instances func(resource string) (active, promoted int)
 }
 
 // Supervisor watches while Run runs.
@@ -59,10 +67,11 @@ type Supervisor struct {
 	cfg    Config
 	finder *processes.Finder
 
-	mu      sync.Mutex
-	machine *supervise.Machine
-	active  []processes.Resource
-	probes  map[string]*probe // by resource
+	mu       sync.Mutex
+	machine  *supervise.Machine
+	active   []processes.Resource
+	degraded []api.DegradedResource
+	probes   map[string]*probe // by resource
 }
 
 // New makes a supervisor.
@@ -81,13 +90,13 @@ func (s *Supervisor) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		active, err := s.resources(ctx)
+		active, degraded, err := s.resources(ctx)
 		if err != nil {
 			return
 		}
 		s.finder.Watch(active)
 		s.mu.Lock()
-		s.active = active
+		s.active, s.degraded = active, degraded
 		s.mu.Unlock()
 		s.tendProbes(ctx, active)
 		if v := s.cfg.Last(); v != nil {
@@ -96,15 +105,28 @@ func (s *Supervisor) Run(ctx context.Context) {
 	}
 }
 
-// resources are those that are active here.
-func (s *Supervisor) resources(ctx context.Context) (out []processes.Resource, err error) {
+// Degraded lists the resources that run here in a degraded state, as of the last sample. It does not wait.
+func (s *Supervisor) Degraded() []api.DegradedResource {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.degraded
+}
+
+// resources are those that are active here, and those of them that are degraded.
+func (s *Supervisor) resources(ctx context.Context) ([]processes.Resource, []api.DegradedResource, error) {
+	var out []processes.Resource
+	var degraded []api.DegradedResource
 	settings := s.cfg.Settings().Supervise
-	err = s.cfg.Worker(ctx, func(w *worker.Worker) {
+	err := s.cfg.Worker(ctx, func(w *worker.Worker) {
+		degraded = w.Degraded()
 		for _, r := range w.Running() {
 			if r.Class == "stonith" {
 				continue
 			}
 			p := processes.Resource{ID: r.ID, Class: r.Class, Type: r.Type, PIDFile: settings.Of(r.ID).PIDFile}
+			if p.PIDFile == "" { // the administrator's setting overrides the agent's report
+				p.ReportDir = s.cfg.ReportDir
+			}
 			params := w.Parameters(r.ID)
 			for _, name := range []string{"pidfile", "pid_file", "pid"} {
 				if v := params[name]; p.PIDFile == "" && strings.HasPrefix(v, "/") {
@@ -114,7 +136,10 @@ func (s *Supervisor) resources(ctx context.Context) (out []processes.Resource, e
 			out = append(out, p)
 		}
 	})
-	return out, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return out, degraded, nil
 }
 
 // Watches are the processes to sample. It does not wait.

@@ -130,17 +130,33 @@ var sections = []section{
 		{"io_fence", "How disk reservations (fence_scsi, fence_mpath) are used for a node that has other fence devices too. off: the fencing levels decide. first: the node loses write access first, then its power; both must succeed. sufficient: the cluster goes on as soon as the node has no write access; the power follows. Default: off."},
 		{"sbd", "A table with the times watchdog, msgwait, loop and io of the shared disks. The other timeouts are checked against these where the disks cannot be read."},
 	}},
-	{"[throttle]", "How many actions a loaded node may run at once. The defaults are Pacemaker's numbers.", [][2]string{
-		{"load_threshold", "The load from which the throttle reacts, as a share of the cores, such as \"80%\". \"0%\" means that load is ignored."},
-		{"factors", "A table with the multiples of load_threshold from which the load counts as low, medium and high."},
-		{"single_core", "The number of cores that is assumed for a machine with one core."},
-		{"store_limit, store_limit_single, store_factors", "The share of a core that crmd may use, and its multiples for low, medium, high and extreme."},
-		{"shares", "A table with what each mode leaves of the job limit: a fraction, or a number of jobs (\"1 job\")."},
-		{"jobs_per_core, node_action_limit", "The job limit of an idle node: a number for each core, or a fixed number."},
-		{"cluster_high, cluster_extreme", "The share of nodes that may be busy at once while a node is in that mode."},
-		{"sample", "How often load is measured, such as \"30s\"."},
+	{"[throttle]", "How many actions a loaded node may run at once. hcs throttle shows and changes it.", [][2]string{
+		{"mode", "auto follows the inputs. off ignores them, so that only the job limit of an idle node applies. " +
+			"negligible, low, medium, high and extreme are fixed modes. Default: auto."},
+		{"load_threshold", "The load from which the throttle reacts, as a share of the cores. \"0%\" means that load is " +
+			"ignored. The cluster property load-threshold overrides it, except in a node's own table. Default: 80%."},
+		{"factors", "A table with the multiples of load_threshold from which the load counts as low, medium and high. " +
+			"Default: low = 1.2, medium = 1.6, high = 2."},
+		{"single_core", "The number of cores that is assumed for a machine with one core. Default: 0.6."},
+		{"store_limit, store_limit_single", "The share of a core that crmd may use, and the same on a machine with one " +
+			"core. A lower load_threshold replaces them. Default: 0.95 and 0.4."},
+		{"store_factors", "A table with the multiples of that share for each mode. " +
+			"Default: low = 0.8, medium = 0.9, high = 1, extreme = 1.5."},
+		{"shares", "A table with what each mode leaves of the job limit: a fraction, or a number of jobs. " +
+			"Default: negligible = 1, low = 0.5, medium = 0.25, high = \"1 job\", extreme = \"1 job\"."},
+		{"jobs_per_core", "The job limit of an idle node, for each core. Recovery may run as many actions again, " +
+			"so that it does not wait for routine work. Default: 2."},
+		{"node_action_limit", "A fixed job limit in place of jobs_per_core, for recovery and routine work together. " +
+			"The cluster property node-action-limit overrides it, except in a node's own table. Default: 0, not set."},
+		{"cluster_limit", "Whether a node in mode high or extreme also limits the whole cluster, as in Pacemaker. " +
+			"Default: false, or true if cluster_high or cluster_extreme is set."},
+		{"cluster_high, cluster_extreme", "That limit, as a share of the number of members. Default: 0.5 and 0.25."},
+		{"sample", "How often load and store are measured. Default: 30s."},
 		{"inputs", "What the throttle measures. load and store are Pacemaker's inputs, and the default. These react within seconds: cpu, memory, memory_full, io and io_full (pressure stall information over 10 s), queue (runnable tasks per core) and late (how many ms a process waits for a CPU)."},
-		{"thresholds", "A table for each input other than load and store, with the values from which it counts as low, medium, high and extreme; 0 means never. Example: cpu = { low = 50, medium = 70, high = 90 }."},
+		{"thresholds", "A table for each input other than load and store, with the values from which it counts as low, medium, high and extreme; 0 means never. " +
+			"Example: cpu = { low = 50, medium = 70, high = 90 }. Default, in that order: cpu 50, 70, 90, 0; " +
+			"memory 10, 20, 40, 70; memory_full 2, 5, 15, 40; io 40, 60, 80, 0; io_full 15, 30, 50, 80; " +
+			"queue 2, 4, 8, 0; late 100, 300, 1000, 5000."},
 		{"fast_sample", "How often the inputs other than load and store are measured. Default: 1s."},
 		{"fall", "How long the measurements must allow a lower mode before the node changes to it. Default: 0s, as in Pacemaker."},
 		{"exempt", "A list of the actions that do not wait because of load: fence, stop, demote, notify, cancel, monitor (recurring), probe, start, promote, ... Probes wait only while something else runs on their node. The job limit of an idle node and batch-limit apply to every action. Default: fence, stop, demote, notify, cancel, monitor."},
@@ -156,14 +172,16 @@ var sections = []section{
 		{"starved", "A table with the values from which a host counts as starved. cpu, memory and io are pressure stall information in percent (some, full, full; 60, 10, 50). load_per_core is used where the kernel has no such information (4). late is how long a process waits for a processor (1s). 0 means never."},
 	}},
 	{"[supervise]", "What the cluster does when the processes of a resource hang (see the detector process.hung). It only raises an alarm if it would not start the resource again: in maintenance, with is-managed=false, without a recurring monitor, with a monitor whose on-fail is ignore or block, and where nothing runs because there is no fence device.", [][2]string{
-		{"on_hang", "failover: the resource leaves the node. restart: it is restarted on the same node first. alarm: the cluster only raises an alarm. Default: failover."},
-		{"restarts, pause", "With on_hang = restart: how many restarts are allowed within the time pause. After that the resource leaves the node. Default: 1 in 6h."},
+		{"on_hang", "failover: the resource leaves the node, with its group, if another node can take over; otherwise it is " +
+			"restarted. restart: it is restarted on the same node first. alarm: the cluster only raises an alarm. " +
+			"Default: failover."},
+		{"restarts, pause", "With on_hang = restart: how many restarts are allowed within the time pause. After that the resource leaves the node. A cleanup resets the count. Default: 1 in 6h."},
 		{"kill", "true: hung processes are killed before the resource is stopped. Without this a stop may never get an answer, and the node is fenced when the stop times out. false: the agent's stop has to deal with them. Default: true."},
 		{"stop_within", "How long demote and stop may take together after the hung processes of a resource were killed. After that the node is fenced. It has no effect with kill = false or without fencing. Default: 5s; the service then runs elsewhere within 30 seconds if its start takes at most 20. With 0s only the timeouts of the operations count. hcs explain RESOURCE shows the calculation."},
 		{"probe_interval, probe_timeout", "How often the probes of single resources run, and how long one may take. Default: 10s, 5s."},
 	}},
 	{"[supervise.RESOURCE]", "The same keys for one resource, and:", [][2]string{
-		{"pidfile", "The file with the process id of the service. It is needed only if the agent has no parameter pid or pidfile and the process does not have the agent's environment."},
+		{"pidfile", "The file with the process id of the service. The agents ocf:holdfast:* report their processes. For others it is needed only if the agent has no parameter pid or pidfile and the process does not have the agent's environment."},
 		{"probe", "A program with its arguments that exits with 0 when the resource works. The detector process.hung counts its failures (probes)."},
 	}},
 	{"[detector.\"NAME\"]", "Settings of a detector, which raises an alarm. hcs alarms --detectors lists the detectors with their thresholds. Each threshold is a key here.", [][2]string{
