@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -15,6 +14,17 @@ import (
 // start starts the server as a replica that receives from nobody yet. Whom it follows, or whether it takes the writes, is decided
 // when all instances have started. Where there is no database, that will be copied.
 func start(ctx context.Context, x *instance) error {
+	if x.postmaster() == 0 && x.mending() == nil && !x.empty() && x.stayParked(ctx) {
+		x.call.Logf("the server has unlogged tables; it stays stopped until its role is decided")
+		return nil
+	}
+	if x.isParked() {
+		removeIfExists(x.restFile())
+	}
+	return x.startServer(ctx)
+}
+
+func (x *instance) startServer(ctx context.Context) error {
 	if x.postmaster() != 0 || x.mending() != nil {
 		return nil
 	}
@@ -49,6 +59,13 @@ func start(ctx context.Context, x *instance) error {
 		return err
 	}
 	m.Term, m.Position, m.Claim = x.engine.term(f), f.position, x.claimed()
+	if pg, ok := x.postgres(); ok {
+		h := pg.baseHealth(f.position)
+		if h.Unused = pg.isUnused(ctx); x.confirmedPosition() != 0 {
+			h.Replay = arbitration.ReplayStuck
+		}
+		x.publishHealth(ctx, h)
+	}
 	return x.introduce(ctx, m)
 }
 
@@ -63,6 +80,12 @@ func (x *instance) introduce(ctx context.Context, m arbitration.Member) error {
 	}
 	if err == nil {
 		all, err = x.members(ctx)
+	}
+	if err == nil {
+		err = x.loadReports(ctx)
+	}
+	if err == nil && c.text == "" && x.reports[x.node].Unused {
+		return nil // the first monitor ranks it, when the nodes that may have a used database have started
 	}
 	if err == nil {
 		if err := x.stranger(c, all); err != nil {
@@ -101,9 +124,15 @@ func (x *instance) surrender(ctx context.Context, m arbitration.Member) error {
 
 func stop(ctx context.Context, x *instance) error {
 	x.stopMending()
+	x.stopBackfill()
 	_ = os.Remove(x.restFile())
 	if err := x.halt(ctx, x.call.Timeout()*3/4); err != nil {
 		return err
+	}
+	if pg, ok := x.postgres(); ok && !x.empty() {
+		if err := pg.releaseIfRemoved(ctx); err != nil {
+			x.call.Logf("cannot make the server a standalone one: %v", err)
+		}
 	}
 	if x.call.Int("disk_limit") != 0 { // a server that does not run keeps nobody from writing
 		if err := x.stack.publish(ctx, x.node, arbitration.DiskAttribute(x.rsc), "", true); err != nil {
@@ -138,7 +167,7 @@ func demote(ctx context.Context, x *instance) error {
 	}
 	if err := x.rest(ctx); err != nil {
 		x.call.Logf("starting the server as a replica at once: %v", err)
-		return start(ctx, x)
+		return x.startServer(ctx)
 	}
 	return nil
 }
@@ -152,7 +181,7 @@ func (x *instance) promised(ctx context.Context) bool {
 
 func monitor(ctx context.Context, x *instance) error {
 	if x.resting() {
-		if x.call.Probe {
+		if x.call.Probe || x.isParked() && x.stayParked(ctx) {
 			return nil
 		}
 		if err := x.wake(ctx); err != nil {
@@ -166,15 +195,39 @@ func monitor(ctx context.Context, x *instance) error {
 	case m != nil:
 		return nil
 	case !running:
+		if x.call.Probe {
+			x.publishStopped(ctx)
+		}
 		return ocf.ErrNotRunning
 	case !x.call.Probe:
 		err := x.attend(ctx)
 		x.flush(ctx)
+		if isWorking(err) && x.mending() == nil && x.isRestartRequested(ctx) {
+			return x.restartOnRequest(ctx, err)
+		}
 		return err
 	case x.engine.standby():
 		return nil
 	}
 	return &ocf.Error{Code: ocf.RunningPromoted}
+}
+
+// publishStopped tells the others that a recorded member which has rejoined the cluster runs no server. They would wait
+// for it until it is started, which a node in standby never does.
+func (x *instance) publishStopped(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if c, err := x.configured(ctx); err == nil && slices.Contains(c.record.Members, x.node) {
+		if err := x.publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
+			x.call.Logf("cannot publish that the server is stopped: %v", err)
+		}
+	}
+}
+
+// isWorking reports whether the result of a monitor is that of a server which keeps its role.
+func isWorking(result error) bool {
+	e, ok := result.(*ocf.Error)
+	return result == nil || ok && (e.Code == ocf.RunningPromoted || e.Code == ocf.DegradedPromoted || e.Code == ocf.Degraded)
 }
 
 // flush writes to the disk what the server would have to write at its end, when somebody wants that before a switchover. Clients still work then.
@@ -205,7 +258,8 @@ func notify(ctx context.Context, x *instance) error {
 	case !after && what != "promote" && !early, after && what == "demote" && !vacant:
 		return nil
 	case x.resting():
-		if !after || what != "promote" {
+		// A parked server may have WAL that the next primary has to fetch.
+		if what != "promote" || !after && (!x.isParked() || next == x.node) {
 			return nil
 		}
 		if err := x.wake(ctx); err != nil {
@@ -234,11 +288,10 @@ func notify(ctx context.Context, x *instance) error {
 	if what == "stop" && x.engine.standby() && !vacant {
 		return nil // only the primary has to count the others anew
 	}
-	err := x.attend(ctx)
-	if e, ok := err.(*ocf.Error); ok && slices.Contains([]ocf.Code{ocf.RunningPromoted, ocf.DegradedPromoted, ocf.Degraded}, e.Code) {
-		return nil
+	if err := x.attend(ctx); !isWorking(err) {
+		return err
 	}
-	return err
+	return nil
 }
 
 // expect prepares a replica that is about to be promoted for the others, which receive from it as soon as they are locked.
@@ -251,122 +304,4 @@ func (x *instance) expect(ctx context.Context) error {
 		x.call.Logf("%v", err) // they wait for the slots until it is promoted
 	}
 	return nil
-}
-
-// attend looks after the server: a replica follows the primary, and a primary keeps its rule. Its result is that of a monitor.
-func (x *instance) attend(ctx context.Context) error {
-	var f facts
-	var c configuration
-	var all []arbitration.Member
-	var silent error
-	var worst disk
-	err := together(
-		func() error { worst = x.disks(ctx); return nil },
-		func() error { f, silent = x.awake(ctx); return nil },
-		func() (err error) { c, err = x.configured(ctx); return err },
-		func() (err error) { all, err = x.members(ctx); return err })
-	if err == nil {
-		if err := x.tryDisks(c, all); err != nil {
-			return err
-		}
-	}
-	if refusal(silent) == tooManyClients { // it works, and another server would be as full soon
-		code := ocf.DegradedPromoted
-		if x.engine.standby() {
-			code = ocf.Degraded
-		}
-		return ocf.Errorf(code, "no connection is free for the agent, which cannot look after the server: %v", silent)
-	}
-	if silent != nil {
-		return ocf.Errorf(ocf.ErrGeneric, "%s runs and does not answer: %v", x.name(), silent)
-	}
-	healthy := error(nil)
-	if f.primary {
-		healthy = &ocf.Error{Code: ocf.RunningPromoted}
-	}
-	if err != nil { // the cluster's daemons may be away for a moment, which is no failure of the database
-		x.call.Logf("%v", err)
-		return healthy
-	}
-	if err := x.stranger(c, all); err != nil && !f.primary {
-		return err
-	}
-	m := x.self(ctx, f, all)
-	if f.primary && c.record.Generation == 0 {
-		if c, err = x.adopt(ctx, c, m, all); err != nil {
-			x.call.Logf("%v", err)
-			return healthy
-		}
-	}
-	for _, o := range arbitration.New(0).Step(time.Now(), arbitration.Input{Record: c.record, Members: withMember(all, m), Quorate: true}) {
-		switch {
-		case o.Node != x.node:
-		case o.Do == arbitration.Demote:
-			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", o.Why)
-		case o.Do == arbitration.Follow:
-			if err := x.follow(ctx, f, m, o.From); err != nil {
-				x.call.Logf("%v", err)
-			}
-			return nil
-		}
-	}
-	told, foreign := m, x.usurps(c, all)
-	if foreign != nil { // it has nothing of what the set has
-		told.Term, told.Position = 0, 0
-	}
-	if err := x.publish(ctx, told); err != nil {
-		x.call.Logf("the other nodes are not told of this one: %v", err)
-	}
-	if !f.primary {
-		if err := x.engine.stalled(ctx, f); err != nil {
-			return err
-		}
-		if f.slots && m.Locked == 0 { // a promotion was prepared and has not come
-			x.engine.retire(ctx)
-		}
-		if err := x.rank(ctx, c, m, all); err != nil {
-			x.call.Logf("%v", err)
-		}
-		if foreign != nil {
-			return ocf.Errorf(ocf.Degraded, "%v", foreign)
-		}
-		x.date(ctx, m, all)
-		return x.tend(ctx, f, m, all)
-	}
-	if err := x.keepRule(ctx, c, f, withMember(all, m)); errors.Is(err, errNotApplied) {
-		healthy = ocf.Errorf(ocf.DegradedPromoted, "%v", err)
-	} else if err != nil {
-		x.call.Logf("%v", err)
-	}
-	x.remember(ctx, c, all)
-	if err := x.guard(ctx, f, worst); err != nil {
-		return err
-	}
-	return healthy
-}
-
-// tend copies the database of a replica anew where somebody wants that, or nothing else helps.
-func (x *instance) tend(ctx context.Context, f facts, m arbitration.Member, all []arbitration.Member) error {
-	i := slices.IndexFunc(all, func(o arbitration.Member) bool { return o.Primary && o.Node == f.source })
-	if i < 0 {
-		return nil
-	}
-	if own := at(all, x.node); own >= 0 && all[own].Renew {
-		return x.renew(ctx, m, f.source, "an administrator wants that")
-	}
-	if x.engine.strayed(ctx, f, m, f.source) {
-		return x.rewound(ctx, m, f.source)
-	}
-	if x.engine.forsaken(ctx, f, f.source) {
-		return x.renew(ctx, m, f.source, "the primary has no longer got the log that this replica needs")
-	}
-	return nil
-}
-
-// adopt records a primary that was there before the cluster.
-func (x *instance) adopt(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) (configuration, error) {
-	if err := x.usurps(c, all); err != nil {
-		return c, err
-	}
-	return x.record(ctx, c, c.record.After(m))
 }

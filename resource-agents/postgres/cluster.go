@@ -19,6 +19,8 @@ type configuration struct {
 	fencing bool
 	paused  bool // nobody takes over from a lost primary
 	history string
+	// released is set while the database is being taken out of the cluster.
+	released bool
 	// other is the recorded primary if it has another database than this node, and system what identifies that.
 	other, system string
 	others        []string // the members of that
@@ -44,6 +46,8 @@ func (x *instance) configured(ctx context.Context) (configuration, error) {
 				c.text = value
 			case arbitration.PausedProperty(x.rsc):
 				c.paused = value == "true"
+			case arbitration.ReleasedProperty(x.rsc):
+				c.released = value == "true"
 			case arbitration.HistoryProperty(x.rsc):
 				c.history = value
 			}

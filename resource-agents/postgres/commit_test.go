@@ -154,7 +154,9 @@ func TestPresent_WhileMuchIsWritten(t *testing.T) {
 	p := newLone(t)
 	p.start(p.own, "''")
 	p.run("mkdir", p.other)
-	replica := exec.Command(p.programs+"/pg_receivewal", "-D", p.other, "-h", p.sockets(), "-U", "postgres", "--synchronous")
+	replica := exec.Command(p.programs+"/pg_receivewal", "-D", p.other, "-h", p.sockets(), "-U", "postgres", "--synchronous",
+		"--slot", slot("n2"))
+	p.ask(p.sockets(), "select pg_create_physical_replication_slot('"+slot("n2")+"')")
 	replica.Dir, replica.SysProcAttr, replica.Env = "/", &syscall.SysProcAttr{Credential: p.credentials}, []string{"PGAPPNAME=n2"}
 	if err := replica.Start(); err != nil {
 		t.Fatal(err)

@@ -1,11 +1,14 @@
 package postgres
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 )
@@ -44,4 +47,67 @@ func withSettings(text string, settings map[string]string) string {
 		fmt.Fprintf(&b, "%s = %s\n", name, quote(settings[name]))
 	}
 	return b.String()
+}
+
+// writeOwned replaces a file durably with one that belongs to the server's user.
+func (x *instance) writeOwned(path, text string) error {
+	who, err := x.account()
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Write(path, []byte(text), 0o600); err != nil {
+		return err
+	}
+	return os.Lchown(path, int(who.Uid), int(who.Gid))
+}
+
+// writeHint overwrites a file in the data directory if its text has changed. It does not wait for the disk, and uses no
+// temporary file, which a running base backup could fail to read.
+func (x *instance) writeHint(path, text string) error {
+	if old, _ := os.ReadFile(path); string(old) == text {
+		return nil
+	}
+	who, err := x.account()
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Chown(int(who.Uid), int(who.Gid)), f.Close())
+}
+
+// writeState replaces a state file with one that the server's user can read.
+func (x *instance) writeState(path, text string) error {
+	who, err := x.account()
+	if err != nil {
+		return err
+	}
+	if old, _ := os.ReadFile(path); string(old) != text {
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if err := atomicfile.Replace(path, []byte(text), 0o600); err != nil {
+			return err
+		}
+	}
+	return os.Lchown(path, int(who.Uid), int(who.Gid))
+}
+
+func (x *instance) createOwnedDirectory(dir string) error {
+	who, err := x.account()
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.MkdirAll(filepath.Dir(dir), 0o755), os.MkdirAll(dir, 0o700),
+		os.Chown(dir, int(who.Uid), int(who.Gid)), os.Chmod(dir, 0o700))
+}
+
+// removeIfExists looks first, because deleting waits for a disk that hangs even if there is no such file.
+func removeIfExists(path string) {
+	if exists(path) {
+		_ = os.Remove(path)
+	}
 }

@@ -3,7 +3,6 @@ package postgres
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -20,19 +19,16 @@ import (
 
 // copy replaces what is in the data directory by the database of another node.
 func (x postgreSQL) copy(ctx context.Context, from string) error {
-	who, err := x.account()
+	if err := x.createOwnedDirectory(x.data); err != nil {
+		return err
+	}
+	hasDatabase := x.version() != "" || exists(x.copying())
+	err := checkTarget(x.data, func(name string) bool {
+		_, notLink := os.Readlink(x.file(name))
+		return hasDatabase || name == "pg_wal" && notLink == nil
+	})
 	if err != nil {
-		return err
-	}
-	if err := errors.Join(os.MkdirAll(x.data, 0o700), os.Chown(x.data, int(who.Uid), int(who.Gid)), os.Chmod(x.data, 0o700)); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(x.data)
-	if err != nil {
-		return err
-	}
-	if len(entries) > 0 && x.version() == "" && !exists(x.copying()) {
-		return fmt.Errorf("%s has files, but no database; nothing is copied over them", x.data)
+		return fmt.Errorf("nothing is copied: %w", err)
 	}
 	if _, err := x.primary(ctx, from); err != nil { // then this one may be needed
 		return err
@@ -44,6 +40,9 @@ func (x postgreSQL) copy(ctx context.Context, from string) error {
 	if err != nil {
 		return err
 	}
+	if err := x.checkCopy(ctx, from, away); err != nil {
+		return fmt.Errorf("cannot copy the database of %s, so nothing was deleted: %w", from, err)
+	}
 	if err := x.halt(ctx, time.Minute); err != nil {
 		return err
 	}
@@ -53,11 +52,14 @@ func (x postgreSQL) copy(ctx context.Context, from string) error {
 	if err := x.clear(away); err != nil {
 		return err
 	}
-	args := []string{"-D", x.data, "-d", x.uncounted(from), "-X", "stream", "-c", "fast", "-w"}
-	for _, pattern := range away {
-		if dir, name := filepath.Split(pattern); name == "*" {
-			args = append(args, "--waldir", filepath.Clean(dir))
+	if dir := x.walLocation(away); dir != "" {
+		if err := x.clear([]string{dir + "/*"}); err != nil {
+			return err
 		}
+	}
+	args := []string{"-D", x.data, "-d", x.uncounted(from), "-X", "stream", "-c", "fast", "-w"}
+	if dir := x.walLocation(away); dir != "" {
+		args = append(args, "--waldir", dir)
 	}
 	if _, err := x.run(ctx, "pg_basebackup", args...); err != nil {
 		return fmt.Errorf("copy the database of %s: %w", from, err)
@@ -72,6 +74,10 @@ var compressing = []int64{0x9123683e, 0x2fc12fc1, 0xca451a4e}
 // disk_limit the whole set is read-only.
 func (x postgreSQL) fits(ctx context.Context, from string) error {
 	out, err := x.remote(ctx, from, "dbname=postgres", "select sum(pg_tablespace_size(oid))::bigint from pg_tablespace where pg_tablespace_location(oid) = ''")
+	if err != nil { // without pg_read_all_stats a role sees only the databases that it may connect to
+		out, err = x.remote(ctx, from, "dbname=postgres", `select coalesce(sum(pg_database_size(oid)), 0)::bigint
+ from pg_database where has_database_privilege(oid, 'connect')`)
+	}
 	if err != nil {
 		return fmt.Errorf("ask %s for the size of its database: %w", from, err)
 	}
@@ -118,7 +124,10 @@ func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []stri
 	for pattern := range strings.Lines(string(before)) {
 		patterns = append(patterns, strings.TrimSpace(pattern))
 	}
-	if dir, err := os.Readlink(x.file("pg_wal")); err == nil && filepath.IsAbs(dir) {
+	if dir, err := os.Readlink(x.file("pg_wal")); err == nil {
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(resolve(x.data), dir)
+		}
 		patterns = append(patterns, filepath.Join(dir, "*"))
 	}
 	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
@@ -134,7 +143,7 @@ func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []stri
 	}
 	for pattern := range strings.Lines(out) {
 		pattern = strings.TrimSpace(pattern)
-		if there, _ := os.ReadDir(filepath.Dir(pattern)); len(there) == 0 { // else it may be somebody else's
+		if checkTarget(filepath.Dir(pattern), func(string) bool { return false }) == nil { // else it may be somebody else's
 			patterns = append(patterns, pattern)
 		}
 	}
@@ -143,14 +152,15 @@ func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []stri
 }
 
 // ofLog are the names that PostgreSQL gives to what is in the directory of its log.
-var ofLog = regexp.MustCompile(`^([0-9A-F]{24}(\.partial|\.[0-9A-F]{8}\.backup)?|[0-9A-F]{8}\.history|archive_status|summaries|xlogtemp\.\d+)$`)
+var ofLog = regexp.MustCompile(`^([0-9A-F]{24}(\.partial|\.[0-9A-F]{8}\.backup)?|[0-9A-F]{8}\.history|` +
+	`archive_status|summaries|xlogtemp\.\d+|RECOVERYXLOG|RECOVERYHISTORY|holdfast\.written)$`)
 
-// clear deletes the database, with what it has elsewhere. Where its log is a link there may be files of others. They stay, and the copy is
-// refused.
+// clear deletes the database, with what it has elsewhere. Where its log is a link there may be files of others. They stay.
 func (x postgreSQL) clear(away []string) error {
 	for _, pattern := range append(away, x.file("*")) {
 		dir, names := filepath.Split(pattern)
 		log := names == "*" && filepath.Clean(dir) != filepath.Clean(x.data)
+		_ = syscall.Rmdir(filepath.Join(dir, lostAndFound)) // only an empty one
 		found, err := os.ReadDir(dir)
 		if err != nil && !os.IsNotExist(err) {
 			return err

@@ -18,14 +18,21 @@ func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool 
 		return false
 	}
 	out, err := x.remote(ctx, primary, "dbname=postgres", x.lackingSQL(parseForks(history), now, x.newestTerm(false), f.position))
+	if err != nil && strings.Contains(x.recentFatal(), "has already been removed") { // the role may not list WAL files
+		out, err = "t", nil
+	}
 	if err != nil || out != "t" {
 		return false
 	}
-	if from, _ := x.sql(ctx, "show restore_command"); from != "" {
-		x.call.Logf("%s has not got the log that this replica needs; it has to come from restore_command, or run: hcs database reinit %s %s", primary, x.rsc, x.node)
-		return false
+	command := x.restoreCommand(ctx)
+	if command == "" {
+		return true
 	}
-	return true
+	x.call.Logf("%s has removed WAL that this replica needs; restoring it from the archive", primary)
+	if err := x.openArchive(command, 0); err != nil { // history files come from the primary
+		x.call.Logf("%v", err)
+	}
+	return false
 }
 
 // lackingSQL asks a server whether it lacks a file that a replica needs to come from a position of an old timeline to the present one. The replica goes

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -27,6 +28,13 @@ type instance struct {
 	rsc    string // the resource, without the number of the instance
 	data   string
 	kept   *keeper // nil where every question has a connection of its own
+	// reports is the health that the members have published, by node.
+	reports map[string]arbitration.Health
+	// followsPrimary is set when this replica is unlocked and its source is the running primary.
+	followsPrimary bool
+	kinds          map[string]arbitration.Kind
+	// background starts a copy, a rewind or a backfill. Tests run it in their own process.
+	background func(from, how string, isRecorded func(pid int) bool) error
 }
 
 func open(c *ocf.Call) *instance {
@@ -35,7 +43,7 @@ func open(c *ocf.Call) *instance {
 	if x.node == "" {
 		x.node, _ = os.Hostname()
 	}
-	x.engine = engineOf(x)
+	x.engine, x.kinds, x.background = engineOf(x), readKinds(c), x.spawn
 	return x
 }
 

@@ -33,6 +33,10 @@ type facts struct {
 	paused bool
 	// astray is set when a replica has found that its log does not fit that of the primary.
 	astray bool
+	// streaming is set when the WAL receiver is connected, and conninfo is its setting.
+	streaming bool
+	conninfo  string
+	waitEvent string // of the process that replays WAL
 }
 
 // awake waits for the facts of a server that recovers from the crash of one of its processes. Most often that is done at once. One that does not answer is
@@ -150,6 +154,15 @@ func (x *instance) follow(ctx context.Context, f facts, m arbitration.Member, pr
 		return err
 	}
 	x.begun()
+	removeIfExists(x.confirmedFile()) // the primary has every acknowledged commit
+	if horizon, owned := x.readHorizon(); owned {
+		if pg, ok := x.postgres(); ok {
+			horizon = pg.knownHorizon(f.position)
+		}
+		if err := x.writeHorizon(horizon, false); err != nil {
+			return err
+		}
+	}
 	x.engine.retire(ctx)
 	x.call.Logf("receiving from %s", primary)
 	return x.engine.receive(ctx, primary)

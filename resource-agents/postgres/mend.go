@@ -117,6 +117,12 @@ const uncountedName = "holdfast_copy"
 
 // mend starts the process that makes this node's database a copy of another node's.
 func (x *instance) mend(from, how string) error {
+	x.call.Logf("taking the database of %s; what that says is in %s", from, x.logFile())
+	return x.background(from, how, func(pid int) bool { m := x.mending(); return m != nil && m.PID == pid })
+}
+
+// spawn starts this program with MendFlag in the background, and waits until it has recorded its pid.
+func (x *instance) spawn(from, how string, isRecorded func(pid int) bool) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -132,10 +138,8 @@ func (x *instance) mend(from, how string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	x.call.Logf("taking the database of %s; what that says is in %s", from, log.Name())
-	for range 200 { // until it has written who it is
-		m := x.mending()
-		if m != nil && m.PID == cmd.Process.Pid || !running(cmd.Process.Pid) {
+	for range 200 {
+		if isRecorded(cmd.Process.Pid) || !running(cmd.Process.Pid) {
 			break
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -173,6 +177,9 @@ func Mend(ctx context.Context, p ocf.Process) int {
 	from, how := p.Args[0], p.Args[1]
 	a := Agent()
 	a.Actions = []ocf.Action{{Name: "mend", Run: with(func(ctx context.Context, x *instance) error {
+		if how == archiveBacklog {
+			return postgreSQL{x}.runBackfill(ctx)
+		}
 		p, err := proc.Read(os.Getpid())
 		if err == nil {
 			err = x.write(mending{PID: p.PID, Start: p.Start, From: from})

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/pgsettings"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -36,6 +37,7 @@ The clone needs the meta attributes promotable=true and notify=true.`,
 			{Name: "notify", Timeout: "60s", Run: with(notify)},
 			{Name: "monitor", Timeout: "30s", Interval: "5s", Role: "Promoted", Run: with(monitor)},
 			{Name: "monitor", Timeout: "30s", Interval: "6s", Role: "Unpromoted"},
+			{Name: "reload-agent", Timeout: "20s", Run: with(reloadAgent)},
 		},
 		Validate: validate,
 	}
@@ -49,27 +51,54 @@ func parameters() []ocf.Param {
 			Long: "The port on which the server listens, the same on every node."},
 		{Name: "user", Type: ocf.Text, Default: "postgres", Short: "User of the operating system",
 			Long: "The user as whom the server runs. The agent connects as the database user of the same name, through the server's unix socket."},
-		{Name: "replication_user", Type: ocf.Text, Default: "postgres", Check: checkWord, Short: "Database user for replication",
-			Long: "The database user with which replicas connect to the primary. To copy and rewind, it has to be a superuser."},
-		{Name: "conninfo", Type: ocf.Text, Short: "More settings for connections between the servers",
-			Long: "More settings for connections between the servers, as libpq takes them, such as passfile=/var/lib/postgresql/.pgpass sslmode=require."},
+		{Name: "replication_user", Type: ocf.Text, Default: "postgres", Check: checkWord, Reloadable: true,
+			Short: "Database user for replication",
+			Long: "The database user with which replicas connect to the primary. It needs the attribute REPLICATION, " +
+				"and for a rewind the right to run the functions that pg_rewind uses."},
+		{Name: "conninfo", Type: ocf.Text, Reloadable: true,
+			Short: "More settings for connections between the servers",
+			Long:  "More settings for connections between the servers, as libpq takes them, such as passfile=/var/lib/postgresql/.pgpass sslmode=require."},
 		{Name: "bindir", Type: ocf.Text, Check: checkPath, Short: "Directory of the programs",
 			Long: "The directory with postgres and pg_basebackup, or with gaussdb and gs_ctl. If it is not set, it is that of the packages for the version of the data directory."},
-		{Name: "min_standbys", Type: ocf.Integer, Default: "0", Short: "Replicas that must have each commit",
+		{Name: "min_standbys", Type: ocf.Integer, Default: "0", Reloadable: true,
+			Short: "Replicas that must have each commit",
 			Long: `How many replicas must have a commit before it is acknowledged, even if commits have to wait until as many are there. With 0, a primary
 whose replicas are all lost goes on alone; then no other node is promoted until it has caught up.`},
-		{Name: "disk_limit", Type: ocf.Integer, Default: "0", Short: "How full a disk may be, in percent",
+		{Name: "disk_limit", Type: ocf.Integer, Default: "0", Reloadable: true,
+			Short: "How full a disk may be, in percent",
 			Long: `From this use of a disk on, on any node, the database is read-only, so that no server ends because of a full disk. From 80 % of this
 number on monitors warn. 0 means that there is no limit. The file systems of pgdata, pg_wal and the tablespaces count.`},
-		{Name: "disk_timeout", Type: ocf.Duration, Default: "20s", Short: "How long a disk may not answer",
+		{Name: "disk_timeout", Type: ocf.Duration, Default: "20s", Reloadable: true,
+			Short: "How long a disk may not answer",
 			Long: `A server whose disk has not answered a write for so long gives up its role, if another one can take over. It cannot be ended then, so its
 node is fenced. A path of a multipath device may need longer to fail over. 0 means that the server waits for the disk as long as it takes.`},
-		{Name: "sites", Type: ocf.Text, Short: "Order of the sites",
+		{Name: "sites", Type: ocf.Text, Reloadable: true,
+			Short: "Order of the sites",
 			Long: `The sites in the order in which they are preferred, such as "north south". The site of a node is its attribute site. A replica at the
 site of the old primary comes first.`},
-		{Name: "site_wait", Type: ocf.Duration, Default: "0s", Short: "How long to prefer the site of a lost primary",
+		{Name: "site_wait", Type: ocf.Duration, Default: "0s", Reloadable: true,
+			Short: "How long to prefer the site of a lost primary",
 			Long: `For so long after the primary was lost, no replica at another site takes over, because the old primary or another replica at its site may come
 back. A replica there that is ready takes over at once. Nobody waits after a planned stop.`},
+		{Name: "config_file", Type: ocf.Text, Check: checkPath, Short: "Path of postgresql.conf",
+			Long: `The configuration file, if it is neither in the data directory nor in Debian's /etc/postgresql.`},
+		{Name: "environment_file", Type: ocf.Text, Check: checkPath, Reloadable: true,
+			Short: "File with variables for the server",
+			Long: `A file with lines of the form NAME=VALUE, for the server and its archive_command. Debian's file
+"environment" beside postgresql.conf is read anyway. A change takes effect at the next start of the server.`},
+		{Name: "wal_directory", Type: ocf.Text, Check: checkPath, Reloadable: true, Short: "Directory for the WAL of a copy",
+			Long: `Where a replica that is copied puts pg_wal. Without it, a pg_wal that is a link stays one.`},
+		{Name: "settings", Type: ocf.Text, Check: checkSettings, Reloadable: true, Short: "Settings of all servers",
+			Long: `PostgreSQL settings for all servers, such as work_mem='8MB' max_connections='200'. They override
+postgresql.conf, and ALTER SYSTEM overrides them. hcs database config changes this parameter.`},
+		{Name: "never_promote", Type: ocf.Text, Reloadable: true, Short: "Nodes that are never promoted",
+			Long: `Nodes whose replicas confirm commits, but are never promoted automatically.`},
+		{Name: "async_nodes", Type: ocf.Text, Reloadable: true, Short: "Nodes with asynchronous replicas",
+			Long: `Nodes for whose replicas no commit waits. They are never promoted automatically.`},
+		{Name: "delayed_nodes", Type: ocf.Text, Reloadable: true, Short: "Nodes with delayed replicas",
+			Long: `Nodes whose replicas are asynchronous, and replay each commit only after apply_delay.`},
+		{Name: "apply_delay", Type: ocf.Duration, Default: "1h", Min: 1, Reloadable: true, Short: "Delay of delayed_nodes",
+			Long: `The recovery_min_apply_delay of the replicas on delayed_nodes.`},
 	}
 }
 
@@ -78,6 +107,11 @@ func checkPath(s string) error {
 		return errors.New("an absolute path is needed")
 	}
 	return nil
+}
+
+func checkSettings(s string) error {
+	_, err := pgsettings.Parse(s)
+	return err
 }
 
 func checkWord(s string) error {

@@ -147,14 +147,17 @@ func TestForked_ByTheHistoryOfThePrimary(t *testing.T) {
 }
 
 func TestFacts(t *testing.T) {
-	f, err := parseFacts("t||0/3000148|0/3000060|812|RecoveryWalStream|host=n1 port=5432 user=postgres||f|f|f")
-	if d := cmp.Diff(facts{position: 0x3000148, replayed: 0x3000060, receiver: 812, source: "n1", whole: true}, f, cmp.AllowUnexported(facts{})); d != "" || err != nil {
+	f, err := parseFacts("t||0/3000148|0/3000060|812|RecoveryWalStream|t||f|f|host=n1 password=a|b")
+	want := facts{position: 0x3000148, replayed: 0x3000060, receiver: 812, source: "n1", whole: true, streaming: true,
+		waitEvent: "RecoveryWalStream", conninfo: "host=n1 password=a|b"}
+	if d := cmp.Diff(want, f, cmp.AllowUnexported(facts{})); d != "" || err != nil {
 		t.Error(d, err)
 	}
-	if f, _ := parseFacts("t|||0/3000060|0|RecoveryWalAll|||f|f|f"); f.whole {
+	if f, _ := parseFacts("t|||0/3000060|0|RecoveryWalAll|f||f|f|"); f.whole {
 		t.Error("a server that still replays its disk says that it knows its position")
 	}
-	if f, _ := parseFacts(`f|1/0|||0|||ANY 1 ("n2")|t|t|f`); !f.primary || f.position != 1<<32 || f.names != `ANY 1 ("n2")` || !f.readOnly || !f.slots {
+	f, _ = parseFacts(`f|1/0|||0||f|ANY 1 ("n2")|t|f|`)
+	if !f.primary || f.position != 1<<32 || f.names != `ANY 1 ("n2")` || !f.slots {
 		t.Errorf("%+v", f)
 	}
 }

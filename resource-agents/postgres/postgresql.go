@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"os"
 	"slices"
@@ -36,7 +35,33 @@ func (x postgreSQL) signalStandby() error {
 	return os.Chown(x.file("standby.signal"), int(who.Uid), int(who.Gid))
 }
 
-func (x postgreSQL) start(ctx context.Context) error { return x.serve(ctx, "", "") }
+func (x postgreSQL) start(ctx context.Context) error {
+	if err := x.checkRestore(ctx); err != nil {
+		return err
+	}
+	x.closeArchive()
+	if err := x.openArchiveForBackup(ctx); err != nil {
+		return err
+	}
+	return x.serve(ctx, "", "")
+}
+
+// checkRestore refuses a point-in-time restore that has been prepared but not run, unless this server is to become a
+// replica. The agent would ignore the target, and replay the mistake that the restore is meant to undo.
+func (x postgreSQL) checkRestore(ctx context.Context) error {
+	if !exists(x.file("recovery.signal")) {
+		return nil
+	}
+	if c, err := x.configured(ctx); err != nil || c.record.Generation == 0 || c.record.Primary == x.node {
+		for _, suffix := range []string{"", "_name", "_time", "_xid", "_lsn"} {
+			if value, _ := x.fileSetting(ctx, "recovery_target"+suffix); value != "" {
+				return ocf.Errorf(ocf.ErrGeneric, "%s is prepared for a restore to recovery_target%s = %s: finish it "+
+					"by hand, or delete recovery.signal to replay all WAL", x.data, suffix, quote(value))
+			}
+		}
+	}
+	return os.Remove(x.file("recovery.signal"))
+}
 
 // noRecoveryTarget overrides what a point-in-time restore has left in the configuration. A primary ignores these
 // settings, but the agent starts every server as a standby. That would stop replaying at the old target, keep
@@ -46,43 +71,67 @@ var noRecoveryTarget = []string{
 	"-c", "recovery_target_xid=", "-c", "recovery_target_lsn=", "-c", "recovery_target_timeline=latest",
 }
 
-// serve starts the server as a replica that receives from a source, or from nobody, and waits until it answers.
-func (x postgreSQL) serve(ctx context.Context, source, slot string) error {
-	if err := x.signalStandby(); err != nil {
-		return err
+// locationArgs tell the server where its files are.
+func (x postgreSQL) locationArgs() []string {
+	if file := x.configFile(); file != "" {
+		return []string{"-D", x.data, "-c", "config_file=" + file}
 	}
-	if err := x.preset(map[string]string{"primary_conninfo": source, "primary_slot_name": slot, "synchronous_standby_names": unready}); err != nil {
-		return err
+	return []string{"-D", x.data}
+}
+
+// serverArgs also override the settings that a primary ignores and a standby obeys.
+func (x postgreSQL) serverArgs() []string {
+	args := slices.Concat(x.locationArgs(), noRecoveryTarget, []string{"-p", x.call.Text("port"), "-c", "hot_standby=on",
+		"-c", "restore_command=" + x.restoreGate(), "-c", "archive_cleanup_command="})
+	if x.major() <= 15 {
+		args = append(args, "-c", "promote_trigger_file=")
 	}
-	if x.postmaster() == 0 {
-		if err := errors.Join(x.unreserve(), x.mendSegments()); err != nil {
-			return err
-		}
-	}
-	args := []string{"-D", x.data, "-p", x.call.Text("port"), "-c", "hot_standby=on"}
-	args = append(args, noRecoveryTarget...)
 	if x.major() >= 17 { // that is how the agent says from whom to receive, and for whom commits wait
 		args = append(args, "-c", "allow_alter_system=on")
 	}
-	if file := x.configFile(); file != "" {
-		args = append(args, "-c", "config_file="+file)
-	}
-	err := x.launch(ctx, args)
-	if err != nil && ctx.Err() == nil && x.postmaster() == 0 {
-		if more := x.configuredFloor(ctx, args); more != nil {
-			return x.launch(ctx, append(args, more...))
-		}
-	}
-	return err
+	return args
 }
 
-// configFile is the configuration file where it is not in the data directory, as in Debian.
-func (x postgreSQL) configFile() string {
-	rest, ok := strings.CutPrefix(x.data, "/var/lib/postgresql/")
-	if file := "/etc/postgresql/" + rest + "/postgresql.conf"; ok && !exists(x.file("postgresql.conf")) && exists(file) {
-		return file
+// fileSetting is the value that the configuration files give a setting.
+func (x postgreSQL) fileSetting(ctx context.Context, name string) (string, error) {
+	return x.run(ctx, "postgres", append(x.locationArgs(), "-C", name)...)
+}
+
+// serve starts the server as a replica that receives from a source, or from nobody, and waits until it answers.
+func (x postgreSQL) serve(ctx context.Context, source, slot string, more ...string) error {
+	if err := x.signalStandby(); err != nil {
+		return err
 	}
-	return ""
+	err := x.rewrite("postgresql.auto.conf", func(text string) string {
+		return withSettings(ownStandbySlots.ReplaceAllString(text, ""),
+			map[string]string{"primary_conninfo": source, "primary_slot_name": slot, "synchronous_standby_names": unready})
+	})
+	if err == nil && x.postmaster() == 0 {
+		err = errors.Join(x.mendSegments(), x.removeUnusableHistories(), x.noteSlotsOfPrimary())
+	}
+	if err = errors.Join(err, x.writeServiceFile(), x.createStatsDirectory()); err != nil {
+		return err
+	}
+	args := append(x.serverArgs(), more...)
+	return x.launchWithSettings(ctx, func() error {
+		err := x.launch(ctx, args)
+		if err != nil && ctx.Err() == nil && x.postmaster() == 0 {
+			if floor := x.configuredFloor(ctx, args); floor != nil {
+				return x.launch(ctx, slices.Concat(args, floor))
+			}
+		}
+		return err
+	})
+}
+
+// startAsPrimary starts the recorded primary without a promotion. The rule for commits must be in its files.
+func (x postgreSQL) startAsPrimary(ctx context.Context) error {
+	removeIfExists(x.file("standby.signal"))
+	removeIfExists(x.file("recovery.signal"))
+	if err := errors.Join(x.writeServiceFile(), x.createStatsDirectory()); err != nil {
+		return err
+	}
+	return x.launchWithSettings(ctx, func() error { return x.launch(ctx, x.serverArgs()) })
 }
 
 // replaying says how much the process that replays the log has read, and whether it waits for a disk or for a program such as
@@ -118,34 +167,4 @@ func (x postgreSQL) park() (uint64, error) {
 		return 0, err
 	}
 	return position, x.signalStandby()
-}
-
-func (x postgreSQL) checkpoint() uint64 {
-	_, at, _ := x.control()
-	return at
-}
-
-// inOrder is the state of a server that was stopped in order.
-const inOrder = 1
-
-// end is where the log of a stopped server ends: its last record is that of the shutdown.
-func (x postgreSQL) end() (uint64, error) {
-	state, checkpoint, err := x.control()
-	if err == nil && state != inOrder {
-		err = errors.New("the server has not ended in order")
-	}
-	return checkpoint, err
-}
-
-// control reads in which state a server was when it last wrote that, and where its newest checkpoint is.
-func (x postgreSQL) control() (state uint32, checkpoint uint64, err error) {
-	raw, err := os.ReadFile(x.file("global/pg_control"))
-	if err != nil {
-		return 0, 0, err
-	}
-	// After three numbers that say what the file is there are the state, a time, and the newest checkpoint.
-	if len(raw) < 40 {
-		return 0, 0, errors.New("the control file is too short")
-	}
-	return binary.NativeEndian.Uint32(raw[16:]), binary.NativeEndian.Uint64(raw[32:]), nil
 }

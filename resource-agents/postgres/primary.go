@@ -14,7 +14,9 @@ import (
 )
 
 func (x postgreSQL) receivers(ctx context.Context) (own uint64, list []receiver, err error) {
-	out, err := x.sql(ctx, "select pg_current_wal_flush_lsn()", "select application_name, state, flush_lsn from pg_stat_replication order by 1")
+	out, err := x.sql(ctx, "select pg_current_wal_flush_lsn()", `select replace(application_name, '|', ' '), state, flush_lsn,
+ replay_lsn, sync_state, pid, (select slot_name from pg_replication_slots where active_pid = pid limit 1), client_addr,
+ extract(epoch from now() - backend_start)::int from pg_stat_replication order by 1`)
 	own, list = parseReceivers(out)
 	return own, list, err
 }
@@ -35,6 +37,8 @@ func (x postgreSQL) heeded(ctx context.Context) (bool, error) {
 
 // crowded is how full a disk may be without a disk_limit, in percent, before it keeps nothing more for replicas that are gone.
 const crowded = 90
+
+func (x *instance) isCrowded() bool { return x.full() >= cmp.Or(x.call.Int("disk_limit"), crowded) }
 
 // prune gives up what is kept for nodes that the cluster does not have any more. Where the disk is nearly full, the same goes for a node that is
 // gone: it is copied anew when it is back, while a server with a full disk ends.
@@ -64,7 +68,7 @@ func (x postgreSQL) prune(ctx context.Context, here []string) error {
 	known = append(known, here...)
 	out, err := x.sql(ctx, fmt.Sprintf(`select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name like 'holdfast\_%%' and not active
  and (slot_name <> %s or %t and slot_name <> %s and pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > pg_size_bytes(current_setting('max_wal_size')))`,
-		names(known), x.full() >= cmp.Or(x.call.Int("disk_limit"), crowded), names(here)))
+		names(known), x.isCrowded(), names(here)))
 	if err != nil || out == "" {
 		return err
 	}
@@ -92,13 +96,4 @@ func (x postgreSQL) admit(ctx context.Context, others []string) error {
 		return fmt.Errorf("make replication slots: %w", err)
 	}
 	return nil
-}
-
-func (x postgreSQL) refuseWrites(ctx context.Context, refuse bool) error {
-	change := "alter system reset default_transaction_read_only"
-	if refuse {
-		change = "alter system set default_transaction_read_only = on"
-	}
-	_, err := x.sql(ctx, change, "select pg_reload_conf()")
-	return err
 }

@@ -20,7 +20,9 @@ const patience = 10 * time.Second
 // promote makes this replica the primary. The cluster has chosen it, and every other one that it reaches was locked before. This waits until
 // it is certain that no acknowledged commit gets lost.
 func promote(ctx context.Context, x *instance) error {
-	if x.resting() {
+	if pg, ok := x.postgres(); ok && x.isParked() {
+		x.engine = parkedServer{pg}
+	} else if x.resting() {
 		if err := x.wake(ctx); err != nil {
 			return err
 		}
@@ -39,9 +41,10 @@ func promote(ctx context.Context, x *instance) error {
 		c, in, err := x.seen(ctx)
 		acted := false
 		if err == nil {
-			if err := x.usurps(c, in.Members); err != nil {
+			if err := errors.Join(x.usurps(c, in.Members), x.checkFirstPrimary(c, in.Members)); err != nil {
 				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 			}
+			in.Members = x.withoutOtherSystems(in.Members)
 		}
 		if err == nil && c.record.Generation > 0 && !slices.Contains(c.record.Members, x.node) {
 			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is no synchronous replica, so it may lack commits", x.node)
@@ -57,6 +60,15 @@ func promote(ctx context.Context, x *instance) error {
 				if o.Node != x.node {
 					continue
 				}
+				parked, isParked := x.engine.(parkedServer)
+				if isParked && (o.Do != arbitration.Promote || !mayContinueTimeline(c.record, in.Members)) {
+					x.engine = parked.postgreSQL
+					if err := x.wake(ctx); err != nil {
+						return err
+					}
+					acted = true
+					break
+				}
 				switch o.Do {
 				case arbitration.Lock:
 					_, err = x.lock(ctx, c.record.Generation, in.Members)
@@ -68,6 +80,11 @@ func promote(ctx context.Context, x *instance) error {
 					}
 					acted = err == nil
 				case arbitration.Promote:
+					if pg, ok := x.postgres(); ok {
+						if err := pg.finishReplay(ctx); err != nil {
+							return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err), x.prefer(ctx, x.node, 0))
+						}
+					}
 					return x.lead(ctx, c, in.Members)
 				}
 			}
@@ -108,6 +125,7 @@ func (x *instance) seen(ctx context.Context) (c configuration, in arbitration.In
 		func() (err error) { c, err = x.configured(ctx); return err },
 		func() (err error) { all, err = x.members(ctx); return err },
 		func() (err error) { f, err = x.engine.facts(ctx); return err },
+		func() error { return x.loadReports(ctx) },
 		func() (err error) { here, quorate, err = x.stack.members(ctx); return err })
 	if err != nil {
 		return c, in, err
@@ -115,7 +133,7 @@ func (x *instance) seen(ctx context.Context) (c configuration, in arbitration.In
 	if c.record.Generation == 0 {
 		c.record.Copies, c.record.Members = 1, x.expected()
 	}
-	all = c.buried(withMember(all, x.self(ctx, f, all)), here)
+	all = x.withFencedMembers(c, c.buried(withMember(all, x.self(ctx, f, all)), here))
 	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node, Failures: x.failures(ctx, c)}, nil
 }
 
@@ -196,6 +214,7 @@ func (x *instance) turnFile() string { return x.call.StateFile(".promoted") }
 // remember adds the last promotion to the history. The promotion itself does not wait for that, since clients wait for it.
 func (x *instance) remember(ctx context.Context, c configuration, all []arbitration.Member) {
 	x.begun()
+	removeIfExists(x.confirmedFile())
 	old, err := os.ReadFile(x.turnFile())
 	if err != nil {
 		return

@@ -57,12 +57,20 @@ func (x *instance) begin(ctx context.Context) error {
 	if err != nil || c.record.Generation == 0 {
 		return x.engine.start(ctx)
 	}
-	early, cancel := context.WithTimeout(ctx, brief)
+	early, cancel := context.WithTimeout(ctx, x.startWait())
 	defer cancel()
 	if err = x.engine.start(early); err != nil && early.Err() != nil && ctx.Err() == nil && x.postmaster() != 0 {
 		return errReplays
 	}
 	return err
+}
+
+// startWait is brief, or less in a monitor, which has a shorter timeout than a start.
+func (x *instance) startWait() time.Duration {
+	if x.call.Action == "monitor" {
+		return min(brief, x.call.Timeout()/3)
+	}
+	return brief
 }
 
 // replay has the server go on to replay its log after the start. Meanwhile the instance counts as a running replica without data.

@@ -39,9 +39,23 @@ func (x postgreSQL) awaitSetting(ctx context.Context, name, value string) error 
 // describeConfigErrors lists the errors in the server's configuration files, with file and line.
 func (x postgreSQL) describeConfigErrors(ctx context.Context) string {
 	out, err := x.sql(ctx, `select concat_ws(':', sourcefile, sourceline) || ' (' || error || ')'
- from pg_file_settings where error is not null order by seqno`)
+ from pg_file_settings where error is not null and error not like '%could not be applied'
+ and error not like '%without restarting%' order by seqno`)
 	if err != nil || out == "" {
 		return "its configuration files"
 	}
 	return strings.ReplaceAll(out, "\n", ", ")
+}
+
+// reloadAndWait returns when new connections see the present configuration files.
+func (x postgreSQL) reloadAndWait(ctx context.Context) error {
+	before, err := x.sql(ctx, "select pg_conf_load_time(), pg_reload_conf()")
+	for deadline := time.Now().Add(reloadTimeout); err == nil && time.Now().Before(deadline); {
+		var now string
+		if now, err = x.sql(ctx, "select pg_conf_load_time(), true"); now != before {
+			break
+		}
+		err = pause(ctx, 10*time.Millisecond)
+	}
+	return err
 }

@@ -58,11 +58,17 @@ func newServer(t *testing.T, port, settings string) *pair {
 		credentials: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	t.Cleanup(p.showLogs)
 	p.run("initdb", "-D", p.own, "-k", "-A", "trust", "-U", "postgres", "--no-sync")
+	p.run("mkdir", p.archive())
+	settings = fmt.Sprintf("archive_mode=on\narchive_command='test ! -e %[1]s/away -a ! -e %[1]s/%%f && cp %%p %[1]s/.%%f && "+
+		"mv %[1]s/.%%f %[1]s/%%f'\nrestore_command='cp %[1]s/%%f %%p 2>/dev/null'\n", p.archive()) + settings
 	if err := appendFile(p.own+"/postgresql.conf", "unix_socket_directories='"+dir+"'\nshared_buffers=8MB\nfsync=off\n"+settings); err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
+
+// archive is the WAL archive of the servers. It refuses to overwrite a file, and everything while it has a file "away".
+func (p *pair) archive() string { return filepath.Dir(p.own) + "/archive" }
 
 // showLogs adds the servers' logs to the output of a failed test.
 func (p *pair) showLogs() {
@@ -91,6 +97,7 @@ func newPair(t *testing.T) *pair {
 	p.start(p.other, otherNode)
 	p.ask(otherNode, "select pg_promote()")
 	p.ask(otherNode, "select pg_create_physical_replication_slot('"+slot("n1")+"', true)")
+	p.run("sh", "-c", "echo archive_command=true >>"+p.own+"/postgresql.auto.conf") // as if it had lost the archive too
 	p.start(p.own, "127.0.0.1")
 	p.ask("127.0.0.1", "create table ahead as select generate_series(1, 10000) as n")
 	p.stop(p.own)
@@ -216,6 +223,10 @@ func TestForsaken_OnlyWithoutItsLog(t *testing.T) {
 			t.Error("a replica that can go on is given up")
 		}
 		p.forget()
+		if x.forsaken(ctx, f, otherNode) || !exists(x.restoreScript()) {
+			t.Error("a replica with a restore_command is not sent to the archive")
+		}
+		p.set("restore_command=''\n")
 		if !x.forsaken(ctx, f, otherNode) {
 			t.Error("a replica that can never go on is not found")
 		}

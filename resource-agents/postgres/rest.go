@@ -34,12 +34,15 @@ func (x *instance) rest(ctx context.Context) error {
 	}
 	m := x.self(ctx, facts{position: position}, all)
 	m.Locked = c.record.Generation
+	if pg, ok := x.postgres(); ok { // the next primary learns exactly what is left to archive
+		x.publishHealth(ctx, pg.baseHealth(position))
+	}
 	return x.publish(ctx, m)
 }
 
 // wake starts the server again. As long as nobody else was promoted, it stays locked.
 func (x *instance) wake(ctx context.Context) error {
-	if err := start(ctx, x); err != nil {
+	if err := x.startServer(ctx); err != nil {
 		return err
 	}
 	if err := os.Remove(x.restFile()); err != nil {

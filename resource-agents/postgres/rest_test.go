@@ -32,6 +32,10 @@ func TestStart_NobodyWaitsForALongRecovery(t *testing.T) {
 	defer func(d time.Duration) { brief = d }(brief)
 	brief = 2 * time.Second
 	p := newLone(t)
+	p.start(p.own, "''")
+	p.run("pg_basebackup", "-D", p.other, "-h", p.sockets(), "-c", "fast", "--no-sync", "--no-manifest")
+	p.stop(p.own)
+	p.run("sh", "-c", "rm -r "+p.own+" && mv "+p.other+" "+p.own) // only a backup is started with its restore_command
 	gate := p.own + ".gate"
 	p.set("restore_command='until test -e " + gate + "; do sleep 0.1; done; false'\n")
 	p.within(2*time.Minute, func(ctx context.Context, x postgreSQL) error {

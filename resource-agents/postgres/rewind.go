@@ -2,17 +2,24 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // repair makes this node's database a copy of another node's. What is there already is rewound if possible. Until all of it is whole, the
 // data directory counts as empty, so that an interruption ends in a new copy.
 func (x postgreSQL) repair(ctx context.Context, from, how string) error {
+	x.closeArchive()
+	if err := x.saveLocalConfig(); err != nil {
+		return fmt.Errorf("cannot save the configuration files of this node: %w", err)
+	}
 	if !x.empty() && how != copyAll {
 		cannot, err := x.rewind(ctx, from)
 		if err != nil {
@@ -40,6 +47,10 @@ func (x postgreSQL) uncounted(from string) string {
 // complete starts the server after a copy or a rewind. What it has may need writes that the other server made meanwhile, and it answers
 // nobody before it has them. So it receives them.
 func (x postgreSQL) complete(ctx context.Context, from string) error {
+	removeIfExists(x.confirmedFile())
+	if err := x.copyLocalConfig(x.savedConfig(), x.data); err != nil {
+		return err
+	}
 	if err := x.serve(ctx, x.uncounted(from), slot(x.node)); err != nil {
 		return err
 	}
@@ -47,7 +58,7 @@ func (x postgreSQL) complete(ctx context.Context, from string) error {
 	if err := x.set(ctx, "primary_conninfo", "", "primary_slot_name", ""); err != nil {
 		return err
 	}
-	return os.Remove(x.copying())
+	return errors.Join(os.Remove(x.copying()), os.RemoveAll(x.savedConfig()))
 }
 
 // primary makes certain that the server of another node takes writes, and returns what identifies its database.
@@ -71,7 +82,7 @@ func (x postgreSQL) rewind(ctx context.Context, from string) (cannot, err error)
 	} else if other != x.system() {
 		return nil, x.anotherDatabase(from, other)
 	}
-	if _, err := x.remote(ctx, from, "dbname=postgres", "checkpoint"); err != nil { // else its control file names the old timeline
+	if err := x.checkpointPrimary(ctx, from); err != nil { // else its control file names the old timeline
 		return nil, fmt.Errorf("rewind to %s: %w", from, err)
 	}
 	if err := x.halt(ctx, time.Minute); err != nil {
@@ -83,14 +94,30 @@ func (x postgreSQL) rewind(ctx context.Context, from string) (cannot, err error)
 	if _, err := x.primary(ctx, from); err != nil {
 		return nil, err
 	}
+	if cannot != nil { // nothing has changed
+		return cannot, nil
+	}
 	// It has to be on the disk before the first change is: after a power cut the server would start with half a rewind.
 	if err := atomicfile.Write(x.copying(), nil, 0o600); err != nil {
 		return nil, err
 	}
-	if cannot == nil {
-		_, cannot = x.run(ctx, "pg_rewind", args...)
-	}
+	_, cannot = x.run(ctx, "pg_rewind", args...)
 	return cannot, nil
+}
+
+// checkpointPrimary has the primary write a checkpoint. If the replication user may not, the primary's agent does it.
+func (x postgreSQL) checkpointPrimary(ctx context.Context, node string) error {
+	_, refused := x.remote(ctx, node, "dbname=postgres", "checkpoint")
+	name := arbitration.FlushAttribute(x.rsc)
+	if refused == nil || x.stack.publish(ctx, node, name, "1", true) != nil {
+		return refused
+	}
+	for end := time.Now().Add(5 * time.Minute); time.Now().Before(end) && pause(ctx, 200*time.Millisecond) == nil; {
+		if list, err := x.stack.attributes(ctx, name); err == nil && !slices.Contains(list, attribute{node, "1"}) {
+			return nil
+		}
+	}
+	return refused
 }
 
 // configOption tells pg_rewind where the configuration file is. Older ones than that of PostgreSQL 15 do not have the option, and refuse it.

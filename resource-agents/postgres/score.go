@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
@@ -12,9 +13,9 @@ import (
 
 // rank tells the cluster how much this node suits as the next primary, in the order of package arbitration.
 func (x *instance) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
-	score := arbitration.Standing(c.record, m)
-	if c.record.Generation == 0 { // the first time whoever has the database
-		score = 1
+	score := x.standing(c.record, m)
+	if x.checkFirstPrimary(c, withMember(all, m)) != nil {
+		score = 0
 	}
 	if m.Term == 0 || x.usurps(c, all) != nil || c.paused && c.record.Generation > 0 && c.record.Primary != x.node || x.defers(c.record, m, all) || x.hopeless(ctx, c, withMember(all, m)) || x.outdated(ctx, c.record, m, all) {
 		score = 0
@@ -26,6 +27,24 @@ func (x *instance) rank(ctx context.Context, c configuration, m arbitration.Memb
 		score = 0
 	}
 	return x.prefer(ctx, x.node, score)
+}
+
+// standing is the promotion score that the record, the parameters and the member's health allow. A replica whose replay
+// is held up comes after all others, because it has to catch up before it takes writes.
+func (x *instance) standing(r arbitration.Record, m arbitration.Member) int {
+	h := x.reports[m.Node]
+	switch score := arbitration.Standing(r, m); {
+	case m.Primary:
+		return score
+	case h.Replay == arbitration.ReplayStuck || h.Config.ReloadBlocked || x.kind(m.Node) != "" && m.Node != r.Primary:
+		return 0
+	case r.Generation == 0: // the first time whoever has the database
+		return 1
+	case h.Replay != "" || h.Replayed != 0 && h.Position > h.Replayed+far:
+		return score / 10
+	default:
+		return score
+	}
 }
 
 // outdated reports whether this member cannot get what a better one has, while there is no primary: it would have to be rewound to a newer term, or
@@ -82,6 +101,19 @@ func (x *instance) date(ctx context.Context, m arbitration.Member, all []arbitra
 func (c configuration) buried(all []arbitration.Member, here []string) []arbitration.Member {
 	for _, name := range c.record.Members {
 		if c.fencing && !slices.Contains(here, name) {
+			all = withMember(all, arbitration.Member{Node: name, Dead: true})
+		}
+	}
+	return all
+}
+
+// withFencedMembers adds, during a promotion, the members that were fenced and have rejoined at once. The cluster has
+// ordered the promotion knowing that no server runs there, and starts none before the promotion has ended.
+func (x *instance) withFencedMembers(c configuration, all []arbitration.Member) []arbitration.Member {
+	lists := func(meta, node string) bool { return slices.Contains(strings.Fields(x.call.Meta(meta)), node) }
+	for _, name := range c.record.Members {
+		runs := lists("notify_active_uname", name) && !lists("notify_stop_uname", name) || lists("notify_start_uname", name)
+		if c.fencing && c.record.Generation > 0 && at(all, name) < 0 && !runs {
 			all = withMember(all, arbitration.Member{Node: name, Dead: true})
 		}
 	}

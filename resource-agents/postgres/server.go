@@ -60,6 +60,7 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	offset := fileSize(log.Name())
 	cmd.Dir, cmd.Stdout, cmd.Stderr = x.data, log, log
 	cmd.SysProcAttr.Setsid = true
 	if x.postmaster() == 0 { // after a power cut, another process of the same user may have the number that is in there
@@ -76,7 +77,8 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 	for watch := (&recovery{x: x}); ; often = min(often*5/4, time.Second) { // the server logs each question that it does not answer
 		select {
 		case err := <-ended:
-			return ocf.Errorf(ocf.ErrGeneric, "%s has ended (%v): %s; more is in %s", x.name(), err, lastLine(log.Name()), log.Name())
+			cause, file := x.startFailure(log.Name(), offset)
+			return ocf.Errorf(ocf.ErrGeneric, "%s has ended (%v): %s; more is in %s", x.name(), err, cause, file)
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(often):
@@ -93,16 +95,14 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 
 // log opens the file for what the server says before its own logging begins.
 func (x *instance) log() (*os.File, error) {
-	path := "/var/log/postgresql/" + x.rsc + ".log"
-	if !exists(filepath.Dir(path)) {
-		path = x.call.StateFile(".log")
-	}
-	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+	return os.OpenFile(x.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 }
 
-func lastLine(path string) string {
-	raw, _ := os.ReadFile(path)
-	return last(string(raw))
+func (x *instance) logFile() string {
+	if path := "/var/log/postgresql/" + x.rsc + ".log"; exists(filepath.Dir(path)) {
+		return path
+	}
+	return x.call.StateFile(".log")
 }
 
 // last is the last line of a text that is not empty.

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 )
 
@@ -57,21 +56,13 @@ func (x postgreSQL) clientSettings() map[string]string {
 	return settings
 }
 
-// environment gives those settings to the programs that connect. The server's own connections to other databases would inherit them.
-func (x postgreSQL) environment(program string) []string {
-	if filepath.Base(program) == "postgres" {
-		return nil
-	}
-	options := "PGOPTIONS="
-	for name, value := range x.clientSettings() {
-		options += " -c " + name + "=" + strings.ReplaceAll(value, " ", `\ `)
-	}
-	return []string{options}
-}
-
 // remote asks the server of another node.
-func (x postgreSQL) remote(ctx context.Context, node, more, statement string) (string, error) {
-	return x.run(ctx, "psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-w", "-d", x.conninfo(node)+" "+more, "-c", statement)
+func (x postgreSQL) remote(ctx context.Context, node, more string, statements ...string) (string, error) {
+	args := []string{"-XAtq", "-v", "ON_ERROR_STOP=1", "-w", "-d", x.conninfo(node) + " " + more}
+	for _, s := range statements {
+		args = append(args, "-c", s)
+	}
+	return x.run(ctx, "psql", args...)
 }
 
 // conninfo says how this node connects to the server of another one. That a node is gone is noticed within half a minute, also where nobody

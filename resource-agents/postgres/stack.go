@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -94,6 +95,17 @@ func (d daemon) members(ctx context.Context) (nodes []string, quorate bool, err 
 		nodes = append(nodes, m.Name)
 	}
 	return nodes, s.View.Quorum.Quorate, err
+}
+
+// isNeededForQuorum reports whether the other members have too few votes without a node. A tie-breaker is not foreseen.
+func (d daemon) isNeededForQuorum(ctx context.Context, node string) bool {
+	var s api.CRMStatus
+	if d.call(ctx, http.MethodGet, api.PathCRMStatus, nil, &s) != nil {
+		return false
+	}
+	q := s.View.Quorum
+	return !slices.Contains(q.Flags, "AutoTieBreaker") && slices.ContainsFunc(s.View.Members,
+		func(m api.Member) bool { return m.Name == node && q.Votes-m.Votes < q.Needed })
 }
 
 // commands are those that every stack with Pacemaker's tools has.

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -17,33 +18,41 @@ const factsSQL = `select pg_is_in_recovery(),
  case when pg_is_in_recovery() then coalesce(pg_last_wal_receive_lsn()::text, '') else '' end,
  case when pg_is_in_recovery() then coalesce(pg_last_wal_replay_lsn()::text, '') else '' end,
  coalesce((select min(pid) from pg_stat_activity where backend_type = 'walreceiver'), 0),
- coalesce((select min(wait_event) from pg_stat_activity where backend_type = 'startup'), ''),
- current_setting('primary_conninfo'), current_setting('synchronous_standby_names'),
- exists(select from pg_settings where name = 'default_transaction_read_only' and setting = 'on' and sourcefile like '%postgresql.auto.conf'),
+ coalesce((select min(case when wait_event_type in ('Lock', 'BufferPin') then 'RecoveryConflict' else wait_event end)
+  from pg_stat_activity where backend_type = 'startup'), ''),
+ exists(select from pg_stat_wal_receiver where status = 'streaming'),
+ replace(current_setting('synchronous_standby_names'), '|', ' '),
  exists(select from pg_replication_slots where not active and slot_name like 'holdfast\_%'),
- case when pg_is_in_recovery() then pg_is_wal_replay_paused() else false end`
+ case when pg_is_in_recovery() then pg_is_wal_replay_paused() else false end,
+ current_setting('primary_conninfo')`
 
 func (x postgreSQL) facts(ctx context.Context) (facts, error) {
 	out, err := x.sql(ctx, factsSQL)
 	if err != nil {
 		return facts{}, err
 	}
-	return parseFacts(out)
+	f, err := parseFacts(out)
+	f.readOnly = isOwnReadOnly(x.readOnlyValue())
+	if !f.primary {
+		f.position = max(f.position, x.confirmedPosition())
+	}
+	return f, err
 }
 
 func parseFacts(line string) (f facts, err error) {
-	c := strings.Split(line, "|")
+	c := strings.SplitN(line, "|", 11)
 	if len(c) != 11 {
 		return f, fmt.Errorf("PostgreSQL describes itself with %q", line)
 	}
-	f.primary, f.names, f.readOnly, f.slots, f.paused = c[0] == "f", c[7], c[8] == "t", c[9] == "t", c[10] == "t"
+	f.primary, f.waitEvent, f.streaming, f.names = c[0] == "f", c[5], c[6] == "t", c[7]
+	f.slots, f.paused, f.conninfo = c[8] == "t", c[9] == "t", c[10]
 	received := lsn(c[2])
 	f.replayed = lsn(c[3])
 	f.position = max(lsn(c[1]), received, f.replayed)
 	f.receiver, _ = strconv.Atoi(c[4])
 	// Only after everything on the disk is replayed does a replica receive, or wait for something to retry.
 	f.whole = f.primary || received != 0 || c[5] == "RecoveryRetrieveRetryInterval"
-	for _, word := range strings.Fields(c[6]) {
+	for _, word := range strings.Fields(f.conninfo) {
 		if host, ok := strings.CutPrefix(word, "host="); ok {
 			f.source = host
 		}
@@ -63,8 +72,17 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 			return f, err
 		case f.receiver != 0 && time.Since(since) > time.Second/2: // it may be waiting for a server that does not answer
 			_ = syscall.Kill(f.receiver, syscall.SIGTERM)
-		case f.receiver == 0 && f.whole && f.source == "":
+		case f.receiver != 0 || f.source != "":
+		case f.whole:
+			x.closeArchive()
 			return f, nil
+		case f.replayState() == "" && time.Since(since) < time.Second/10:
+		case !x.isRecorded(ctx): // no commit relies on it, so its position does not matter
+			return f, nil
+		default:
+			if err := x.unblockReplay(ctx, f); err != nil {
+				return f, err
+			}
 		}
 		if err := pause(ctx, 10*time.Millisecond); err != nil {
 			return f, fmt.Errorf("the replica has not stopped to receive, or to replay what it has: %w", err)
@@ -74,13 +92,14 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 
 // receive sets from whom this replica receives.
 func (x postgreSQL) receive(ctx context.Context, from string) error {
-	return x.set(ctx, "primary_conninfo", x.conninfo(from), "primary_slot_name", slot(x.node))
+	return x.set(ctx, "primary_conninfo", x.primaryConninfo(from), "primary_slot_name", slot(x.node))
 }
 
 // retire takes from a replica what belongs to a primary. Its slots would keep its log for ever.
 func (x postgreSQL) retire(ctx context.Context) {
-	if _, err := x.sql(ctx, `select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name like 'holdfast\_%' and not active`,
-		"alter system reset default_transaction_read_only"); err != nil {
+	_, err := x.sql(ctx, `select pg_drop_replication_slot(slot_name) from pg_replication_slots
+ where slot_name like 'holdfast\_%' and not active`)
+	if err = errors.Join(err, x.refuseWrites(ctx, false)); err != nil {
 		x.call.Logf("what belongs to a primary stays: %v", err)
 	}
 }
@@ -102,7 +121,7 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 	if apart {
 		return fmt.Errorf("%s has more, and this node has other writes, which have to be rewound: %w", from.Node, errApart)
 	}
-	if err := x.set(ctx, "primary_conninfo", x.conninfo(from.Node), "primary_slot_name", ""); err != nil {
+	if err := x.set(ctx, "primary_conninfo", x.primaryConninfo(from.Node), "primary_slot_name", ""); err != nil {
 		return err
 	}
 	for last, since := f.position, time.Now(); x.time(ctx) && time.Since(since) <= stall; {

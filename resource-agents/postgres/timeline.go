@@ -25,6 +25,9 @@ func (x postgreSQL) reserve(from, to uint64) error {
 	}
 	for t := from; t <= to; t++ {
 		path := x.file(fmt.Sprintf("pg_wal/%08X.history", t))
+		if exists(path) {
+			continue
+		}
 		if err := os.WriteFile(path, []byte(taken), 0o600); err != nil {
 			return err
 		}
@@ -55,16 +58,43 @@ func (x postgreSQL) unreserve() error {
 	return nil
 }
 
-// newestTerm is the newest timeline of which this node has writes. With histories it is the newest one that it has heard of.
-func (x postgreSQL) newestTerm(histories bool) (newest uint64) {
-	entries, _ := os.ReadDir(x.file("pg_wal"))
-	for _, e := range entries {
-		name, isHistory := strings.CutSuffix(e.Name(), ".history")
-		if len(name) == 24 && !isHistory || histories && isHistory && len(name) == 8 {
-			if n, err := strconv.ParseUint(name[:8], 16, 32); err == nil {
-				newest = max(newest, n)
-			}
+// removeUnusableHistories removes, before a start, the newest history files that the server must not follow: those of
+// timelines of which it has no WAL, or that forked before its own position. With the second kind it would not start at
+// all. It gets the right ones from the primary again.
+func (x postgreSQL) removeUnusableHistories() error {
+	if err := x.unreserve(); err != nil || exists(x.file("backup_label")) {
+		return err
+	}
+	c, err := x.control()
+	if err != nil {
+		return nil // the server says what is wrong
+	}
+	w := x.listWAL()
+	for _, timeline := range slices.Backward(w.histories) {
+		if timeline <= c.timeline || w.hasSegments(timeline) && w.canFollow(c, timeline) {
+			break
 		}
+		x.call.Logf("removing %s: this server is on timeline %d, and cannot follow it", historyName(timeline), c.timeline)
+		if err := os.Remove(x.file("pg_wal/" + historyName(timeline))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newestTerm is the newest timeline of which this node has WAL that continues its own, going by pg_control. With
+// histories it is the newest one that it has heard of.
+func (x postgreSQL) newestTerm(histories bool) (newest uint64) {
+	w := x.listWAL()
+	c, err := x.control()
+	for _, name := range slices.Backward(w.segments) {
+		if timeline := parseHex(name[:8]); histories || err != nil || w.canFollow(c, timeline) {
+			newest = timeline
+			break
+		}
+	}
+	if histories && len(w.histories) > 0 {
+		newest = max(newest, slices.Max(w.histories))
 	}
 	return newest
 }
@@ -74,16 +104,25 @@ func (x postgreSQL) term(facts) uint64 { return x.newestTerm(false) }
 
 func (x postgreSQL) prepare(r arbitration.Record, m arbitration.Member) (arbitration.Record, func() error, error) {
 	known := x.newestTerm(true)
-	r.Term = max(r.Term, known)
+	r.Term = x.newestArchivedTimeline(max(r.Term, known))
 	next := r.After(m)
-	return next, x.unreserve, x.reserve(known+1, next.Term-1)
+	// The server looks for a free timeline from its own on, so each one in between needs a history file.
+	return next, x.unreserve, x.reserve(x.newestTerm(false)+1, next.Term-1)
 }
 
 // apart reports whether this node has replayed writes that are not in the primary's history.
 func (x postgreSQL) apart(ctx context.Context, f facts, term uint64, primary string) (bool, error) {
 	now, history, err := x.timelines(ctx, primary)
-	if err != nil || now == term || now <= 1 {
+	if err != nil || now <= 1 {
 		return now < term, err
+	}
+	// A restore by hand can use the number of a timeline again, with another history.
+	own, theirs := x.listWAL().forks(term), parseForks(history)
+	if !slices.Equal(own, theirs[:min(len(own), len(theirs))]) {
+		return true, nil
+	}
+	if now == term {
+		return false, nil
 	}
 	return forked(history, term, f.replayed), nil
 }

@@ -68,30 +68,48 @@ func parseNames(text, primary string) arbitration.Rule {
 	return r
 }
 
-// keepRule adapts the rule for commits to the replicas that are there.
-func (x *instance) keepRule(ctx context.Context, c configuration, f facts, all []arbitration.Member) error {
+// correctRecord makes the record true again after an administrator has changed the primary behind the agent's back.
+func (x *instance) correctRecord(ctx context.Context, c configuration, f facts) (configuration, error) {
+	next := c.record
+	next.Term = max(next.Term, x.engine.term(f)) // a restore by hand begins a timeline
+	if next.Copies > 1 && !parseNames(f.names, x.node).Implies(next.Rule) {
+		x.call.Logf("synchronous_standby_names was changed to %s; no replica counts until it has caught up", quote(f.names))
+		next.Rule = arbitration.Rule{Copies: 1, Members: []string{x.node}}
+	}
+	if next.Term == c.record.Term && next.Equal(c.record.Rule) {
+		return c, nil
+	}
+	return x.record(ctx, c, next)
+}
+
+// keepRule adapts the rule for commits to the replicas that are there, and returns the configuration after that.
+func (x *instance) keepRule(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+) (configuration, error) {
 	here, quorate, err := x.stack.members(ctx)
 	if err != nil || !quorate || x.undecided(ctx, c, here) { // the others may have agreed on something else
-		return err
+		return c, err
+	}
+	if c, err = x.correctRecord(ctx, c, f); err != nil {
+		return c, err
 	}
 	here = slices.DeleteFunc(here, func(name string) bool { i := at(all, name); return name == x.node || i < 0 || all[i].Dead })
 	if err := x.engine.admit(ctx, here); err != nil {
-		return err
+		return c, err
 	}
 	if f.slots {
 		if err := x.engine.prune(ctx, here); err != nil {
-			return err
+			return c, err
 		}
 	}
 	// Until its copy begins, a replica confirms commits that it will not have any more.
 	present, err := x.present(ctx, slices.DeleteFunc(slices.Clone(here), func(name string) bool { return all[at(all, name)].Term == 0 }), c.record.Members)
 	if err != nil {
-		return err
+		return c, err
 	}
 	if c, err = x.adapt(ctx, c, parseNames(f.names, x.node), present); err != nil {
-		return err
+		return c, err
 	}
-	return x.rate(ctx, c.record, slices.DeleteFunc(slices.Clone(all), func(m arbitration.Member) bool { return !slices.Contains(present, m.Node) }))
+	return c, x.rate(ctx, c.record, slices.DeleteFunc(slices.Clone(all), func(m arbitration.Member) bool { return !slices.Contains(present, m.Node) }))
 }
 
 // rate gives a promotion score to replicas that have begun to count. They would do that themselves with their next monitors, but until then nobody
@@ -102,7 +120,7 @@ func (x *instance) rate(ctx context.Context, r arbitration.Record, present []arb
 		return err
 	}
 	for _, m := range present {
-		score := arbitration.Standing(r, m)
+		score := x.standing(r, m)
 		has := sumOf(scores, m.Node)
 		if m.Node == x.node && score != 0 && has != score {
 			if err := x.prefer(ctx, x.node, score); err != nil {
@@ -161,15 +179,31 @@ type receiver struct {
 	node      string
 	streaming bool   // it has caught up
 	flushed   uint64 // the position up to which it has everything on its disk
+
+	// Only PostgreSQL reports the rest.
+	replayed      uint64
+	async         bool // commits do not wait for it
+	pid           int
+	slot, address string
+	age           time.Duration // of the connection
 }
 
 // parseReceivers reads a line with the primary's position, and one with name, state and position for each replica.
 func parseReceivers(out string) (own uint64, list []receiver) {
 	first, rest, _ := strings.Cut(out, "\n")
 	for line := range strings.Lines(rest) {
-		if c := strings.Split(strings.TrimSpace(line), "|"); len(c) == 3 && c[2] != "" {
-			list = append(list, receiver{c[0], strings.EqualFold(c[1], "streaming"), lsn(c[2])})
+		c := strings.Split(strings.TrimSpace(line), "|")
+		if len(c) < 3 || c[2] == "" {
+			continue
 		}
+		r := receiver{node: c[0], streaming: strings.EqualFold(c[1], "streaming"), flushed: lsn(c[2])}
+		if len(c) == 9 {
+			seconds, _ := strconv.Atoi(c[8])
+			r.pid, _ = strconv.Atoi(c[5])
+			r.replayed, r.async, r.slot, r.address = lsn(c[3]), c[4] == "async", c[6], c[7]
+			r.age = time.Duration(seconds) * time.Second
+		}
+		list = append(list, r)
 	}
 	return lsn(first), list
 }
@@ -182,11 +216,22 @@ func (x *instance) present(ctx context.Context, here, counted []string) ([]strin
 	}
 	names := []string{x.node}
 	for _, r := range list {
+		if !x.maySync(r.node) || x.contradicts(r) ||
+			slices.ContainsFunc(list, func(o receiver) bool { return x.isImpostor(o, r.node) }) {
+			continue
+		}
 		lag := own - min(own, r.flushed)
 		// The server takes a minute to notice that a node is gone; the cluster knows.
 		if r.streaming && slices.Contains(here, r.node) && !slices.Contains(names, r.node) && (lag < near || lag < far && slices.Contains(counted, r.node)) {
 			names = append(names, r.node)
 		}
+	}
+	// A member that ignores reloads cannot be locked, and would keep the others from being promoted.
+	lockable := slices.DeleteFunc(slices.Clone(names), func(node string) bool {
+		return node != x.node && x.reports[node].Config.ReloadBlocked
+	})
+	if len(lockable) > max(1, x.call.Int("min_standbys")) {
+		return lockable, nil
 	}
 	return names, nil
 }
@@ -217,7 +262,9 @@ func (x *instance) settled(ctx context.Context, r arbitration.Rule) (bool, error
 		// A replica that has connected again may be in the list twice.
 		copies := 1
 		for _, name := range r.Members {
-			if slices.ContainsFunc(list, func(o receiver) bool { return o.node == name && o.flushed >= written }) {
+			if slices.ContainsFunc(list, func(o receiver) bool {
+				return o.node == name && o.flushed >= written && !o.async && !x.isImpostor(o, name)
+			}) {
 				copies++
 			}
 		}

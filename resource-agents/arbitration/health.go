@@ -1,0 +1,154 @@
+package arbitration
+
+import (
+	"encoding/json"
+	"strings"
+)
+
+// HealthAttribute is the node attribute in which a member publishes its Health.
+func HealthAttribute(set string) string { return Property(set) + ".health" }
+
+// RestartAttribute is set to RestartRequested on a node whose server shall restart in place. The agent replaces it
+// with RestartDone, or with the error.
+func RestartAttribute(set string) string { return Property(set) + ".restart" }
+
+// The values of RestartAttribute.
+const (
+	RestartRequested = "requested"
+	RestartDone      = "done"
+)
+
+// ReleasedProperty is true while a set is being taken out of the cluster. Its last primary then stops as a standalone
+// server.
+func ReleasedProperty(set string) string { return Property(set) + ".released" }
+
+// Health is what a member's server reported at the last monitor. Older agents publish none, so the zero value must
+// never count against a member.
+type Health struct {
+	Primary bool   `json:"primary,omitempty"` // the role in which the server reported
+	System  string `json:"system,omitempty"`  // identifies the database
+	Unused  bool   `json:"unused,omitempty"`  // the database is as initdb left it; only before the first promotion
+	Kind    Kind   `json:"kind,omitempty"`
+
+	Position uint64 `json:"position,omitempty"` // flushed
+	Replayed uint64 `json:"replayed,omitempty"`
+
+	Source      string `json:"source,omitempty"` // the member that Stream is about
+	Stream      Stream `json:"stream,omitempty"`
+	StreamError string `json:"stream_error,omitempty"`
+	Replay      Replay `json:"replay,omitempty"`
+
+	Senders []Sender `json:"senders,omitempty"`
+	// Unsafe says why the primary may acknowledge commits that no replica has, whatever the record says.
+	Unsafe string `json:"unsafe,omitempty"`
+	// HoldsQuorum is set when the other nodes would have no quorum without the primary's.
+	HoldsQuorum bool `json:"holds_quorum,omitempty"`
+
+	Archive Archive `json:"archive,omitzero"`
+	Slots   []Slot  `json:"slots,omitempty"`
+	Config  Config  `json:"config,omitzero"`
+	// Alarms need an administrator. Notes do not.
+	Alarms []string `json:"alarms,omitempty"`
+	Notes  []string `json:"notes,omitempty"`
+}
+
+// Kind is a restriction that the administrator has put on a member.
+type Kind string
+
+// The kinds of members. None of them is promoted, and only NeverPromoted confirms commits.
+const (
+	NeverPromoted Kind = "never promoted"
+	Asynchronous  Kind = "asynchronous"
+	Delayed       Kind = "delayed"
+)
+
+// Stream is the state of a replica's connection to its source.
+type Stream string
+
+// The states of a stream.
+const (
+	Streaming    Stream = "streaming"
+	Disconnected Stream = "disconnected"
+	FromArchive  Stream = "restoring"  // the primary has removed the WAL that the replica needs
+	FromDisk     Stream = "recovering" // the replica connects when it has replayed its own WAL
+)
+
+// Replay says why a replica does not replay the WAL that it has.
+type Replay string
+
+// The reasons. A promotion can remove all but ReplayStuck.
+const (
+	ReplayPaused   Replay = "paused"
+	ReplayConflict Replay = "blocked by a query"
+	ReplayDelayed  Replay = "delayed"
+	ReplayStuck    Replay = "stuck"
+)
+
+// Sender is a replica as the primary sees it.
+type Sender struct {
+	Node     string `json:"node"`
+	Flushed  uint64 `json:"flushed"`
+	Replayed uint64 `json:"replayed"`
+}
+
+// Horizon says how far the WAL archive is complete: it has the history files up to Timeline, and the segments before
+// Position.
+type Horizon struct {
+	Timeline uint64 `json:"timeline"`
+	Position uint64 `json:"position"`
+}
+
+// Archive is the state of WAL archiving.
+type Archive struct {
+	Enabled bool    `json:"enabled,omitempty"`
+	Horizon Horizon `json:"horizon,omitzero"`
+	Oldest  uint64  `json:"oldest,omitempty"`  // where the WAL on this member's disk begins
+	Pending int     `json:"pending,omitempty"` // files that the primary has yet to archive
+	Failing string  `json:"failing,omitempty"` // the file on which the primary's archiver fails
+}
+
+// Slot is a replication slot of another program.
+type Slot struct {
+	Name     string `json:"name"`
+	Logical  bool   `json:"logical,omitempty"`
+	Failover bool   `json:"failover,omitempty"` // PostgreSQL synchronizes it to the replicas
+	Restart  uint64 `json:"restart,omitempty"`  // restart_lsn, 0 if the slot holds no WAL
+}
+
+// Config is the state of a server's configuration.
+type Config struct {
+	Error         string `json:"error,omitempty"`          // the server would not start with its files
+	ReloadBlocked bool   `json:"reload_blocked,omitempty"` // and it ignores every reload
+	// Digest identifies the cluster-wide settings that the agent has seen, and Rejected says why it did not apply them.
+	Digest         string   `json:"digest,omitempty"`
+	Rejected       string   `json:"rejected,omitempty"`
+	Overridden     []string `json:"overridden,omitempty"` // cluster-wide settings that a file of this node overrides
+	PendingRestart []string `json:"pending_restart,omitempty"`
+}
+
+// Text writes a report as JSON with single quotes, because attrd_updater prints values in double quotes unescaped.
+func (h Health) Text() string {
+	raw, _ := json.Marshal(h) // every field has a type that can be marshalled
+	return strings.NewReplacer("'", `\u0027`, `"`, "'").Replace(string(raw))
+}
+
+// ParseHealth reads a report. ok is false for another text.
+func ParseHealth(text string) (h Health, ok bool) {
+	if json.Unmarshal([]byte(strings.ReplaceAll(text, "'", `"`)), &h) != nil {
+		return Health{}, false
+	}
+	return h, true
+}
+
+// PromotionObstacle says why a replica cannot be promoted. It is "" if it can.
+func (h Health) PromotionObstacle() string {
+	switch {
+	case h.Kind != "":
+		return "is configured as " + string(h.Kind)
+	case h.Replay == ReplayStuck:
+		return "cannot replay its WAL"
+	case h.Config.ReloadBlocked:
+		return "has an error in its configuration"
+	}
+	return ""
+}

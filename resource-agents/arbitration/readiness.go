@@ -1,0 +1,70 @@
+package arbitration
+
+import (
+	"slices"
+	"strings"
+)
+
+// Readiness is the input for the question whether a set could fail over now without losing an acknowledged write.
+type Readiness struct {
+	Record   Record
+	Members  []Member
+	Health   map[string]Health // by node
+	Fencing  bool
+	Paused   bool
+	Failures int // as in Input
+}
+
+// Candidates returns the members that could replace the primary if its node were lost now. If there is none, why
+// gives the reason.
+func (r Readiness) Candidates() (nodes []string, why string) {
+	primary := r.Record.Primary
+	switch {
+	case !slices.ContainsFunc(r.Members, func(m Member) bool { return m.Node == primary && m.Primary && !m.Dead }):
+		return nil, "there is no primary"
+	case r.Paused:
+		return nil, "automatic failover is paused"
+	case r.Failures >= Tries:
+		return nil, "three promotions have failed"
+	case r.Health[primary].Unsafe != "":
+		return nil, r.Health[primary].Unsafe
+	case r.Record.Copies <= 1:
+		return nil, "no replica is synchronous, so " + primary + " acknowledges commits alone"
+	case r.Health[primary].HoldsQuorum:
+		return nil, "the other nodes would have no quorum without " + primary
+	}
+	var survivors []Member
+	var obstacles []string
+	for _, name := range r.Record.Members {
+		i := slices.IndexFunc(r.Members, func(m Member) bool { return m.Node == name })
+		switch {
+		case name == primary || i < 0:
+			if r.Fencing {
+				survivors = append(survivors, Member{Node: name, Dead: true})
+			}
+			if name != primary {
+				obstacles = append(obstacles, name+" is lost")
+			}
+			continue
+		case r.Members[i].Dead:
+			obstacles = append(obstacles, name+" is stopped")
+		case r.Members[i].Term == 0:
+			obstacles = append(obstacles, name+" has no usable data")
+		case r.Health[name].PromotionObstacle() != "":
+			obstacles = append(obstacles, name+" "+r.Health[name].PromotionObstacle())
+			if r.Health[name].Config.ReloadBlocked { // locking needs a reload
+				continue
+			}
+		default:
+			nodes = append(nodes, name)
+		}
+		survivors = append(survivors, r.Members[i])
+	}
+	switch {
+	case len(nodes) > 0 && Awaited(r.Record, survivors) == nil:
+		return nodes, ""
+	case len(obstacles) > 0:
+		return nil, strings.Join(obstacles, ", ")
+	}
+	return nil, "without fencing, the replicas are no majority of the servers"
+}

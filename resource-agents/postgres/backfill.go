@@ -1,0 +1,158 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/proc"
+)
+
+// backfill is the state of the process that archives the WAL which a new primary has inherited. The server's archiver
+// cannot do that: the horizon is a few seconds old, so the first files may be in the archive already, and an
+// archive_command that refuses to overwrite would block the archiver forever.
+type backfill struct {
+	PID   int
+	Start uint64
+	Error string // of the last attempt
+
+	// Refusals counts the failed attempts between which the server has archived other files without a failure. Archived
+	// and Failed are the server's counters after the last attempt.
+	Refusals, Archived, Failed int
+
+	Gap     string        // the last file that was neither here nor known to be in the archive
+	GapSeen time.Duration // on the monotonic clock
+}
+
+const (
+	// archiveBacklog is the argument of MendFlag that starts the process.
+	archiveBacklog = "archive"
+	// duplicateRefusals is after how many refusals a file counts as archived by the former primary.
+	duplicateRefusals = 2
+	archiveTimeout    = 10 * time.Minute
+	gapAlarmDuration  = 24 * time.Hour
+)
+
+func (x *instance) backfillFile() string { return x.call.StateFile(".backfill") }
+
+func (x *instance) readBackfill() (b backfill) {
+	raw, _ := os.ReadFile(x.backfillFile())
+	_ = json.Unmarshal(raw, &b) // without the file no attempt was made
+	return b
+}
+
+func (x *instance) writeBackfill(b backfill) error {
+	raw, err := json.Marshal(b)
+	if err != nil {
+		return err
+	}
+	return x.writeState(x.backfillFile(), string(raw))
+}
+
+func (b backfill) isRunning() bool { return b.PID != 0 && proc.Alive(b.PID, b.Start) }
+
+func (b backfill) gapAlarm() string {
+	if b.Gap == "" || monotonic()-b.GapSeen > gapAlarmDuration {
+		return ""
+	}
+	return "the WAL archive may have a gap up to " + b.Gap + ", which this server does not have: take a new base backup"
+}
+
+func (x *instance) startBackfill() error {
+	return x.background(x.node, archiveBacklog, func(pid int) bool { return x.readBackfill().PID == pid })
+}
+
+func (x *instance) stopBackfill() {
+	if b := x.readBackfill(); b.isRunning() {
+		_ = syscall.Kill(b.PID, syscall.SIGKILL)
+	}
+	removeIfExists(x.backfillFile())
+}
+
+// runBackfill archives inherited files in order until one fails. The next monitor starts it again.
+func (x postgreSQL) runBackfill(ctx context.Context) error {
+	self, err := proc.Read(os.Getpid())
+	if err != nil {
+		return err
+	}
+	b := x.readBackfill()
+	b.PID, b.Start = self.PID, self.Start
+	if err := x.writeBackfill(b); err != nil {
+		return err
+	}
+	err = x.archiveInherited(ctx, &b)
+	b.PID = 0
+	return errors.Join(err, x.writeBackfill(b))
+}
+
+func (x postgreSQL) archiveInherited(ctx context.Context, b *backfill) error {
+	a, err := x.readArchiver(ctx)
+	horizon, owned := x.readHorizon()
+	if err != nil || owned {
+		return err
+	}
+	w, restore := x.listWAL(), x.restoreCommand(ctx)
+	files := w.inheritedFiles(x.newestTerm(false), horizon)
+	isHere := func(i int) bool { return i >= len(files) || exists(w.path+"/"+files[i].name) }
+	for i, file := range files {
+		if x.standby() || x.postmaster() == 0 {
+			return nil
+		}
+		attempt, cancel := context.WithTimeout(ctx, archiveTimeout)
+		done := true
+		if isHere(i) {
+			done = x.archiveFile(attempt, a, restore, file.name, b)
+		} else if isSegmentName(file.name) && isHere(i+1) && !x.isArchived(attempt, restore, file.name) {
+			b.Gap, b.GapSeen = file.name, monotonic()
+		}
+		cancel()
+		if !done {
+			return nil
+		}
+		if err := x.writeHorizon(file.horizon, false); err != nil {
+			return err
+		}
+	}
+	b.Error, b.Refusals = "", 0
+	return nil
+}
+
+// archiveFile reports whether a file is in the archive, or in the hands of the server's archiver, afterwards.
+func (x postgreSQL) archiveFile(ctx context.Context, a archiver, restore, name string, b *backfill) bool {
+	status := x.file("pg_wal/archive_status/" + name)
+	if exists(status+".ready") || x.isArchived(ctx, restore, name) {
+		return true
+	}
+	var err error
+	switch {
+	case a.usesLibrary: // only the server can call it, and a module has to accept an identical file
+		err = x.writeOwned(status+".ready", "")
+		removeIfExists(status + ".done")
+	case a.command == "":
+		err = errors.New("archive_command is empty")
+	default:
+		err = x.runShell(ctx, expandCommand(a.command, name, "pg_wal/"+name, "%r"))
+	}
+	if err == nil {
+		x.call.Logf("archived %s of a former primary", name)
+		b.Error, b.Refusals = "", 0
+		return true
+	}
+	now, unknown := x.readArchiver(ctx)
+	switch {
+	case unknown != nil || b.Error == "" || now.failed != b.Failed || now.failing != "":
+		b.Refusals = 0
+	case now.archived > b.Archived:
+		b.Refusals++
+	}
+	b.Error, b.Archived, b.Failed = name+": "+strings.TrimPrefix(err.Error(), "sh: "), now.archived, now.failed
+	if b.Refusals < duplicateRefusals {
+		return false
+	}
+	x.call.Logf("skipped %s: the archive takes other files and refuses this one, so it has it already", b.Error)
+	return true
+}

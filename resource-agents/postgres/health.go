@@ -1,0 +1,205 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+// postgres returns the engine if it is a PostgreSQL that can be queried. Only that reports its health.
+func (x *instance) postgres() (postgreSQL, bool) {
+	pg, ok := x.engine.(postgreSQL)
+	return pg, ok
+}
+
+// loadReports reads the health that the members have published.
+func (x *instance) loadReports(ctx context.Context) error {
+	list, err := x.stack.attributes(ctx, arbitration.HealthAttribute(x.rsc))
+	x.reports = map[string]arbitration.Health{}
+	for _, a := range list {
+		if h, ok := arbitration.ParseHealth(a.value); ok {
+			x.reports[a.node] = h
+		}
+	}
+	return err
+}
+
+func (x *instance) publishHealth(ctx context.Context, h arbitration.Health) {
+	if x.reports == nil {
+		x.reports = map[string]arbitration.Health{}
+	}
+	x.reports[x.node] = h
+	if err := x.stack.publish(ctx, x.node, arbitration.HealthAttribute(x.rsc), h.Text(), true); err != nil {
+		x.call.Logf("cannot publish the health of this server: %v", err)
+	}
+}
+
+// baseHealth is the part of a report that needs no running server.
+func (x postgreSQL) baseHealth(position uint64) arbitration.Health {
+	h := arbitration.Health{System: x.system(), Kind: x.kind(x.node), Position: position}
+	h.Archive.Horizon = x.knownHorizon(position)
+	return h
+}
+
+// inspect asks the server for its health, and does the upkeep that no failover waits for. It is skipped in
+// notifications, which clients wait for, and while a disk may hang.
+func (x *instance) inspect(ctx context.Context, c configuration, f facts) (h arbitration.Health, ok bool) {
+	pg, ok := x.postgres()
+	if !ok || x.call.Action == "notify" || x.unanswered() > time.Second {
+		return h, false
+	}
+	h = pg.baseHealth(f.position)
+	h.Primary, h.Replayed = f.primary, f.replayed
+	h.Unused = c.record.Generation == 0 && pg.isUnused(ctx)
+	errs := []error{pg.trackConfig(ctx, &h)}
+	x.keep() // not before: only a new connection is certain to see a reload
+	defer x.part()
+	errs = append(errs, pg.writeServiceFile(), pg.trackArchive(ctx, f, &h), pg.trackSlots(ctx, f, &h))
+	if f.primary {
+		errs = append(errs, pg.inspectCommits(ctx, f, &h), pg.holdBackLogicalSlots(ctx, c.record.Rule, h.Slots))
+	} else {
+		pg.inspectReplay(f, &h)
+		errs = append(errs, pg.inspectStream(ctx, f, &h))
+	}
+	if err := errors.Join(errs...); err != nil {
+		x.call.Logf("%v", err)
+		h.Notes = append(h.Notes, strings.ReplaceAll(err.Error(), "\n", "; "))
+	}
+	return h, true
+}
+
+// inspectCommits looks for settings under which commits do not wait for replicas.
+func (x postgreSQL) inspectCommits(ctx context.Context, f facts, h *arbitration.Health) error {
+	out, err := x.sql(ctx, `select current_setting('synchronous_commit') in ('off', 'local'),
+ current_setting('default_transaction_read_only'),
+ string_agg(datname, ', ' order by datname) filter (where setrole = 0),
+ string_agg(distinct pg_get_userbyid(setrole), ', ') filter (where setrole <> 0)
+ from pg_db_role_setting left join pg_database on oid = setdatabase
+ where exists(select from unnest(setconfig) s where s ~* '^synchronous_commit=(off|local|false|no|0)$')`)
+	c := strings.SplitN(out, "|", 4)
+	if err != nil || len(c) != 4 {
+		return fmt.Errorf("cannot read synchronous_commit: %q: %w", out, err)
+	}
+	if c[0] == "t" {
+		h.Unsafe = "synchronous_commit is off or local on " + x.node
+	} else if c[2] != "" {
+		h.Unsafe = "synchronous_commit is off or local in the database " + c[2]
+	}
+	if c[3] != "" {
+		h.Notes = append(h.Notes, "a failover can lose commits of the role "+c[3]+", which sets synchronous_commit")
+	}
+	if c[1] == "on" && !f.readOnly {
+		h.Notes = append(h.Notes, "default_transaction_read_only is on")
+	}
+	return nil
+}
+
+// inspectReplay compares the server with its last report, because a short wait for a query or for WAL is normal.
+func (x postgreSQL) inspectReplay(f facts, h *arbitration.Health) {
+	before := x.reports[x.node]
+	stands := before.Replayed == f.replayed && before.Position > before.Replayed
+	switch state := f.replayState(); {
+	case f.awaitsWAL() && (stands || x.confirmedPosition() != 0) && !x.isReplayed(f):
+		h.Replay = arbitration.ReplayStuck
+		advice := fmt.Sprintf("run hcs database reinit %s %s", x.rsc, x.node)
+		if x.confirmedPosition() != 0 {
+			advice = "to accept the loss of the rest, delete " + x.confirmedFile()
+		}
+		h.Alarms = append(h.Alarms, "cannot replay the WAL after "+formatLSN(f.replayed)+": "+advice)
+	case state != arbitration.ReplayConflict || stands:
+		h.Replay = state
+	}
+}
+
+// connectGrace is how long a monitor waits for a replica to connect before it reports it as disconnected.
+const connectGrace = time.Second
+
+func (x postgreSQL) inspectStream(ctx context.Context, f facts, h *arbitration.Health) (err error) {
+	if h.Source = f.source; f.source == "" || f.conninfo == "" || !x.followsPrimary {
+		return nil
+	}
+	if f.conninfo != x.primaryConninfo(f.source) { // a parameter has changed, or the server was restarted by hand
+		err = x.receive(ctx, f.source)
+	}
+	for end := time.Now().Add(connectGrace); !f.streaming && f.replayState() == "" && time.Now().Before(end); {
+		now, failed := x.facts(ctx)
+		if failed != nil || pause(ctx, 50*time.Millisecond) != nil {
+			return errors.Join(err, failed)
+		}
+		f = now
+	}
+	switch {
+	case f.streaming:
+		h.Stream = arbitration.Streaming
+		x.closeArchive()
+	case exists(x.restoreScript()):
+		h.Stream = arbitration.FromArchive
+		if f.replayed == x.reports[x.node].Replayed && f.replayState() == "" {
+			h.Alarms = append(h.Alarms, fmt.Sprintf("cannot get the WAL after %s from %s or from the archive: "+
+				"run hcs database reinit %s %s", formatLSN(f.replayed), f.source, x.rsc, x.node))
+		}
+	case f.replayState() != "" || f.replayed > x.reports[x.node].Replayed && !f.awaitsWAL():
+		h.Stream = arbitration.FromDisk
+	default:
+		h.Stream = arbitration.Disconnected
+		if _, _, refused := x.timelines(ctx, f.source); refused != nil {
+			h.StreamError = refused.Error()
+		} else {
+			h.StreamError = cmp.Or(x.recentFatal(), "see the server's log")
+		}
+		h.Alarms = append(h.Alarms, "does not stream from "+f.source+": "+h.StreamError)
+	}
+	return err
+}
+
+// reportPrimary completes and publishes the report of a primary, and returns its alarms.
+func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitration.Health, all []arbitration.Member,
+) []string {
+	own, list, err := x.engine.receivers(ctx)
+	if err == nil {
+		h.Position = own
+	}
+	for _, r := range list {
+		if at(all, r.node) >= 0 && !x.isImpostor(r, r.node) {
+			h.Senders = append(h.Senders, arbitration.Sender{Node: r.node, Flushed: r.flushed, Replayed: r.replayed})
+		}
+	}
+	if impostors := x.evictImpostors(ctx, c.record.Rule, all, list); impostors != nil {
+		h.Alarms = append(h.Alarms, impostors...)
+		if slices.ContainsFunc(c.record.Members, func(node string) bool {
+			return slices.ContainsFunc(list, func(r receiver) bool { return x.isImpostor(r, node) })
+		}) {
+			h.Unsafe = cmp.Or(h.Unsafe, "a standby outside the cluster confirms commits")
+		}
+	}
+	if d, ok := x.stack.(daemon); ok {
+		h.HoldsQuorum = d.isNeededForQuorum(ctx, x.node)
+	}
+	x.publishHealth(ctx, h)
+	_, why := arbitration.Readiness{Record: c.record, Members: all, Health: x.reports, Fencing: c.fencing,
+		Paused: c.paused, Failures: x.failures(ctx, c)}.Candidates()
+	if why == "" || x.call.Meta("clone_max") == "1" {
+		return h.Alarms
+	}
+	return append([]string{"cannot fail over without loss: " + why}, h.Alarms...)
+}
+
+// degraded is the result of a monitor of a working server with these alarms.
+func degraded(primary bool, alarms []string) error {
+	switch reason := strings.Join(alarms, "; "); {
+	case primary && reason == "":
+		return &ocf.Error{Code: ocf.RunningPromoted}
+	case primary:
+		return &ocf.Error{Code: ocf.DegradedPromoted, Reason: reason}
+	case reason != "":
+		return &ocf.Error{Code: ocf.Degraded, Reason: reason}
+	}
+	return nil
+}

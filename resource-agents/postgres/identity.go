@@ -1,0 +1,109 @@
+package postgres
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+// PostgreSQL counts a standby by its application_name, and every backup of a replica contains that name. Two things
+// keep a started backup from confirming commits. primary_conninfo names a libpq service that only the environment of
+// the agent's server defines, so a copy cannot connect. And the primary does not count a node while the connections
+// under its name contradict what the node reports.
+
+const serviceName = "holdfast_cluster_member"
+
+func (x *instance) serviceFile() string { return x.call.StateFile(".pg_service.conf") }
+
+// writeServiceFile defines the service. The file replaces the user's own service file, so it contains that too.
+func (x postgreSQL) writeServiceFile() error {
+	own, _ := os.ReadFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"), x.home()+"/.pg_service.conf"))
+	return x.writeState(x.serviceFile(), "["+serviceName+"]\n\n"+string(own))
+}
+
+// hasServiceFile reports whether the running server knows the service. One that was started by hand does not.
+func (x postgreSQL) hasServiceFile() bool {
+	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.postmaster()))
+	return err == nil && bytes.Contains(raw, []byte("PGSERVICEFILE="+x.serviceFile()+"\x00")) && exists(x.serviceFile())
+}
+
+// primaryConninfo is the setting with which this replica receives from a node.
+func (x postgreSQL) primaryConninfo(node string) string {
+	text := x.conninfo(node)
+	if x.major() >= 17 && !strings.Contains(text, "dbname=") { // for sync_replication_slots
+		text += " dbname=postgres"
+	}
+	if x.hasServiceFile() && !strings.Contains(text, "service=") {
+		text += " service=" + serviceName
+	}
+	return text
+}
+
+// reportAge is how old the report of a running replica can be.
+const reportAge = 15 * time.Second
+
+// contradicts reports whether a connection claims WAL that the node of its name says it is not receiving.
+func (x *instance) contradicts(r receiver) bool {
+	h := x.reports[r.node]
+	return h.Source == x.node && h.Stream != "" && h.Stream != arbitration.Streaming && r.flushed > h.Position
+}
+
+// isImpostor reports whether a connection under the name of a node is certainly not from the cluster's server there.
+// Only PostgreSQL tells the pid.
+func (x *instance) isImpostor(r receiver, node string) bool {
+	return r.pid != 0 && strings.EqualFold(r.node, node) &&
+		(r.slot != slot(node) || r.age > reportAge && x.contradicts(r))
+}
+
+// evictImpostors returns an alarm for each connection that uses the name of a member. It terminates those that hold the
+// member's slot, or that still confirm commits because min_standbys keeps the name in the rule.
+func (x *instance) evictImpostors(ctx context.Context, rule arbitration.Rule, all []arbitration.Member, list []receiver,
+) (alarms []string) {
+	for _, m := range all {
+		for _, r := range list {
+			stopped := m.Dead && r.pid != 0 && strings.EqualFold(r.node, m.Node)
+			if m.Node == x.node || !stopped && !x.isImpostor(r, m.Node) {
+				continue
+			}
+			alarms = append(alarms, fmt.Sprintf("a standby at %s uses the name of %s, but is not the cluster's server there: "+
+				"stop it, or change its primary_conninfo", cmp.Or(r.address, "a unix socket"), m.Node))
+			if r.slot == slot(m.Node) || slices.Contains(rule.Members, m.Node) {
+				if _, err := x.engine.sql(ctx, "select pg_terminate_backend("+strconv.Itoa(r.pid)+")"); err != nil {
+					x.call.Logf("cannot terminate the WAL sender %d: %v", r.pid, err)
+				}
+			}
+		}
+	}
+	return alarms
+}
+
+// readKinds returns the restrictions that the parameters put on nodes, by lower-case name. The strictest one wins.
+func readKinds(c *ocf.Call) map[string]arbitration.Kind {
+	kinds := map[string]arbitration.Kind{}
+	add := func(param string, kind arbitration.Kind) {
+		for node := range strings.FieldsSeq(strings.ReplaceAll(c.Text(param), ",", " ")) {
+			kinds[strings.ToLower(node)] = kind
+		}
+	}
+	add("never_promote", arbitration.NeverPromoted)
+	add("async_nodes", arbitration.Asynchronous)
+	add("delayed_nodes", arbitration.Delayed)
+	return kinds
+}
+
+func (x *instance) kind(node string) arbitration.Kind { return x.kinds[strings.ToLower(node)] }
+
+// maySync reports whether a node may confirm commits, going by the parameters and its own report.
+func (x *instance) maySync(node string) bool {
+	kind := x.kind(node)
+	return (kind == "" || kind == arbitration.NeverPromoted) && x.reports[node].Replay != arbitration.ReplayStuck
+}

@@ -1,0 +1,174 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/pgsettings"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+// The parameter settings is one configuration for all servers. The agent writes it to a file of its own, which
+// postgresql.conf includes. ALTER SYSTEM on one server overrides it, and is reported.
+
+const (
+	managedName    = "holdfast.conf"
+	managedHeader  = "# Written by the cluster. To change it: hcs database config set\n"
+	managedInclude = "include_if_exists = '" + managedName + "'"
+)
+
+func (x postgreSQL) managedFile() string {
+	return filepath.Join(filepath.Dir(x.mainConfigFile()), managedName)
+}
+
+// startedFile is a copy of the managed file with which the server last started.
+func (x postgreSQL) startedFile() string { return x.managedFile() + ".started" }
+
+// rejectedFile holds the digest of settings with which the server did not start, and the error.
+func (x *instance) rejectedFile() string { return x.call.StateFile(".rejected") }
+
+// clusterSettings returns the settings for this node, and the digest of the parameter.
+func (x *instance) clusterSettings() (s pgsettings.Settings, digest string) {
+	s, _ = pgsettings.Parse(x.call.Text("settings")) // Text has checked it
+	digest = s.Digest()
+	if x.kind(x.node) == arbitration.Delayed {
+		s["recovery_min_apply_delay"] = fmt.Sprintf("%dms", x.call.Duration("apply_delay").Milliseconds())
+	}
+	return s, digest
+}
+
+func formatManaged(s pgsettings.Settings) string {
+	if len(s) == 0 {
+		return ""
+	}
+	text := managedHeader
+	for _, name := range s.Names() {
+		text += name + " = " + quote(strings.ReplaceAll(s[name], `\`, `\\`)) + "\n"
+	}
+	return text
+}
+
+// installSettings writes the managed file if the server's own parser accepts all of it.
+func (x postgreSQL) installSettings(ctx context.Context) (changed bool, err error) {
+	s, digest := x.clusterSettings()
+	if raw, _ := os.ReadFile(x.rejectedFile()); strings.HasPrefix(string(raw), digest) {
+		return false, errors.New(string(raw[len(digest):]))
+	}
+	removeIfExists(x.rejectedFile())
+	text := formatManaged(s)
+	if old, _ := os.ReadFile(x.managedFile()); string(old) != text {
+		var args []string
+		for _, name := range s.Names() {
+			args = append(args, "-c", name+"="+s[name])
+		}
+		if err := x.checkConfig(ctx, args...); err != nil && text != "" {
+			return false, err
+		}
+		if err := x.writeOwned(x.managedFile(), text); err != nil {
+			return false, err
+		}
+		changed = true
+	}
+	main, err := os.ReadFile(x.mainConfigFile())
+	if text == "" || err != nil || strings.Contains("\n"+string(main), "\n"+managedInclude) {
+		return changed, nil
+	}
+	f, err := os.OpenFile(x.mainConfigFile(), os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return changed, err
+	}
+	_, err = f.WriteString("\n" + managedInclude + " # settings of hcs database config\n")
+	return true, errors.Join(err, f.Sync(), f.Close())
+}
+
+// checkConfig returns the error with which the server would refuse its configuration files and these arguments.
+func (x postgreSQL) checkConfig(ctx context.Context, args ...string) error {
+	cmd, err := x.command(ctx, "postgres", slices.Concat([]string{"-C", "port"}, x.serverArgs(), args)...)
+	if err != nil {
+		return err
+	}
+	out, err := cmd.CombinedOutput()
+	if cause := lastFatal(string(out)); err != nil && cause != "" {
+		return errors.New(strings.TrimPrefix(cause, "FATAL: "))
+	} else if err != nil {
+		return fmt.Errorf("%w: %s", err, last(string(out)))
+	}
+	return nil
+}
+
+// launchWithSettings starts the server with the cluster-wide settings. A value can be valid and still fail the start,
+// such as a library that is not installed. Since it would stop every server, the previous settings are used then.
+func (x postgreSQL) launchWithSettings(ctx context.Context, launch func() error) error {
+	if _, err := x.installSettings(ctx); err != nil {
+		x.call.Logf("cannot apply the cluster-wide settings: %v", err)
+	}
+	current, _ := os.ReadFile(x.managedFile())
+	previous, _ := os.ReadFile(x.startedFile())
+	err := launch()
+	switch {
+	case string(current) == string(previous):
+		return err
+	case err == nil:
+		return x.writeOwned(x.startedFile(), string(current))
+	case ctx.Err() != nil || x.postmaster() != 0:
+		return err
+	}
+	if x.writeOwned(x.managedFile(), string(previous)) != nil || launch() != nil {
+		return errors.Join(err, x.writeOwned(x.managedFile(), string(current)))
+	}
+	_, digest := x.clusterSettings()
+	return x.writeState(x.rejectedFile(), digest+"the server runs with the previous ones: "+err.Error())
+}
+
+// trackConfig applies the cluster-wide settings, and adds the state of the configuration to a report.
+func (x postgreSQL) trackConfig(ctx context.Context, h *arbitration.Health) error {
+	s, digest := x.clusterSettings()
+	h.Config.Digest = digest
+	changed, err := x.installSettings(ctx)
+	if err != nil {
+		h.Config.Rejected = err.Error()
+		h.Alarms = append(h.Alarms, "cannot apply the cluster-wide settings: "+err.Error())
+	}
+	if changed {
+		if err := x.reloadAndWait(ctx); err != nil {
+			return err
+		}
+	}
+	var floorNames []string
+	for _, f := range floors {
+		floorNames = append(floorNames, quote(f[0]))
+	}
+	out, err := x.sql(ctx, `with f as (select * from pg_file_settings) select
+ exists(select from f where error is not null), not exists(select from f where applied),
+ (select string_agg(lower(name), ' ' order by name) from pg_settings where pending_restart
+  and (source <> 'command line' or name in (`+strings.Join(floorNames, ",")+`))),
+ (select string_agg(name, ' ' order by name) from (select distinct on (1) lower(name) as name, sourcefile from f
+  order by 1, seqno desc) winner where sourcefile not like '%/`+managedName+`')`)
+	c := strings.Split(out, "|")
+	if err != nil || len(c) != 4 {
+		return fmt.Errorf("cannot read the state of the configuration: %q: %w", out, err)
+	}
+	h.Config.PendingRestart = strings.Fields(c[2])
+	for _, name := range strings.Fields(c[3]) {
+		if _, managed := s[name]; managed && h.Config.Rejected == "" {
+			h.Config.Overridden = append(h.Config.Overridden, name)
+		}
+	}
+	switch {
+	case c[0] != "t":
+	case c[1] == "t":
+		h.Config.Error, h.Config.ReloadBlocked = x.describeConfigErrors(ctx), true
+		h.Alarms = append(h.Alarms, "PostgreSQL ignores every reload: correct "+h.Config.Error)
+	default: // a setting that needs a restart is an error in pg_file_settings too
+		if err := x.checkConfig(ctx); err != nil {
+			h.Config.Error = err.Error()
+			h.Alarms = append(h.Alarms, "PostgreSQL would not start again: "+h.Config.Error)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,152 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// lostAndFound is at the top of a file system. pg_basebackup refuses a directory that has it, and fsck creates it again
+// when it needs it.
+const lostAndFound = "lost+found"
+
+// checkTarget returns an error if a directory has entries that the agent must not delete. pg_basebackup would refuse it.
+func checkTarget(dir string, isOurs func(name string) bool) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !os.IsNotExist(err) {
+		return err
+	}
+	for _, e := range entries {
+		if e.Name() == lostAndFound {
+			if inside, err := os.ReadDir(filepath.Join(dir, e.Name())); err == nil && len(inside) == 0 {
+				continue
+			}
+		} else if isOurs(e.Name()) {
+			continue
+		}
+		return fmt.Errorf("%s contains %s, which is not part of the database; move it away", dir, e.Name())
+	}
+	return nil
+}
+
+var majorVersion = regexp.MustCompile(`\(PostgreSQL\) (\d+)`)
+
+// checkCopy finds out, before anything is deleted, whether a base backup from a node can succeed here.
+func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) error {
+	if _, err := x.remote(ctx, from, "replication=true", "IDENTIFY_SYSTEM"); err != nil {
+		return err
+	}
+	out, err := x.remote(ctx, from, "dbname=postgres", `select current_setting('server_version_num')::int / 10000,
+ current_setting('max_wal_senders')::int - (select count(*) from pg_stat_replication
+  where application_name <> `+quote(x.node)+`)`,
+		"select pg_tablespace_location(oid) from pg_tablespace where pg_tablespace_location(oid) like '/%'")
+	if err != nil {
+		return err
+	}
+	lines := strings.Split(out, "\n")
+	var major string
+	var senders int
+	if _, err := fmt.Sscan(strings.ReplaceAll(lines[0], "|", " "), &major, &senders); err != nil {
+		return fmt.Errorf("%s describes itself with %q", from, lines[0])
+	}
+	if senders < 2 {
+		return fmt.Errorf("a base backup needs two free WAL senders; raise max_wal_senders on %s", from)
+	}
+	own, err := x.run(ctx, "pg_basebackup", "--version")
+	if err != nil {
+		return err
+	}
+	if found := majorVersion.FindStringSubmatch(own); found != nil && found[1] != major {
+		return fmt.Errorf("%s runs PostgreSQL %s, and this node would use %s; set bindir", from, major, found[1])
+	}
+	// A file that root has left in the data directory fails every base backup. Not every role may look for one.
+	if _, err := x.remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
+ from pg_ls_dir('.') f where not (pg_stat_file(f, true)).isdir`); err != nil && strings.Contains(err.Error(), "could not open") {
+		return err
+	}
+	var errs []error
+	dirs := lines[1:]
+	if dir := x.walLocation(away); dir != "" {
+		errs = append(errs, checkTarget(dir, ofLog.MatchString), x.checkWritable(ctx, dir))
+	}
+	for _, dir := range dirs {
+		errs = append(errs, x.checkWritable(ctx, dir), checkTarget(dir, func(name string) bool {
+			return slices.ContainsFunc(away, func(pattern string) bool {
+				matches, _ := filepath.Match(pattern, filepath.Join(dir, name))
+				return matches
+			})
+		}))
+	}
+	return errors.Join(errs...)
+}
+
+// checkWritable returns an error if the server's user can neither write to a directory nor create it.
+func (x postgreSQL) checkWritable(ctx context.Context, dir string) error {
+	existing := dir
+	for !exists(existing) {
+		existing = filepath.Dir(existing)
+	}
+	if x.runShell(ctx, "test -w "+shellQuote(existing)) != nil {
+		return fmt.Errorf("the user %s cannot write to %s; create it for that user", x.call.Text("user"), dir)
+	}
+	return nil
+}
+
+// walLocation is the directory outside the data directory to which a copy puts the WAL, "" if there is none.
+func (x postgreSQL) walLocation(away []string) string {
+	if dir := x.call.Text("wal_directory"); dir != "" {
+		return filepath.Clean(dir)
+	}
+	for _, pattern := range away {
+		if dir, name := filepath.Split(pattern); name == "*" {
+			return filepath.Clean(dir)
+		}
+	}
+	return ""
+}
+
+// localConfig are the files in the data directory that belong to the node. pg_rewind and pg_basebackup replace them
+// with those of the primary, which would undo this node's ALTER SYSTEM and give it another host's certificate.
+var localConfig = []string{"*.conf", "*.crt", "*.key", "*.pem"}
+
+// savedConfig is the directory that holds those files until a rewind or a copy is complete.
+func (x *instance) savedConfig() string { return x.data + ".config" }
+
+func (x postgreSQL) saveLocalConfig() error {
+	if x.empty() { // an interrupted attempt may have saved them
+		if !exists(x.copying()) {
+			return os.RemoveAll(x.savedConfig())
+		}
+		return nil
+	}
+	if err := errors.Join(os.RemoveAll(x.savedConfig()), os.Mkdir(x.savedConfig(), 0o700)); err != nil {
+		return err
+	}
+	return x.copyLocalConfig(x.data, x.savedConfig())
+}
+
+func (x postgreSQL) copyLocalConfig(from, to string) error {
+	entries, err := os.ReadDir(from)
+	if os.IsNotExist(err) {
+		return nil
+	}
+	for _, e := range entries {
+		if !slices.ContainsFunc(localConfig, func(p string) bool { ok, _ := filepath.Match(p, e.Name()); return ok }) {
+			continue
+		}
+		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
+		if link, notLink := os.Readlink(source); notLink == nil {
+			err = errors.Join(err, os.RemoveAll(target), os.Symlink(link, target))
+		} else if raw, failed := os.ReadFile(source); e.Type().IsRegular() {
+			if err = errors.Join(err, failed); failed == nil {
+				err = errors.Join(err, x.writeOwned(target, string(raw)))
+			}
+		}
+	}
+	return err
+}

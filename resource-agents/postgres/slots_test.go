@@ -1,0 +1,38 @@
+package postgres
+
+import (
+	"context"
+	"testing"
+)
+
+// The slots of other programs were missing on the new primary, and filled the disk of the former one.
+func TestSlots_FollowThePrimary(t *testing.T) {
+	c := newCluster(t, "wal_level=logical\nhot_standby_feedback=on\n", nodeA, nodeB)
+	const names = "select string_agg(slot_name, ' ' order by slot_name) from pg_replication_slots where slot_name !~ 'holdfast'"
+	c.ask(nodeA, "select pg_create_logical_replication_slot('changes', 'pgoutput'), pg_create_physical_replication_slot('backup', true)")
+	c.ask(nodeB, "select pg_create_physical_replication_slot('cascade', true)")
+	c.awaitAnswer(nodeB, names, "backup cascade")
+	c.must(nodeA, "demote")
+	c.promote(nodeB)
+	c.awaitAnswer(nodeA, names, "backup cascade")
+	c.switchWAL(nodeB)
+	position := c.ask(nodeB, "select end_lsn from pg_replication_slot_advance('backup', pg_current_wal_flush_lsn())")
+	c.awaitAnswer(nodeA, "select restart_lsn from pg_replication_slots where slot_name = 'backup'", position)
+	c.ask(nodeB, "select pg_drop_replication_slot('backup')")
+	c.awaitAnswer(nodeA, names, "cascade")
+
+	var major int
+	_ = c.call(nodeA, "major", func(_ context.Context, x *instance) error { major = x.major(); return nil })
+	if major < 17 {
+		return // PostgreSQL has no failover slots
+	}
+	c.params["settings"] = "sync_replication_slots=on"
+	c.ask(nodeB, "select pg_create_logical_replication_slot('changes', 'pgoutput', failover => true)")
+	c.awaitAnswer(nodeB, "show synchronized_standby_slots", slot(nodeA))
+	c.awaitAnswer(nodeA, "select synced and not temporary from pg_replication_slots where slot_name = 'changes'", "t")
+	c.powerOff(nodeB)
+	c.promote(nodeA)
+	c.expect(nodeA, names, "cascade changes")
+	c.powerOn(nodeB)
+	c.awaitAnswer(nodeB, "select synced from pg_replication_slots where slot_name = 'changes'", "t")
+}

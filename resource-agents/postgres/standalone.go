@@ -1,0 +1,61 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+)
+
+// A stopped server cannot acknowledge commits if somebody starts it by hand: another one may be the primary by then.
+// That ends when the database is taken out of the cluster.
+
+// isRemoved reports whether the resource is no longer in the configuration.
+func (x *instance) isRemoved(ctx context.Context) bool {
+	out, err := x.stack.query(ctx, "/cib/configuration/resources")
+	if err != nil {
+		return false
+	}
+	section, err := cibxml.Parse(out)
+	if err != nil || !section.IsTag("resources") {
+		return false
+	}
+	found := false
+	section.Walk(func(e *cibxml.Element) bool {
+		found = found || e.IsTag("primitive") && e.ID() == x.rsc
+		return !found
+	})
+	return !found
+}
+
+// ownLines matches the agent's lines in postgresql.auto.conf.
+var ownLines = regexp.MustCompile(`(?m)^((primary_conninfo|primary_slot_name|synchronous_standby_names) =.*|` +
+	readOnlySetting + ` = '(` + onOverUnset + `|` + onOverOff + `)')\n?`)
+
+// releaseIfRemoved makes the stopped last primary of a database that leaves the cluster a standalone server. The other
+// servers stay standbys without a source.
+func (x postgreSQL) releaseIfRemoved(ctx context.Context) error {
+	c, err := x.configured(ctx)
+	released := c.released && strings.EqualFold(x.call.Meta("target_role"), "Stopped") // the mark may be left over
+	if err != nil || !released && !x.isRemoved(ctx) {
+		return nil
+	}
+	slots, _ := filepath.Glob(x.file("pg_replslot/holdfast_*"))
+	files := append(slots, x.file("pg_replslot/"+archiveSlot),
+		x.claimFile(), x.horizonFile(), x.slotsFile(), x.startedFile())
+	errs := []error{x.rewrite("postgresql.auto.conf", func(text string) string {
+		return ownStandbySlots.ReplaceAllString(ownLines.ReplaceAllString(text, ""), "")
+	})}
+	if c.record.Primary == x.node {
+		x.call.Logf("the database has left the cluster; this server starts as a standalone primary from now on")
+		files = append(files, x.file("standby.signal"))
+	}
+	for _, path := range files {
+		errs = append(errs, os.RemoveAll(path))
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,118 @@
+package postgres
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+// PostgreSQL empties unlogged tables whenever it starts as a standby. So a primary that was shut down cleanly and has
+// such tables is parked: it stays stopped and counts as a locked replica, like a demoted server. If it is promoted, it
+// starts as a primary and continues its timeline. Otherwise it is started like every replica.
+
+// parkedMark is the content of the rest file of such a server.
+const parkedMark = "parked"
+
+func (x *instance) isParked() bool {
+	raw, _ := os.ReadFile(x.restFile())
+	return string(raw) == parkedMark && x.postmaster() == 0
+}
+
+func (x postgreSQL) hasUnloggedTables() bool {
+	return slices.ContainsFunc([]string{"base/*/*_init", "pg_tblspc/*/*/*/*_init"}, func(pattern string) bool {
+		found, _ := filepath.Glob(x.file(pattern))
+		return len(found) > 0
+	})
+}
+
+// isLastWriter reports whether no other server has been promoted since this one wrote.
+func (x *instance) isLastWriter(c configuration, all []arbitration.Member) bool {
+	if c.other != "" || slices.ContainsFunc(all, func(m arbitration.Member) bool { return m.Primary && m.Node != x.node }) {
+		return false
+	}
+	return c.record.Generation == 0 || c.record.Primary == x.node && c.record.Term == x.engine.term(facts{})
+}
+
+// stayParked parks the server, or renews what a parked one has published. It returns false if the server has to start.
+func (x *instance) stayParked(ctx context.Context) bool {
+	pg, ok := x.postgres()
+	if !ok {
+		return false
+	}
+	f, err := parkedServer{pg}.facts(ctx)
+	if err != nil || exists(x.file("backup_label")) || !x.isParked() && (!pg.hasUnloggedTables() || pg.checkConfig(ctx) != nil) {
+		return false
+	}
+	c, err := x.configured(ctx)
+	all, unknown := x.members(ctx)
+	if err != nil || unknown != nil {
+		return x.isParked()
+	}
+	if !x.isLastWriter(c, all) || pg.signalStandby() != nil || leave(x.restFile(), parkedMark) != nil {
+		return false
+	}
+	m := arbitration.Member{Node: x.node, Term: pg.term(f), Position: f.position, Locked: c.record.Generation}
+	m.Site, m.Priority = x.site(ctx)
+	x.publishHealth(ctx, pg.baseHealth(f.position))
+	if err = x.publish(ctx, m); err == nil {
+		err = x.loadReports(ctx)
+	}
+	if err == nil {
+		err = x.rank(ctx, c, m, withMember(all, m))
+	}
+	if err != nil {
+		x.call.Logf("%v", err)
+	}
+	return x.checkFirstPrimary(c, withMember(all, m)) == nil
+}
+
+// mayContinueTimeline reports whether every recorded member is locked. An absent one could have more of the timeline, if
+// this data directory is an old copy.
+func mayContinueTimeline(r arbitration.Record, all []arbitration.Member) bool {
+	return !slices.ContainsFunc(r.Members, func(node string) bool {
+		i := at(all, node)
+		return i < 0 || all[i].Dead || all[i].Locked != r.Generation
+	})
+}
+
+// parkedServer is the engine during the promotion of a parked server.
+type parkedServer struct{ postgreSQL }
+
+func (x parkedServer) facts(context.Context) (facts, error) {
+	checkpoint, err := x.end()
+	if err != nil {
+		return facts{}, err
+	}
+	end, ok := x.listWAL().recordEnd(x.newestTerm(false), checkpoint)
+	if !ok {
+		return facts{}, errIncomplete
+	}
+	return facts{position: end, replayed: end, whole: true}, nil
+}
+
+func (x parkedServer) set(_ context.Context, pairs ...string) error {
+	settings := map[string]string{}
+	for pair := range slices.Chunk(pairs, 2) {
+		settings[pair[0]] = pair[1]
+	}
+	return x.preset(settings)
+}
+
+func (x parkedServer) prepare(r arbitration.Record, m arbitration.Member,
+) (arbitration.Record, func() error, error) {
+	next := r.After(m)
+	next.Term = m.Term
+	return next, func() error { return nil }, nil
+}
+
+func (x parkedServer) promote(ctx context.Context, _ uint64) (facts, error) {
+	x.engine = x.postgreSQL
+	removeIfExists(x.restFile())
+	if err := x.startAsPrimary(ctx); err != nil {
+		return facts{}, err
+	}
+	return x.postgreSQL.facts(ctx)
+}
