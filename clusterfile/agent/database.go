@@ -17,7 +17,7 @@ var (
 var databaseActions = map[Ref][]metadata.Action{
 	Server: {{Name: "start", Timeout: "300s"}, {Name: "stop", Timeout: "120s"}, {Name: "promote", Timeout: "120s"}, {Name: "demote", Timeout: "120s"},
 		{Name: "notify", Timeout: "60s"}, {Name: "monitor", Timeout: "30s", Interval: "5s", Role: "Promoted"},
-		{Name: "monitor", Timeout: "30s", Interval: "6s", Role: "Unpromoted"}},
+		{Name: "monitor", Timeout: "30s", Interval: "6s", Role: "Unpromoted"}, {Name: "reload-agent", Timeout: "20s"}},
 	Address: {{Name: "start", Timeout: "20s"}, {Name: "stop", Timeout: "20s"}, {Name: "monitor", Timeout: "20s", Interval: "10s"},
 		{Name: "reload-agent", Timeout: "20s"}},
 }

@@ -1,6 +1,7 @@
 package crm
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/internal/pgsettings"
 )
 
 // readDatabases reads the [[database]] sections. They have the same effect as hcs database create.
@@ -20,7 +22,8 @@ func (r *reader) readDatabases(list *cibxml.Element) {
 		if known && a == nil {
 			s.Problem("", "%s", agent.Missing(r.src.Agents, agent.Server))
 		}
-		d := agent.Database(r.src.Agents, id, r.params(s, id, agent.Server, a), ipAddress(s, "ip"), ipAddress(s, "read_ip"))
+		params := withSettings(s, r.params(s, id, agent.Server, a))
+		d := agent.Database(r.src.Agents, id, params, ipAddress(s, "ip"), ipAddress(s, "read_ip"))
 		d.Server.Description = s.Str("description", "")
 		d.Meta = r.options(s, "meta", option.Clone)
 		for _, op := range r.operations(s, agent.Server, a) {
@@ -48,6 +51,36 @@ func (r *reader) readDatabases(list *cibxml.Element) {
 		}
 		r.databases = append(r.databases, d)
 	}
+}
+
+// withSettings adds the table settings to the parameters, as hcs database config set stores it.
+func withSettings(s *clusterfile.Section, params []build.Pair) []build.Pair {
+	if !s.Has("settings") {
+		return params
+	}
+	settings := pgsettings.Settings{}
+	var read func(table *clusterfile.Section, prefix string)
+	read = func(table *clusterfile.Section, prefix string) {
+		for _, key := range table.Keys() {
+			if table.IsTable(key) { // TOML reads auto_explain.log_format as a table
+				read(table.Table(key), prefix+key+".")
+			} else if text, ok := table.Scalar(key); ok {
+				if err := settings.Add(prefix+key, text); err != nil {
+					table.Problem(key, "%v", err)
+				}
+			}
+		}
+	}
+	read(s.Table("settings"), "")
+	if build.Get(params, "settings") != "" {
+		s.Problem("settings", "is also in params; keep one of them")
+	}
+	if len(settings) == 0 {
+		return params
+	}
+	params = append(params, build.Pair{Name: "settings", Value: settings.String()})
+	slices.SortFunc(params, func(a, b build.Pair) int { return cmp.Compare(a.Name, b.Name) })
+	return params
 }
 
 func sameRole(a, b build.Op) bool { return build.Get(a.Attrs, "role") == build.Get(b.Attrs, "role") }

@@ -24,7 +24,8 @@ import (
 func Command(s *session.Session) *cobra.Command {
 	return verb.Default(verb.Noun("database", "Create and watch replicated databases",
 		"A database is a clone of ocf:holdfast:postgres with its addresses. hcs resource and hcs constraint work on its parts.",
-		create(s), status(s), switchover(s), failover(s), reinit(s), pause(s), resume(s), history(s)), "status")
+		create(s), status(s), switchover(s), failover(s), reinit(s), pause(s), resume(s), history(s),
+		config(s), restart(s), remove(s)), "status")
 }
 
 func create(s *session.Session) *cobra.Command {

@@ -36,14 +36,33 @@ type Server struct {
 	Synchronous bool   `json:"synchronous"`
 	Term        uint64 `json:"term"`
 	Position    string `json:"position"`
-	Lag         uint64 `json:"lag"` // in bytes
+	Lag         uint64 `json:"lag"` // in bytes that it has not received
 	Site        string `json:"site,omitempty"`
+
+	// The rest is what PostgreSQL has reported at the last monitor.
+	ReplayLag *uint64   `json:"replay_lag,omitempty"` // in bytes that it has not replayed
+	Stream    string    `json:"stream,omitempty"`     // streaming, disconnected, restoring, recovering
+	Replay    string    `json:"replay,omitempty"`     // what holds replay up
+	Kind      string    `json:"kind,omitempty"`       // never promoted, asynchronous, delayed
+	Archive   *Archive  `json:"archive,omitempty"`
+	Failover  *Failover `json:"failover,omitempty"` // the same for all servers of a database
+	*Findings
+}
+
+// Findings are the lists of a Server.
+type Findings struct {
+	PendingRestart []string `json:"pending_restart,omitempty"`
+	Alarms         []string `json:"alarms,omitempty"`
+	Notes          []string `json:"notes,omitempty"`
 }
 
 func status(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "status [NAME]", Short: "Show the servers of databases: role, position, lag", Min: 0, Max: 1, Complete: complete.Each(complete.Resources(s)),
-		Long: `Position and lag are those of the last monitor. A synchronous replica may be the next primary. Of the others it is not certain that they have
+		Long: `LAG is the WAL that a replica has not received, and REPLAY LAG the WAL that it has not replayed. Below the table
+is the answer to whether the database could fail over now without loss. hcs status shows a "no" as a warning.
+
+The figures are those of the last monitor. A synchronous replica may be the next primary. Of the others it is not certain that they have
 every acknowledged commit. Where nobody can write, the state says for which servers the database waits. If they are gone for good: hcs database failover.`,
 		Run: func(ctx context.Context, args []string) error {
 			var names []string
@@ -62,22 +81,32 @@ every acknowledged commit. Where nobody can write, the state says for which serv
 				if err != nil {
 					return err
 				}
-				list = append(list, x.servers()...)
+				answer := x.canFailOver(s)
+				for _, server := range x.servers() {
+					server.Failover = &answer
+					list = append(list, server)
+				}
 			}
-			t := render.NewTable(s, "database", "node", "role", "synchronous", "term", "position", "lag", "site", "state")
+			t := render.NewTable(s, "database", "node", "role", "synchronous", "term", "position", "lag", "replay lag",
+				"stream", "archive", "site", "state")
 			for _, x := range list {
-				t.Text(x.Database, x.Node, x.Role, map[bool]string{true: "yes"}[x.Synchronous], fmt.Sprint(x.Term), x.Position, lag(x), x.Site, x.State)
+				t.Text(x.Database, x.Node, x.Role, map[bool]string{true: "yes"}[x.Synchronous], fmt.Sprint(x.Term), x.Position,
+					lag(x, &x.Lag), lag(x, x.ReplayLag), x.Stream, x.Archive.text(), x.Site, x.State)
 			}
-			return t.Print(list, "There are no databases that have started. See: hcs database create --help")
+			err := t.Print(list, "There are no databases that have started. See: hcs database create --help")
+			if !s.JSON {
+				printFindings(s, list)
+			}
+			return err
 		},
 	})
 }
 
-func lag(x Server) string {
-	if x.Role != "replica" || x.Term == 0 {
+func lag(x Server, bytes *uint64) string {
+	if x.Role != "replica" || x.Term == 0 || bytes == nil {
 		return ""
 	}
-	return fmt.Sprintf("%d kB", x.Lag/1024)
+	return fmt.Sprintf("%d kB", *bytes/1024)
 }
 
 // databases are the resources with the agent of a database.
@@ -93,18 +122,19 @@ func databases(conf *cibxml.Element) (names []string) {
 
 // set is a database with what its nodes have published.
 type set struct {
-	name    string
-	conf    *cibxml.Element
-	record  arbitration.Record
-	text    string // the record as it is written
-	data    string // identifies the database in the record
-	paused  bool
-	fencing bool
-	least   int            // how many replicas must have each commit
-	limit   int            // how full a disk may be, in percent; 0 is no limit
-	disks   map[string]int // how full they are
-	patient string         // how long the site of a lost primary is preferred, as it is written
-	members []arbitration.Member
+	name      string
+	doc, conf *cibxml.Element
+	record    arbitration.Record
+	text      string // the record as it is written
+	data      string // identifies the database in the record
+	paused    bool
+	fencing   bool
+	least     int            // how many replicas must have each commit
+	limit     int            // how full a disk may be, in percent; 0 is no limit
+	disks     map[string]int // how full they are
+	patient   string         // how long the site of a lost primary is preferred, as it is written
+	members   []arbitration.Member
+	health    map[string]arbitration.Health // by node
 }
 
 // find reads a database that exists.
@@ -113,7 +143,7 @@ func find(ctx context.Context, s *session.Session, name string) (*set, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &set{name: name, conf: doc.Child("configuration"), disks: map[string]int{}}
+	x := &set{name: name, doc: doc, conf: doc.Child("configuration"), disks: map[string]int{}}
 	if names := databases(x.conf); !slices.Contains(names, name) {
 		return nil, edit.Missing("database", name, names)
 	}
@@ -143,6 +173,15 @@ func find(ctx context.Context, s *session.Session, name string) (*set, error) {
 		}
 	}
 	slices.SortFunc(x.members, func(a, b arbitration.Member) int { return cmp.Compare(a.Node, b.Node) })
+	if values, err = published(ctx, crm, arbitration.HealthAttribute(name)); err != nil {
+		return nil, err
+	}
+	x.health = map[string]arbitration.Health{}
+	for _, v := range values {
+		if h, ok := arbitration.ParseHealth(v.Value); ok {
+			x.health[v.Node] = h
+		}
+	}
 	if x.limit > 0 {
 		if values, err = published(ctx, crm, arbitration.DiskAttribute(name)); err != nil {
 			return nil, err
@@ -196,7 +235,10 @@ func (x *set) servers() (list []Server) {
 		case m.Source == "":
 			s.State = "receives from nobody"
 		}
-		s.State = strings.Join(slices.DeleteFunc([]string{s.State, x.waits(m), x.disk(m.Node), x.pause(m)}, func(t string) bool { return t == "" }), "; ")
+		s.Findings = &Findings{}
+		x.addHealth(&s)
+		states := append([]string{s.State, x.waits(m), x.disk(m.Node), x.pause(m)}, s.healthState()...)
+		s.State = strings.Join(slices.DeleteFunc(states, func(t string) bool { return t == "" }), "; ")
 		list = append(list, s)
 	}
 	return list
@@ -229,7 +271,7 @@ func (x *set) waits(m arbitration.Member) string {
 	}
 	lacking := max(x.record.Copies, x.least+1) - 1
 	for _, r := range x.members {
-		if r.Source == primary && r.Term != 0 && !r.Dead {
+		if r.Source == primary && r.Term != 0 && !r.Dead && x.health[r.Node].Stream != arbitration.Disconnected {
 			lacking--
 		}
 	}

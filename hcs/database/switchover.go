@@ -48,6 +48,7 @@ everything to its disk, which clients do not notice. Then they wait for a moment
 			if node, err = x.successor(node); err != nil {
 				return err
 			}
+			x.awaitSlots(ctx, s, node)
 			return x.turn(ctx, s, node)
 		},
 	})
@@ -141,14 +142,18 @@ func (x *set) successor(node string) (string, error) {
 	}
 	var fit []Server
 	for _, r := range x.servers() {
-		if r.Role == "replica" && r.Synchronous && r.Term != 0 {
+		if r.Role == "replica" && r.Synchronous && r.Term != 0 && x.unfit(r.Node) == "" {
 			fit = append(fit, r)
 		}
 	}
-	slices.SortStableFunc(fit, func(a, b Server) int { return cmp.Compare(a.Lag, b.Lag) })
+	slices.SortStableFunc(fit, func(a, b Server) int {
+		return cmp.Or(cmp.Compare(len(a.Replay), len(b.Replay)), cmp.Compare(a.Lag, b.Lag)) // unhindered replay first
+	})
 	switch i := slices.IndexFunc(fit, func(r Server) bool { return r.Node == node }); {
 	case node == x.primary():
 		return "", session.Fail(api.CodeExists, "%s is the primary of %s already", node, x.name)
+	case node != "" && x.unfit(node) != "":
+		return "", session.Fail(api.CodeError, "cannot switch %s over: %s %s", x.name, node, x.unfit(node))
 	case node != "" && i < 0:
 		return "", session.Fail(api.CodeError, "%s is no synchronous replica of %s, so it may lack commits; see: hcs database status %s", node, x.name, x.name)
 	case node != "":
@@ -157,6 +162,39 @@ func (x *set) successor(node string) (string, error) {
 		return "", session.Fail(api.CodeError, "%s has no synchronous replica that could take over; see: hcs database status %s", x.name, x.name)
 	}
 	return fit[0].Node, nil
+}
+
+// unfit says why a replica should not take over although it may be synchronous, "" if nothing speaks against it.
+func (x *set) unfit(node string) string {
+	h, ok := x.report(node)
+	primary, _ := x.report(x.primary())
+	if ok && primary.Archive.Failing != "" && h.Archive.Oldest > primary.Archive.Horizon.Position {
+		return "lacks WAL that " + x.primary() + " has failed to archive, so the archive would have a gap"
+	}
+	return h.PromotionObstacle()
+}
+
+// slotTimeout is how long a replica may take to mirror a new slot: one monitor of the primary, and one of its own.
+const slotTimeout = 15 * time.Second
+
+// awaitSlots gives the next primary time to mirror new physical slots, and names the slots that will be lost.
+func (x *set) awaitSlots(ctx context.Context, s *session.Session, node string) {
+	now := x
+	session.Until(ctx, slotTimeout, func() bool {
+		primary, _ := now.report(now.primary())
+		if !slices.ContainsFunc(primary.Slots, func(slot arbitration.Slot) bool {
+			return !slot.Logical && slot.Restart != 0 && slices.Contains(now.unreplicatedSlots(node), slot.Name)
+		}) {
+			return true
+		}
+		if found, err := find(ctx, s, x.name); err == nil {
+			now = found
+		}
+		return false
+	})
+	for _, name := range now.unreplicatedSlots(node) {
+		s.Warn("the replication slot %s does not exist on %s; its consumer has to create it again", name, node)
+	}
 }
 
 // clone is the resource around the servers, which is the one that moves.
