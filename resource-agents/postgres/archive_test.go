@@ -10,7 +10,7 @@ import (
 
 func (c *testCluster) switchWAL(node string) string {
 	c.t.Helper()
-	return c.ask(node, "insert into t values (1); select pg_walfile_name(pg_switch_wal())")
+	return c.ask(node, "begin; insert into t values (1); commit; select pg_walfile_name(pg_switch_wal())")
 }
 
 func (c *testCluster) awaitArchived(names ...string) {

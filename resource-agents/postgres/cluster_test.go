@@ -46,11 +46,11 @@ type testCluster struct {
 // newMachines makes the database of nodeA. Nothing runs.
 func newMachines(t *testing.T, settings string, nodes ...string) *testCluster {
 	t.Helper()
-	p := newServer(t, strconv.Itoa(testport.Reserve(t)), "wal_retrieve_retry_interval=200ms\n"+settings)
+	p := newServer(t, strconv.Itoa(testport.Reserve(t)), "wal_retrieve_retry_interval=200ms\n"+settings,
+		"--wal-segsize=1")
 	c := &testCluster{pair: p, nodes: nodes, online: slices.Clone(nodes), meta: map[string]string{},
 		attrs: map[[2]string]string{}, properties: map[string]*cibxml.Element{}}
 	c.params = map[string]string{"disk_limit": "100"}
-	p.run("pg_resetwal", "--wal-segsize=1", p.own)
 	for _, node := range nodes {
 		p.run("mkdir", c.dir(node))
 		p.run("cp", p.own+"/postgresql.conf", c.conf(node))

@@ -176,6 +176,7 @@ func TestSlots_OfNodesThatAreGone(t *testing.T) {
 // for ever, where little was written.
 func TestForsaken_AfterSeveralFailovers(t *testing.T) {
 	p := newLone(t)
+	p.set("archive_mode=off\n") // or each shutdown begins a new segment
 	p.start(p.own, "''")
 	name := p.ask(p.sockets(), "select pg_walfile_name(pg_current_wal_lsn())")
 	position := lsn(p.ask(p.sockets(), "select pg_current_wal_flush_lsn()"))

@@ -52,6 +52,7 @@ func TestSettings_OfAllServers(t *testing.T) {
 
 	c.configure(nodeA, "shared_buffers = many")
 	wantText(t, "restart", c.restart(nodeA), `left running: configuration file`)
+	c.powerOff(nodeB) // it logs to the same file
 	c.powerOff(nodeA)
 	wantText(t, "start", c.try(nodeA, "start").Error(), `invalid value for parameter "shared_buffers": "many"`)
 }

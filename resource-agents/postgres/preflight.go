@@ -57,7 +57,10 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 	if senders < 2 {
 		return fmt.Errorf("a base backup needs two free WAL senders; raise max_wal_senders on %s", from)
 	}
-	own, err := x.run(ctx, "pg_basebackup", "--version")
+	if _, err := x.program("pg_basebackup"); err != nil {
+		return err
+	}
+	own, err := x.run(ctx, "postgres", "--version")
 	if err != nil {
 		return err
 	}

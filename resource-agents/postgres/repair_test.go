@@ -36,7 +36,7 @@ const otherNode = "127.0.0.2"
 const serverLog = "/var/log/postgresql/holdfast-test.log"
 
 // newServer makes the database of a server, with further settings. It does not run.
-func newServer(t *testing.T, port, settings string) *pair {
+func newServer(t *testing.T, port, settings string, initdb ...string) *pair {
 	t.Helper()
 	testtier.Full(t)
 	found, _ := filepath.Glob(cmp.Or(os.Getenv("HOLDFAST_POSTGRES"), "/usr/lib/postgresql/*/bin"))
@@ -57,7 +57,7 @@ func newServer(t *testing.T, port, settings string) *pair {
 	p := &pair{t: t, port: port, own: dir + "/a", other: dir + "/b", programs: found[len(found)-1],
 		credentials: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	t.Cleanup(p.showLogs)
-	p.run("initdb", "-D", p.own, "-k", "-A", "trust", "-U", "postgres", "--no-sync")
+	p.run("initdb", append(initdb, "-D", p.own, "-k", "-A", "trust", "-U", "postgres", "--no-sync")...)
 	p.run("mkdir", p.archive())
 	settings = fmt.Sprintf("archive_mode=on\narchive_command='test ! -e %[1]s/away -a ! -e %[1]s/%%f && cp %%p %[1]s/.%%f && "+
 		"mv %[1]s/.%%f %[1]s/%%f'\nrestore_command='cp %[1]s/%%f %%p 2>/dev/null'\n", p.archive()) + settings
@@ -97,7 +97,6 @@ func newPair(t *testing.T) *pair {
 	p.start(p.other, otherNode)
 	p.ask(otherNode, "select pg_promote()")
 	p.ask(otherNode, "select pg_create_physical_replication_slot('"+slot("n1")+"', true)")
-	p.run("sh", "-c", "echo archive_command=true >>"+p.own+"/postgresql.auto.conf") // as if it had lost the archive too
 	p.start(p.own, "127.0.0.1")
 	p.ask("127.0.0.1", "create table ahead as select generate_series(1, 10000) as n")
 	p.stop(p.own)

@@ -90,6 +90,10 @@ func (x postgreSQL) rewind(ctx context.Context, from string) (cannot, err error)
 	}
 	args := []string{"-D", x.data, "--source-server", x.conninfo(from) + " dbname=postgres"}
 	args = append(args, configOption(x.major(), x.configFile())...)
+	// Before version 15, pg_rewind finds restore_command only in the data directory.
+	if command, _ := x.fileSetting(ctx, "restore_command"); command != "" && (x.major() >= 15 || x.configFile() == "") {
+		args = append(args, "--restore-target-wal")
+	}
 	_, cannot = x.run(ctx, "pg_rewind", append(args, "--dry-run")...)
 	if _, err := x.primary(ctx, from); err != nil {
 		return nil, err
