@@ -8,7 +8,8 @@ import (
 
 func TestParse_ReadsWhatStringWrites(t *testing.T) {
 	want := Settings{"archive_command": `test ! -f '/a b/%f' && cp %p "\x"=`, "work_mem": "8MB", "a.b": "", "c": "'"}
-	for _, line := range []string{want.String(), strings.Replace(want.String(), "work_mem='8MB'", " Work_Mem=8MB ", 1)} {
+	for _, line := range []string{want.String(),
+		strings.Replace(want.String(), "work_mem='8MB'", " Work_Mem=8MB ", 1)} {
 		if got, err := Parse(line); err != nil || !maps.Equal(got, want) {
 			t.Errorf("%s: got %v, %v", line, got, err)
 		}

@@ -32,6 +32,8 @@ type Health struct {
 
 	Position uint64 `json:"position,omitempty"` // flushed
 	Replayed uint64 `json:"replayed,omitempty"`
+	// Forks are the last points at which the server's history has left a timeline, the oldest first.
+	Forks []Horizon `json:"forks,omitempty"`
 
 	Source      string `json:"source,omitempty"` // the member that Stream is about
 	Stream      Stream `json:"stream,omitempty"`
@@ -68,6 +70,7 @@ type Stream string
 // The states of a stream.
 const (
 	Streaming    Stream = "streaming"
+	Connecting   Stream = "connecting" // not streaming at one monitor
 	Disconnected Stream = "disconnected"
 	FromArchive  Stream = "restoring"  // the primary has removed the WAL that the replica needs
 	FromDisk     Stream = "recovering" // the replica connects when it has replayed its own WAL
@@ -91,8 +94,8 @@ type Sender struct {
 	Replayed uint64 `json:"replayed"`
 }
 
-// Horizon says how far the WAL archive is complete: it has the history files up to Timeline, and the segments before
-// Position.
+// Horizon is a point in the WAL. For the archive it says how far that is complete: it has the history files up to
+// Timeline, and the segments before Position.
 type Horizon struct {
 	Timeline uint64 `json:"timeline"`
 	Position uint64 `json:"position"`

@@ -20,6 +20,8 @@ type Readiness struct {
 func (r Readiness) Candidates() (nodes []string, why string) {
 	primary := r.Record.Primary
 	switch {
+	case r.Record.Generation == 0:
+		return nil, "no primary is recorded yet"
 	case !slices.ContainsFunc(r.Members, func(m Member) bool { return m.Node == primary && m.Primary && !m.Dead }):
 		return nil, "there is no primary"
 	case r.Paused:
@@ -67,4 +69,22 @@ func (r Readiness) Candidates() (nodes []string, why string) {
 		return nil, strings.Join(obstacles, ", ")
 	}
 	return nil, "without fencing, the replicas are no majority of the servers"
+}
+
+// WithoutForeignTerms corrects the members that were promoted by hand. Such a member has a term that the record never
+// began, and would outrank members with newer commits. It counts with what it had when it left the set's history.
+func WithoutForeignTerms(r Record, all []Member, health map[string]Health) []Member {
+	corrected := slices.Clone(all)
+	for i, m := range all {
+		shared := slices.ContainsFunc(all, func(o Member) bool { return o.Node != m.Node && o.Term == m.Term })
+		if r.Generation == 0 || m.Term <= r.Term || m.Node == r.Primary || shared {
+			continue
+		}
+		for _, fork := range health[m.Node].Forks {
+			if fork.Timeline <= r.Term {
+				corrected[i].Term, corrected[i].Position = fork.Timeline, fork.Position
+			}
+		}
+	}
+	return corrected
 }

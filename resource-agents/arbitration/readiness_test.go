@@ -16,7 +16,7 @@ func TestCandidates(t *testing.T) {
 		"there is no primary":          func(r *Readiness) { r.Members = r.Members[1:] },
 		"automatic failover is paused": func(r *Readiness) { r.Paused = true },
 		"three promotions have failed": func(r *Readiness) { r.Failures = Tries },
-		"synchronous_commit is off":    func(r *Readiness) { r.Health["n1"] = Health{Unsafe: "synchronous_commit is off"} },
+		"commits do not wait":          func(r *Readiness) { r.Health["n1"] = Health{Unsafe: "commits do not wait"} },
 		"n3 is lost":                   func(r *Readiness) { r.Members = r.Members[:2] },
 		"n3 is stopped":                func(r *Readiness) { r.Members[2].Dead = true },
 		"n2 has no usable data":        func(r *Readiness) { r.Members[1].Term = 0 },

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -67,6 +68,36 @@ func (x postgreSQL) knownHorizon(position uint64) arbitration.Horizon {
 	return h
 }
 
+// disownHorizon is for a former primary that is about to receive WAL, which its own archiver will not archive.
+func (x postgreSQL) disownHorizon(position uint64) error {
+	if _, owned := x.readHorizon(); !owned {
+		return nil
+	}
+	return x.writeHorizon(x.knownHorizon(position), false)
+}
+
+// markInheritedWAL keeps the archiver of a server that is about to be promoted away from the files that the backfill is
+// responsible for. They are .ready on a former primary, and unmarked after a base backup. The archiver would take them
+// all, and block on the first one that the archive has already.
+func (x postgreSQL) markInheritedWAL(position uint64) (err error) {
+	if h, owned := x.readHorizon(); owned || h.Position == 0 {
+		return nil
+	}
+	w := x.listWAL()
+	names := slices.DeleteFunc(w.segments, func(name string) bool { return w.segmentStart(name) >= w.floor(position) })
+	for _, timeline := range w.histories {
+		names = append(names, historyName(timeline))
+	}
+	for _, name := range names {
+		if status := w.path + "/archive_status/" + name; exists(status + ".ready") {
+			err = errors.Join(err, os.Rename(status+".ready", status+".done"))
+		} else if !exists(status + ".done") {
+			err = errors.Join(err, os.WriteFile(status+".done", nil, 0o644))
+		}
+	}
+	return err
+}
+
 // archiver is what the server reports about archiving.
 type archiver struct {
 	mode             string
@@ -112,6 +143,8 @@ func (x postgreSQL) trackArchive(ctx context.Context, f facts, h *arbitration.He
 	}
 	if f.primary {
 		err = x.trackPrimaryArchive(w, f, a, h)
+	} else if a.mode == "always" {
+		removeIfExists(x.horizonFile())
 	} else {
 		err = x.trackReplicaArchive(f, h)
 	}
@@ -167,12 +200,16 @@ func (x postgreSQL) trackPrimaryArchive(w walDirectory, f facts, a archiver, h *
 		return x.writeHorizon(own, true)
 	}
 	h.Archive.Horizon = horizon
-	h.Archive.Pending += len(backlog)
+	for _, file := range backlog {
+		if !job.Done[file.name] {
+			h.Archive.Pending++
+		}
+	}
 	if job.isRunning() {
 		return nil
 	}
 	if job.Error != "" {
-		h.Notes = append(h.Notes, "retrying to archive WAL of the former primary: "+job.Error)
+		h.Notes = append(h.Notes, "retrying WAL of the former primary, which the archive may have already: "+job.Error)
 	}
 	if err := x.writeHorizon(horizon, false); err != nil {
 		return err

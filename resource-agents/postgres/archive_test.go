@@ -40,18 +40,24 @@ func TestArchive_HasNoGapAfterAFailover(t *testing.T) {
 	c.promote(nodeB)
 	c.await("the alarm", func() bool { return strings.Contains(c.must(nodeB, "monitor"), "WAL archiving fails") })
 	c.run("rm", c.archive()+"/away")
-	c.await("the backlog is archived", func() bool {
+	c.awaitArchived(due...) // although the database is idle
+	c.powerOn(nodeA)
+	c.awaitMembers(nodeA, nodeB)
+	c.await("nothing is pending", func() bool {
 		c.awaitArchived(c.switchWAL(nodeB))
-		return exists(c.archive() + "/" + due[3])
+		return c.health(nodeB).Archive.Pending == 0
 	})
-	c.await("nothing is pending", func() bool { return c.health(nodeB).Archive.Pending == 0 })
+	// The former primary still has those files as .ready, and its archiver must not block on them.
+	c.must(nodeB, "demote")
+	c.promote(nodeA)
+	c.awaitArchived(c.switchWAL(nodeA))
 
 	c.run("touch", c.other+"/recovery.signal")
 	c.run("sh", "-c", `echo "restore_command='cp `+c.archive()+`/%f %p'" >`+c.other+"/postgresql.auto.conf")
 	restored := c.startByHand(c.other, "-c archive_mode=off -c hot_standby=off")
 	c.await("the restore has ended", func() bool { return !exists(c.other + "/recovery.signal") })
 	c.run("sh", "-c", "until "+c.programs+"/pg_isready -q -h "+restored+" -p "+c.port+"; do :; done")
-	c.expect(restored, "select count(*) from t", c.ask(nodeB, "select count(*) from t"))
+	c.expect(restored, "select count(*) from t", c.ask(nodeA, "select count(*) from t"))
 }
 
 // After a trial restore had archived its timeline, no server started any more.
@@ -113,7 +119,8 @@ func TestInheritedFiles_AcrossASkippedTimeline(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 	// A former primary has archived WAL beyond the point at which its timeline was left.
-	later := w.laterHorizon(5, arbitration.Horizon{Timeline: 1, Position: 1}, arbitration.Horizon{Timeline: 2, Position: 9 << 24})
+	later := w.laterHorizon(5, arbitration.Horizon{Timeline: 1, Position: 1},
+		arbitration.Horizon{Timeline: 2, Position: 9 << 24})
 	if later != (arbitration.Horizon{Timeline: 2, Position: 4 << 24}) {
 		t.Errorf("got %+v", later)
 	}

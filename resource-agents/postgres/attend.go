@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// attend looks after the server: a replica follows the primary, and a primary keeps its rule. Its result is that of a monitor.
+// attend looks after the server: a replica follows the primary, and a primary keeps its rule. Its result is that of a
+// monitor.
 func (x *instance) attend(ctx context.Context) error {
 	var f facts
 	var c configuration
@@ -57,7 +58,8 @@ func (x *instance) attend(ctx context.Context) error {
 			return healthy
 		}
 	}
-	for _, o := range arbitration.New(0).Step(time.Now(), arbitration.Input{Record: c.record, Members: withMember(all, m), Quorate: true}) {
+	in := arbitration.Input{Record: c.record, Members: withMember(all, m), Quorate: true}
+	for _, o := range arbitration.New(0).Step(time.Now(), in) {
 		switch {
 		case o.Node != x.node:
 		case o.Do == arbitration.Demote:
@@ -67,10 +69,10 @@ func (x *instance) attend(ctx context.Context) error {
 				x.call.Logf("%v", err)
 				return x.reportUnfollowed(ctx, c, f, o.From, err)
 			}
-			if x.call.Action == "notify" || x.mending() != nil {
+			if _, reports := x.postgres(); !reports || x.call.Action == "notify" || x.mending() != nil {
 				return nil
 			}
-			if f, err = x.engine.facts(ctx); err == nil {
+			if f, err = x.awaitStream(ctx); err == nil {
 				x.followsPrimary = true
 				if h, ok := x.inspect(ctx, c, f); ok {
 					x.publishHealth(ctx, h)
@@ -122,7 +124,7 @@ func (x *instance) reportUnfollowed(ctx context.Context, c configuration, f fact
 	if !ok {
 		return nil
 	}
-	h.Source, h.Stream, h.StreamError = primary, arbitration.Disconnected, cause.Error()
+	h.Source, h.Stream, h.StreamError = primary, arbitration.Disconnected, connectionCause(cause)
 	h.Alarms = append(h.Alarms, "does not stream from "+primary+": "+h.StreamError)
 	x.publishHealth(ctx, h)
 	return degraded(false, h.Alarms)
@@ -167,7 +169,8 @@ func (x *instance) tend(ctx context.Context, f facts, m arbitration.Member, all 
 }
 
 // adopt records a primary that was there before the cluster.
-func (x *instance) adopt(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) (configuration, error) {
+func (x *instance) adopt(ctx context.Context, c configuration, m arbitration.Member,
+	all []arbitration.Member) (configuration, error) {
 	if err := x.usurps(c, all); err != nil {
 		return c, err
 	}

@@ -18,7 +18,9 @@ import (
 type backfill struct {
 	PID   int
 	Start uint64
-	Error string // of the last attempt
+	Error string // of the first file in the last attempt
+	// Done are the files after the horizon that are archived.
+	Done map[string]bool
 
 	// Refusals counts the failed attempts between which the server has archived other files without a failure. Archived
 	// and Failed are the server's counters after the last attempt.
@@ -33,8 +35,10 @@ const (
 	archiveBacklog = "archive"
 	// duplicateRefusals is after how many refusals a file counts as archived by the former primary.
 	duplicateRefusals = 2
-	archiveTimeout    = 10 * time.Minute
-	gapAlarmDuration  = 24 * time.Hour
+	// maxDuplicates is how many refused files an attempt passes over to reach those that are missing.
+	maxDuplicates    = 256
+	archiveTimeout   = 10 * time.Minute
+	gapAlarmDuration = 24 * time.Hour
 )
 
 func (x *instance) backfillFile() string { return x.call.StateFile(".backfill") }
@@ -73,7 +77,7 @@ func (x *instance) stopBackfill() {
 	removeIfExists(x.backfillFile())
 }
 
-// runBackfill archives inherited files in order until one fails. The next monitor starts it again.
+// runBackfill tries each inherited file once. The next monitor starts it again.
 func (x postgreSQL) runBackfill(ctx context.Context) error {
 	self, err := proc.Read(os.Getpid())
 	if err != nil {
@@ -98,37 +102,51 @@ func (x postgreSQL) archiveInherited(ctx context.Context, b *backfill) error {
 	w, restore := x.listWAL(), x.restoreCommand(ctx)
 	files := w.inheritedFiles(x.newestTerm(false), horizon)
 	isHere := func(i int) bool { return i >= len(files) || exists(w.path+"/"+files[i].name) }
+	if b.Done == nil {
+		b.Done = map[string]bool{}
+	}
+	refused := 0
 	for i, file := range files {
-		if x.standby() || x.postmaster() == 0 {
+		if x.standby() || x.postmaster() == 0 || refused > maxDuplicates || refused > 0 && a.failing != "" {
 			return nil
 		}
+		var failure error
 		attempt, cancel := context.WithTimeout(ctx, archiveTimeout)
-		done := true
-		if isHere(i) {
-			done = x.archiveFile(attempt, a, restore, file.name, b)
-		} else if isSegmentName(file.name) && isHere(i+1) && !x.isArchived(attempt, restore, file.name) {
+		switch {
+		case b.Done[file.name]:
+		case isHere(i):
+			failure = x.archiveFile(attempt, a, restore, file.name)
+		case isSegmentName(file.name) && isHere(i+1) && !x.isArchived(attempt, restore, file.name):
 			b.Gap, b.GapSeen = file.name, monotonic()
 		}
 		cancel()
-		if !done {
-			return nil
+		switch {
+		case failure != nil && (refused > 0 || !x.isDuplicate(ctx, b, file.name, failure)):
+			refused++
+			continue
+		case refused > 0:
+			b.Done[file.name] = true
+			continue
+		case failure == nil: // the duplicates come first, so what fails from here on is missing
+			b.Error, b.Refusals = "", 0
 		}
+		delete(b.Done, file.name)
 		if err := x.writeHorizon(file.horizon, false); err != nil {
 			return err
 		}
 	}
-	b.Error, b.Refusals = "", 0
+	if refused == 0 {
+		b.Error, b.Refusals = "", 0
+	}
 	return nil
 }
 
-// archiveFile reports whether a file is in the archive, or in the hands of the server's archiver, afterwards.
-func (x postgreSQL) archiveFile(ctx context.Context, a archiver, restore, name string, b *backfill) bool {
+// archiveFile puts a file into the archive, or into the hands of the server's archiver.
+func (x postgreSQL) archiveFile(ctx context.Context, a archiver, restore, name string) (err error) {
 	status := x.file("pg_wal/archive_status/" + name)
-	if exists(status+".ready") || x.isArchived(ctx, restore, name) {
-		return true
-	}
-	var err error
 	switch {
+	case exists(status+".ready") || x.isArchived(ctx, restore, name):
+		return nil
 	case a.usesLibrary: // only the server can call it, and a module has to accept an identical file
 		err = x.writeOwned(status+".ready", "")
 		removeIfExists(status + ".done")
@@ -139,17 +157,20 @@ func (x postgreSQL) archiveFile(ctx context.Context, a archiver, restore, name s
 	}
 	if err == nil {
 		x.call.Logf("archived %s of a former primary", name)
-		b.Error, b.Refusals = "", 0
-		return true
 	}
-	now, unknown := x.readArchiver(ctx)
+	return err
+}
+
+// isDuplicate notes a failure of the oldest file, and reports whether the archive must have that file already.
+func (x postgreSQL) isDuplicate(ctx context.Context, b *backfill, name string, failure error) bool {
+	now, err := x.readArchiver(ctx)
 	switch {
-	case unknown != nil || b.Error == "" || now.failed != b.Failed || now.failing != "":
+	case err != nil || b.Error == "" || now.failed != b.Failed || now.failing != "":
 		b.Refusals = 0
 	case now.archived > b.Archived:
 		b.Refusals++
 	}
-	b.Error, b.Archived, b.Failed = name+": "+strings.TrimPrefix(err.Error(), "sh: "), now.archived, now.failed
+	b.Error, b.Archived, b.Failed = name+": "+strings.TrimPrefix(failure.Error(), "sh: "), now.archived, now.failed
 	if b.Refusals < duplicateRefusals {
 		return false
 	}

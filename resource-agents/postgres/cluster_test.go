@@ -104,7 +104,7 @@ func (c *testCluster) query(_ context.Context, xpath string) (string, error) {
 		}
 		return `<resources><clone id="c"><primitive id="` + testResource + `"/></clone></resources>`, nil
 	case "nodes":
-		return "<nodes/>", nil
+		return `<nodes><node uname="` + strings.Join(c.nodes, `"/><node uname="`) + `"/></nodes>`, nil
 	}
 	return "", errors.New("no such object")
 }
@@ -171,7 +171,8 @@ func (c *testCluster) call(node, action string, run func(context.Context, *insta
 			env["OCF_RESKEY_"+prefix+name] = value
 		}
 	}
-	set("", map[string]string{"pgdata": c.data(node), "config_file": c.conf(node), "port": c.port, "bindir": c.programs})
+	set("", map[string]string{"pgdata": c.data(node), "config_file": c.conf(node), "port": c.port,
+		"bindir": c.programs})
 	set("CRM_meta_", map[string]string{"on_node": node, "interval": "5000", "timeout": "120000"})
 	set("", c.params)
 	set("CRM_meta_", c.meta)
@@ -208,7 +209,8 @@ func (c *testCluster) call(node, action string, run func(context.Context, *insta
 func (c *testCluster) try(node, action string) error {
 	c.t.Helper()
 	return c.call(node, action, map[string]func(context.Context, *instance) error{
-		"start": start, "stop": stop, "promote": promote, "demote": demote, "notify": notify, "monitor": monitor}[action])
+		"start": start, "stop": stop, "promote": promote, "demote": demote, "notify": notify,
+		"monitor": monitor}[action])
 }
 
 // must runs an action that has to succeed, and returns its alarms.
@@ -233,7 +235,8 @@ func (c *testCluster) running() []string {
 
 func (c *testCluster) notifyPromotion(when, next string) {
 	c.t.Helper()
-	maps.Copy(c.meta, map[string]string{"notify_type": when, "notify_operation": "promote", "notify_promote_uname": next})
+	maps.Copy(c.meta, map[string]string{"notify_type": when, "notify_operation": "promote",
+		"notify_promote_uname": next})
 	for _, node := range c.running() {
 		c.must(node, "notify")
 	}

@@ -51,15 +51,38 @@ func withSettings(text string, settings map[string]string) string {
 
 // writeOwned replaces a file durably with one that belongs to the server's user.
 func (x *instance) writeOwned(path, text string) error {
+	if err := x.replaceOwned(path, text, (*os.File).Sync); err != nil {
+		return err
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// replaceOwned changes the owner before the file gets its name: a running server exits if it finds a history file that
+// it cannot read.
+func (x *instance) replaceOwned(path, text string, sync func(*os.File) error) error {
 	who, err := x.account()
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Write(path, []byte(text), 0o600); err != nil {
+	f, err := os.CreateTemp(filepath.Dir(path), "pgsql_tmp.holdfast.*") // base backups skip this prefix
+	if err != nil {
 		return err
 	}
-	return os.Lchown(path, int(who.Uid), int(who.Gid))
+	_, err = f.WriteString(text)
+	if err = errors.Join(err, f.Chown(int(who.Uid), int(who.Gid)), sync(f), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+	}
+	return err
 }
+
+func skipSync(*os.File) error { return nil }
 
 // writeHint overwrites a file in the data directory if its text has changed. It does not wait for the disk, and uses no
 // temporary file, which a running base backup could fail to read.
@@ -81,19 +104,13 @@ func (x *instance) writeHint(path, text string) error {
 
 // writeState replaces a state file with one that the server's user can read.
 func (x *instance) writeState(path, text string) error {
-	who, err := x.account()
-	if err != nil {
+	if old, _ := os.ReadFile(path); string(old) == text {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	if old, _ := os.ReadFile(path); string(old) != text {
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return err
-		}
-		if err := atomicfile.Replace(path, []byte(text), 0o600); err != nil {
-			return err
-		}
-	}
-	return os.Lchown(path, int(who.Uid), int(who.Gid))
+	return x.replaceOwned(path, text, skipSync)
 }
 
 func (x *instance) createOwnedDirectory(dir string) error {

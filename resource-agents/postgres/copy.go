@@ -153,7 +153,7 @@ func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []stri
 
 // ofLog are the names that PostgreSQL gives to what is in the directory of its log.
 var ofLog = regexp.MustCompile(`^([0-9A-F]{24}(\.partial|\.[0-9A-F]{8}\.backup)?|[0-9A-F]{8}\.history|` +
-	`archive_status|summaries|xlogtemp\.\d+|RECOVERYXLOG|RECOVERYHISTORY|holdfast\.written)$`)
+	`archive_status|summaries|xlogtemp\.\d+|RECOVERYXLOG|RECOVERYHISTORY|holdfast\.written|pgsql_tmp\..*)$`)
 
 // clear deletes the database, with what it has elsewhere. Where its log is a link there may be files of others. They stay.
 func (x postgreSQL) clear(away []string) error {

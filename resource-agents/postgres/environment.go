@@ -110,7 +110,8 @@ func (x postgreSQL) environment(program string) []string {
 	for name, value := range x.clientSettings() {
 		options += " -c " + name + "=" + strings.ReplaceAll(value, " ", `\ `)
 	}
-	prefixes := []string{"PGPASS", "PGSSL", "PGSERVICEFILE=", "PGSYSCONFDIR=", "PGGSS", "PGKRB", "KRB5", "LD_LIBRARY_PATH="}
+	prefixes := []string{"PGPASS", "PGSSL", "PGSERVICEFILE=", "PGSYSCONFDIR=", "PGGSS", "PGKRB", "KRB5",
+		"LD_LIBRARY_PATH="}
 	return append(slices.DeleteFunc(x.distributionEnv(), func(entry string) bool {
 		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
 	}), options)

@@ -55,7 +55,7 @@ func (x *instance) checkFirstPrimary(c configuration, all []arbitration.Member) 
 	}
 	system, err := chooseSystem(all, x.reports)
 	if err == nil && system != "" && system != x.system() {
-		return fmt.Errorf("this node has an unused database, and another node has a different database (%s) with data", system)
+		return fmt.Errorf("the database here is unused, and another node has a different database (%s)", system)
 	}
 	return err
 }

@@ -45,6 +45,10 @@ func (x *instance) publishHealth(ctx context.Context, h arbitration.Health) {
 func (x postgreSQL) baseHealth(position uint64) arbitration.Health {
 	h := arbitration.Health{System: x.system(), Kind: x.kind(x.node), Position: position}
 	h.Archive.Horizon = x.knownHorizon(position)
+	forks := x.listWAL().forks(x.newestTerm(false))
+	for _, f := range forks[max(0, len(forks)-3):] {
+		h.Forks = append(h.Forks, arbitration.Horizon{Timeline: f.timeline, Position: f.at})
+	}
 	return h
 }
 
@@ -61,8 +65,18 @@ func (x *instance) inspect(ctx context.Context, c configuration, f facts) (h arb
 	errs := []error{pg.trackConfig(ctx, &h)}
 	x.keep() // not before: only a new connection is certain to see a reload
 	defer x.part()
-	errs = append(errs, pg.writeServiceFile(), pg.trackArchive(ctx, f, &h), pg.trackSlots(ctx, f, &h))
+	if err := errors.Join(pg.trackArchive(ctx, f, &h), pg.trackSlots(ctx, f, &h)); err != nil {
+		errs = append(errs, err)
+		if before := x.reports[x.node]; f.primary && !h.Archive.Enabled { // or the replicas would release their WAL
+			h.Archive = before.Archive
+		}
+		if f.primary && h.Slots == nil {
+			h.Slots = x.reports[x.node].Slots
+		}
+	}
+	errs = append(errs, pg.writeServiceFile())
 	if f.primary {
+		h.Alarms = append(h.Alarms, x.checkKinds(ctx)...)
 		errs = append(errs, pg.inspectCommits(ctx, f, &h), pg.holdBackLogicalSlots(ctx, c.record.Rule, h.Slots))
 	} else {
 		pg.inspectReplay(f, &h)
@@ -118,45 +132,60 @@ func (x postgreSQL) inspectReplay(f facts, h *arbitration.Health) {
 	}
 }
 
-// connectGrace is how long a monitor waits for a replica to connect before it reports it as disconnected.
-const connectGrace = time.Second
+// awaitStream returns the facts of a replica that has just been told whom to follow, when it has had a moment to
+// connect.
+func (x *instance) awaitStream(ctx context.Context) (facts, error) {
+	for end := time.Now().Add(300 * time.Millisecond); ; {
+		f, err := x.engine.facts(ctx)
+		if err != nil || f.streaming || time.Now().After(end) || pause(ctx, 30*time.Millisecond) != nil {
+			return f, err
+		}
+	}
+}
 
+// inspectStream asks the primary nothing at the first sign of trouble: it may have failed, and a failover waits for
+// this monitor.
 func (x postgreSQL) inspectStream(ctx context.Context, f facts, h *arbitration.Health) (err error) {
-	if h.Source = f.source; f.source == "" || f.conninfo == "" || !x.followsPrimary {
+	if h.Source = f.source; f.source == "" || !x.followsPrimary {
 		return nil
 	}
 	if f.conninfo != x.primaryConninfo(f.source) { // a parameter has changed, or the server was restarted by hand
 		err = x.receive(ctx, f.source)
 	}
-	for end := time.Now().Add(connectGrace); !f.streaming && f.replayState() == "" && time.Now().Before(end); {
-		now, failed := x.facts(ctx)
-		if failed != nil || pause(ctx, 50*time.Millisecond) != nil {
-			return errors.Join(err, failed)
-		}
-		f = now
-	}
+	before := x.reports[x.node]
 	switch {
 	case f.streaming:
 		h.Stream = arbitration.Streaming
 		x.closeArchive()
 	case exists(x.restoreScript()):
 		h.Stream = arbitration.FromArchive
-		if f.replayed == x.reports[x.node].Replayed && f.replayState() == "" {
+		if f.replayed == before.Replayed && before.Stream == h.Stream && f.replayState() == "" {
 			h.Alarms = append(h.Alarms, fmt.Sprintf("cannot get the WAL after %s from %s or from the archive: "+
 				"run hcs database reinit %s %s", formatLSN(f.replayed), f.source, x.rsc, x.node))
 		}
-	case f.replayState() != "" || f.replayed > x.reports[x.node].Replayed && !f.awaitsWAL():
+	case f.replayState() != "" || before.Replayed != 0 && f.replayed > before.Replayed && !f.awaitsWAL():
 		h.Stream = arbitration.FromDisk
+	case before.Source != f.source || before.Stream == "" || before.Stream == arbitration.Streaming:
+		h.Stream = arbitration.Connecting
 	default:
 		h.Stream = arbitration.Disconnected
 		if _, _, refused := x.timelines(ctx, f.source); refused != nil {
-			h.StreamError = refused.Error()
+			h.StreamError = connectionCause(refused)
 		} else {
 			h.StreamError = cmp.Or(x.recentFatal(), "see the server's log")
 		}
 		h.Alarms = append(h.Alarms, "does not stream from "+f.source+": "+h.StreamError)
 	}
 	return err
+}
+
+// connectionCause leaves out libpq's preamble, because the cluster shows only the first 128 bytes of a reason.
+func connectionCause(err error) string {
+	if _, cause, found := strings.Cut(err.Error(), " failed: "); found {
+		cause, _, _ = strings.Cut(cause, " connection to server at ")
+		return cause
+	}
+	return err.Error()
 }
 
 // reportPrimary completes and publishes the report of a primary, and returns its alarms.
@@ -188,7 +217,8 @@ func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitra
 	if why == "" || x.call.Meta("clone_max") == "1" {
 		return h.Alarms
 	}
-	return append([]string{"cannot fail over without loss: " + why}, h.Alarms...)
+	// The cause of a "no" comes first, if it is known.
+	return append(h.Alarms, "cannot fail over without loss: "+why)
 }
 
 // degraded is the result of a monitor of a working server with these alarms.

@@ -5,12 +5,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
@@ -33,7 +37,20 @@ func (x postgreSQL) writeServiceFile() error {
 // hasServiceFile reports whether the running server knows the service. One that was started by hand does not.
 func (x postgreSQL) hasServiceFile() bool {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.postmaster()))
-	return err == nil && bytes.Contains(raw, []byte("PGSERVICEFILE="+x.serviceFile()+"\x00")) && exists(x.serviceFile())
+	return err == nil && bytes.Contains(raw, []byte("PGSERVICEFILE="+x.serviceFile()+"\x00")) &&
+		exists(x.serviceFile()) && x.mayEnter(filepath.Dir(x.serviceFile()))
+}
+
+// mayEnter reports whether the server's user owns each directory of a path, or everybody may enter it.
+func (x *instance) mayEnter(dir string) bool {
+	who, err := x.account()
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		var s syscall.Stat_t
+		if err = syscall.Stat(dir, &s); s.Uid != who.Uid && s.Mode&0o001 == 0 {
+			return false
+		}
+	}
+	return err == nil
 }
 
 // primaryConninfo is the setting with which this replica receives from a node.
@@ -51,17 +68,21 @@ func (x postgreSQL) primaryConninfo(node string) string {
 // reportAge is how old the report of a running replica can be.
 const reportAge = 15 * time.Second
 
-// contradicts reports whether a connection claims WAL that the node of its name says it is not receiving.
-func (x *instance) contradicts(r receiver) bool {
+// contradicts reports whether a connection claims WAL that the node of its name says it is not receiving. A node that
+// counts already is allowed to reconnect.
+func (x *instance) contradicts(r receiver, counted bool) bool {
 	h := x.reports[r.node]
-	return h.Source == x.node && h.Stream != "" && h.Stream != arbitration.Streaming && r.flushed > h.Position
+	if h.Source != x.node || h.Stream == "" || h.Stream == arbitration.Streaming {
+		return false
+	}
+	return !counted || h.Stream != arbitration.Connecting && r.flushed > h.Position
 }
 
 // isImpostor reports whether a connection under the name of a node is certainly not from the cluster's server there.
 // Only PostgreSQL tells the pid.
 func (x *instance) isImpostor(r receiver, node string) bool {
 	return r.pid != 0 && strings.EqualFold(r.node, node) &&
-		(r.slot != slot(node) || r.age > reportAge && x.contradicts(r))
+		(r.slot != slot(node) || r.age > reportAge && x.contradicts(r, true))
 }
 
 // evictImpostors returns an alarm for each connection that uses the name of a member. It terminates those that hold the
@@ -74,7 +95,7 @@ func (x *instance) evictImpostors(ctx context.Context, rule arbitration.Rule, al
 			if m.Node == x.node || !stopped && !x.isImpostor(r, m.Node) {
 				continue
 			}
-			alarms = append(alarms, fmt.Sprintf("a standby at %s uses the name of %s, but is not the cluster's server there: "+
+			alarms = append(alarms, fmt.Sprintf("a standby at %s uses the name of %s, and is not the cluster's: "+
 				"stop it, or change its primary_conninfo", cmp.Or(r.address, "a unix socket"), m.Node))
 			if r.slot == slot(m.Node) || slices.Contains(rule.Members, m.Node) {
 				if _, err := x.engine.sql(ctx, "select pg_terminate_backend("+strconv.Itoa(r.pid)+")"); err != nil {
@@ -101,6 +122,27 @@ func readKinds(c *ocf.Call) map[string]arbitration.Kind {
 }
 
 func (x *instance) kind(node string) arbitration.Kind { return x.kinds[strings.ToLower(node)] }
+
+// checkKinds returns an alarm for each name in those parameters that is not a node, such as a misspelt one.
+func (x *instance) checkKinds(ctx context.Context) (alarms []string) {
+	if len(x.kinds) == 0 {
+		return nil
+	}
+	out, err := x.stack.query(ctx, "/cib/configuration/nodes")
+	nodes, invalid := cibxml.Parse(out)
+	if err != nil || invalid != nil {
+		return nil
+	}
+	unknown := maps.Clone(x.kinds)
+	for node := range nodes.Tags("node") {
+		delete(unknown, strings.ToLower(node.Get("uname")))
+	}
+	for _, name := range slices.Sorted(maps.Keys(unknown)) {
+		alarms = append(alarms, fmt.Sprintf("%s is configured as %s, but is not a node of the cluster", name,
+			unknown[name]))
+	}
+	return alarms
+}
 
 // maySync reports whether a node may confirm commits, going by the parameters and its own report.
 func (x *instance) maySync(node string) bool {

@@ -36,7 +36,7 @@ func TestIdentity_AConnectionThatTheReplicaDenies(t *testing.T) {
 	x := &instance{node: "n1", reports: map[string]arbitration.Health{
 		"n2": {Source: "n1", Stream: arbitration.Disconnected, Position: 100}}}
 	sender := receiver{node: "n2", pid: 7, slot: slot("n2"), flushed: 200}
-	if !x.contradicts(sender) || x.isImpostor(sender, "n2") {
+	if !x.contradicts(sender, true) || x.isImpostor(sender, "n2") {
 		t.Error("a new connection must not count yet, but may be the replica's own")
 	}
 	if sender.age = 2 * reportAge; !x.isImpostor(sender, "n2") {
@@ -54,7 +54,8 @@ func TestMonitor_ReportsWhatEndangersCommits(t *testing.T) {
 		t.Errorf("a healthy cluster has alarms: %s", alarms)
 	}
 	c.alterSystem(nodeA, "synchronous_commit", "local")
-	wantText(t, "monitor", c.must(nodeA, "monitor"), "cannot fail over without loss: synchronous_commit is off or local")
+	wantText(t, "monitor", c.must(nodeA, "monitor"),
+		"cannot fail over without loss: synchronous_commit is off or local")
 	c.alterSystem(nodeA, "synchronous_commit", "on")
 	c.ask(nodeA, "alter database template1 set synchronous_commit = off")
 	wantText(t, "monitor", c.must(nodeA, "monitor"), "in the database template1")
@@ -89,7 +90,8 @@ func TestMembers_AsynchronousDelayedAndNeverPromoted(t *testing.T) {
 	}
 	wantText(t, "monitor", c.must(nodeA, "monitor"), nodeB+" is configured as never promoted")
 
-	delete(c.params, "never_promote")
+	c.params["never_promote"] = "n9"
+	wantText(t, "monitor", c.must(nodeA, "monitor"), "n9 is configured as never promoted, but is not a node")
 	c.must(nodeC, "stop")
 	c.must(nodeC, "start") // it cannot tell its position until the delay is over, and nobody may wait for that
 	c.powerOff(nodeA)

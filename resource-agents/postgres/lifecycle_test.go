@@ -15,7 +15,8 @@ import (
 // acknowledged no commit.
 func TestLifecycle_IntoTheClusterAndOutOfIt(t *testing.T) {
 	c := newMachines(t, "", nodeA, nodeB)
-	c.ask(c.startByHand(c.data(nodeA), ""), "create unlogged table u as select generate_series(1, 9) n; create table t (n int)")
+	c.ask(c.startByHand(c.data(nodeA), ""),
+		"create unlogged table u as select generate_series(1, 9) n; create table t (n int)")
 	c.stop(c.data(nodeA))
 	c.form()
 	c.expect(nodeA, "select count(*) from u", "9")
@@ -42,7 +43,8 @@ func TestLifecycle_IntoTheClusterAndOutOfIt(t *testing.T) {
 	c.must(nodeB, "stop")
 	c.must(nodeA, "stop")
 	alone := c.startByHand(c.data(nodeB), "")
-	c.expect(alone, "select pg_is_in_recovery(), current_setting('synchronous_standby_names'), count(*) from pg_replication_slots", "f||0")
+	c.expect(alone, `select pg_is_in_recovery(), current_setting('synchronous_standby_names'), count(*)
+ from pg_replication_slots`, "f||0")
 	if !exists(c.data(nodeA) + "/standby.signal") {
 		t.Error("the replica would start as a second primary")
 	}
@@ -51,7 +53,7 @@ func TestLifecycle_IntoTheClusterAndOutOfIt(t *testing.T) {
 // Every node had the database of its package, and the promotion of an empty one hung.
 func TestFirstStart_WithDifferentDatabases(t *testing.T) {
 	c := newMachines(t, "", nodeA, nodeB)
-	c.run("initdb", "-D", c.data(nodeB), "-A", "trust", "-U", "postgres", "--no-sync")
+	c.run("initdb", "-D", c.data(nodeB), "-A", "trust", "-U", "postgres", "--no-sync", "--wal-segsize=1")
 	c.ask(c.startByHand(c.data(nodeA), ""), "create table orders ()")
 	c.stop(c.data(nodeA))
 	c.must(nodeB, "start")
@@ -71,11 +73,13 @@ func TestFirstStart_WithDifferentDatabases(t *testing.T) {
 
 func TestReplication_WithoutASuperuser(t *testing.T) {
 	c := newMachines(t, "", nodeA, nodeB)
-	c.ask(c.startByHand(c.data(nodeA), ""), `create table t (n int); create role replicator login replication password 'secret';
+	c.ask(c.startByHand(c.data(nodeA), ""), `create table t (n int);
+ create role replicator login replication password 'secret';
  grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
  pg_read_binary_file(text, bigint, bigint, boolean) to replicator`)
 	c.stop(c.data(nodeA))
-	c.run("sh", "-ec", "umask 77; echo '*:*:*:replicator:secret' >"+c.other+".pgpass; echo PGPASSFILE="+c.other+".pgpass >"+c.other+".env")
+	c.run("sh", "-ec", "umask 77; echo '*:*:*:replicator:secret' >"+c.other+".pgpass; echo PGPASSFILE="+c.other+
+		".pgpass >"+c.other+".env")
 	c.run("sed", "-i", "1i host all,replication replicator 127.0.0.0/8 md5", c.data(nodeA)+"/pg_hba.conf")
 	c.params["replication_user"], c.params["environment_file"] = "replicator", c.other+".env"
 	c.form()
@@ -112,7 +116,8 @@ func TestCopy_DeletesNothingUnlessItCanSucceed(t *testing.T) {
 	p := newLone(t)
 	p.start(p.own, "''")
 	wal := p.other + ".wal"
-	p.run("sh", "-ec", "mkdir -p "+p.other+" "+wal+"/lost+found; cp "+p.own+"/PG_VERSION "+p.other+"; ln -s "+wal+" "+p.other+"/pg_wal")
+	p.run("sh", "-ec", "mkdir -p "+p.other+" "+wal+"/lost+found; cp "+p.own+"/PG_VERSION "+p.other+"; ln -s "+wal+" "+
+		p.other+"/pg_wal")
 	p.within(3*time.Minute, func(ctx context.Context, x postgreSQL) error {
 		replica := bare(*x.instance)
 		replica.node, replica.data = "n2", p.other
@@ -136,7 +141,8 @@ func TestStart_WithDebiansFiles(t *testing.T) {
 	debianConfig = p.other
 	dir := p.other + "/15/shop"
 	p.set("data_directory = '" + p.own + "' # on its own volume\n")
-	p.run("sh", "-ec", "mkdir -p "+dir+"; mv "+p.own+"/postgresql.conf "+dir+`; echo "TARGET = 'a #1' # bucket" >`+dir+"/environment")
+	p.run("sh", "-ec", "mkdir -p "+dir+"; mv "+p.own+"/postgresql.conf "+dir+`; echo "TARGET = 'a #1' # bucket" >`+
+		dir+"/environment")
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
 		if err := x.start(ctx); err != nil {
 			return err
@@ -154,7 +160,8 @@ func TestLastFatal_SkipsRefusedClients(t *testing.T) {
 2026-01-01 [2] postgres@postgres FATAL:  the database system is starting up
 2026-01-01 [3] LOG:  database system is shut down
 `
-	want := "FATAL: requested timeline 3 is not a child of this server's history DETAIL: Latest checkpoint is at 0/5000060."
+	want := "FATAL: requested timeline 3 is not a child of this server's history " +
+		"DETAIL: Latest checkpoint is at 0/5000060."
 	if got := lastFatal(log); got != want {
 		t.Errorf("got %q", got)
 	}

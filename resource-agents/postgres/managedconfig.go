@@ -159,16 +159,28 @@ func (x postgreSQL) trackConfig(ctx context.Context, h *arbitration.Health) erro
 			h.Config.Overridden = append(h.Config.Overridden, name)
 		}
 	}
-	switch {
-	case c[0] != "t":
-	case c[1] == "t":
+	if c[0] == "t" && c[1] == "t" {
 		h.Config.Error, h.Config.ReloadBlocked = x.describeConfigErrors(ctx), true
 		h.Alarms = append(h.Alarms, "PostgreSQL ignores every reload: correct "+h.Config.Error)
-	default: // a setting that needs a restart is an error in pg_file_settings too
-		if err := x.checkConfig(ctx); err != nil {
-			h.Config.Error = err.Error()
-			h.Alarms = append(h.Alarms, "PostgreSQL would not start again: "+h.Config.Error)
-		}
+		return nil
+	}
+	if err = x.checkAuthentication(ctx); err == nil && c[0] == "t" { // a pending restart is such an error too
+		err = x.checkConfig(ctx)
+	}
+	if err != nil {
+		h.Config.Error = err.Error()
+		h.Alarms = append(h.Alarms, "PostgreSQL would not start again: "+h.Config.Error)
+	}
+	return nil
+}
+
+// checkAuthentication returns the first error in pg_hba.conf. A running server keeps its old rules, and a new one does
+// not start.
+func (x postgreSQL) checkAuthentication(ctx context.Context) error {
+	out, _ := x.sql(ctx, `select current_setting('hba_file') || ':' || line_number || ' (' || error || ')'
+ from pg_hba_file_rules where error is not null and error not like 'hostssl record cannot match%' limit 1`)
+	if out != "" {
+		return errors.New(out)
 	}
 	return nil
 }

@@ -26,7 +26,8 @@ func TestSettings_OfAllServers(t *testing.T) {
 	c.awaitAnswer(nodeA, "select current_setting('work_mem'), current_setting('application.note')", `9MB|it's a \n`)
 	c.expect(nodeB, "show work_mem", "7MB")
 	got := c.health(nodeB).Config
-	if !slices.Equal(got.Overridden, []string{"work_mem"}) || !slices.Equal(got.PendingRestart, []string{"max_connections"}) {
+	if !slices.Equal(got.Overridden, []string{"work_mem"}) ||
+		!slices.Equal(got.PendingRestart, []string{"max_connections"}) {
 		t.Errorf("the replica reports %+v", got)
 	}
 
@@ -37,18 +38,23 @@ func TestSettings_OfAllServers(t *testing.T) {
 	c.params["settings"] = good
 	generation := c.record().Generation
 	for _, node := range []string{nodeA, nodeB} { // a lower max_connections has to begin on the primary
-		c.awaitAnswer(nodeB, "select pg_last_wal_replay_lsn() >= "+quote(c.ask(nodeA, "checkpoint; select pg_current_wal_flush_lsn()")), "t")
+		c.awaitAnswer(nodeB, "select pg_last_wal_replay_lsn() >= "+
+			quote(c.ask(nodeA, "checkpoint; select pg_current_wal_flush_lsn()")), "t")
 		c.ask(nodeB, "checkpoint")
 		wantText(t, "restart", c.restart(node), arbitration.RestartDone)
 		c.expect(node, "show max_connections", "60")
 	}
-	if c.awaitMembers(nodeA, nodeB); c.record().Generation != generation || c.health(nodeB).Config.PendingRestart != nil {
+	if c.awaitMembers(nodeA, nodeB); c.record().Generation != generation ||
+		c.health(nodeB).Config.PendingRestart != nil {
 		t.Errorf("%+v, %+v", c.record(), c.health(nodeB).Config)
 	}
 
 	c.params["settings"] = good + " shared_preload_libraries=missing"
 	c.restart(nodeB)
 	wantText(t, "monitor", c.must(nodeB, "monitor"), `could not access file "missing"`)
+
+	c.run("sh", "-c", "echo host all all nonsense >>"+c.data(nodeB)+"/pg_hba.conf")
+	wantText(t, "restart", c.restart(nodeB), "left running: "+c.data(nodeB)+"/pg_hba.conf:")
 
 	c.configure(nodeA, "shared_buffers = many")
 	wantText(t, "restart", c.restart(nodeA), `left running: configuration file`)

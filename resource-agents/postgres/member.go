@@ -155,11 +155,8 @@ func (x *instance) follow(ctx context.Context, f facts, m arbitration.Member, pr
 	}
 	x.begun()
 	removeIfExists(x.confirmedFile()) // the primary has every acknowledged commit
-	if horizon, owned := x.readHorizon(); owned {
-		if pg, ok := x.postgres(); ok {
-			horizon = pg.knownHorizon(f.position)
-		}
-		if err := x.writeHorizon(horizon, false); err != nil {
+	if pg, ok := x.postgres(); ok {
+		if err := pg.disownHorizon(f.position); err != nil {
 			return err
 		}
 	}

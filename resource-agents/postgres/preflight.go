@@ -15,7 +15,8 @@ import (
 // when it needs it.
 const lostAndFound = "lost+found"
 
-// checkTarget returns an error if a directory has entries that the agent must not delete. pg_basebackup would refuse it.
+// checkTarget returns an error if a directory has entries that the agent must not delete. pg_basebackup would refuse
+// it.
 func checkTarget(dir string, isOurs func(name string) bool) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !os.IsNotExist(err) {
@@ -68,8 +69,9 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 		return fmt.Errorf("%s runs PostgreSQL %s, and this node would use %s; set bindir", from, major, found[1])
 	}
 	// A file that root has left in the data directory fails every base backup. Not every role may look for one.
-	if _, err := x.remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
- from pg_ls_dir('.') f where not (pg_stat_file(f, true)).isdir`); err != nil && strings.Contains(err.Error(), "could not open") {
+	_, err = x.remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
+ from pg_ls_dir('.') f where not (pg_stat_file(f, true)).isdir`)
+	if err != nil && strings.Contains(err.Error(), "could not open") {
 		return err
 	}
 	var errs []error

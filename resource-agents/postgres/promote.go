@@ -44,7 +44,7 @@ func promote(ctx context.Context, x *instance) error {
 			if err := errors.Join(x.usurps(c, in.Members), x.checkFirstPrimary(c, in.Members)); err != nil {
 				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 			}
-			in.Members = x.withoutOtherSystems(in.Members)
+			in.Members = arbitration.WithoutForeignTerms(c.record, x.withoutOtherSystems(in.Members), x.reports)
 		}
 		if err == nil && c.record.Generation > 0 && !slices.Contains(c.record.Members, x.node) {
 			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is no synchronous replica, so it may lack commits", x.node)

@@ -16,7 +16,8 @@ import (
 func TestPromote_UnblocksReplay(t *testing.T) {
 	c := newCluster(t, "max_standby_streaming_delay=-1\n", nodeA, nodeB)
 	primary, replica := nodeA, nodeB
-	for _, state := range []arbitration.Replay{arbitration.ReplayConflict, arbitration.ReplayPaused, arbitration.ReplayDelayed} {
+	states := []arbitration.Replay{arbitration.ReplayConflict, arbitration.ReplayPaused, arbitration.ReplayDelayed}
+	for _, state := range states {
 		c.awaitAnswer(replica, "select count(*) >= 0 from t", "t")
 		healthy := c.score(replica)
 		switch state {
@@ -78,6 +79,28 @@ func TestPromote_FailsIfConfirmedWALCannotBeReplayed(t *testing.T) {
 	c.awaitAnswer(nodeB, "select count(*) from t", "3")
 }
 
+// A replica that somebody had promoted by hand had the highest timeline, and outranked the one with the newest commits.
+func TestPromote_NotAReplicaThatWasPromotedByHand(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.ask(nodeB, "select pg_promote()")
+	c.ask(nodeA, "insert into t values (1)")
+	c.powerOff(nodeA)
+	if err := c.try(nodeB, "monitor"); isWorking(err) {
+		t.Errorf("the monitor accepts a second primary: %v", err)
+	}
+	c.must(nodeB, "stop")
+	c.must(nodeB, "start")
+	if c.must(nodeC, "monitor"); c.score(nodeC) <= c.score(nodeB) {
+		t.Errorf("its score is %d, and that of the other replica %d", c.score(nodeB), c.score(nodeC))
+	}
+	c.notifyPromotion("pre", nodeB)
+	if c.try(nodeB, "promote") == nil {
+		t.Fatal("it is promoted")
+	}
+	c.promote(nodeC)
+	c.awaitAnswer(nodeB, "select count(*) from t", "1")
+}
+
 func TestWAL_OnlyAnIncompleteRecordMayBeLeft(t *testing.T) {
 	const start = 1<<20 + walPageSize - 8 // the header continues on the next page
 	w := walDirectory{path: t.TempDir(), segmentSize: 1 << 20, segments: []string{"000000010000000000000001"}}
@@ -123,7 +146,8 @@ func TestRewind_TimelineIsThatOfTheControlFile(t *testing.T) {
 	c.must(nodeA, "stop")
 	_ = c.call(nodeA, "control", func(_ context.Context, x *instance) error {
 		got, err := postgreSQL{x}.control()
-		want := c.run("sh", "-c", c.programs+"/pg_controldata "+x.data+" | sed -n 's/^Minimum recovery ending location: *//p'")
+		want := c.run("sh", "-c", c.programs+"/pg_controldata "+x.data+
+			" | sed -n 's/^Minimum recovery ending location: *//p'")
 		if err != nil || got.timeline != 3 || got.position != lsn(want) {
 			t.Errorf("pg_control: got %+v (%v), want %s on timeline 3", got, err, want)
 		}

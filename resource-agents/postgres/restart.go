@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -10,19 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// isRestartRequested reports whether hcs database restart waits for this server, and the restart fits into this monitor:
-// the checkpoint that makes the shutdown fast is written, and most of the timeout is left.
+// isRestartRequested reports whether hcs database restart waits for this server, and the restart fits into this
+// monitor: the checkpoint that makes the shutdown fast is written, and most of the timeout is left.
 func (x *instance) isRestartRequested(ctx context.Context) bool {
 	list, _ := x.stack.attributes(ctx, arbitration.RestartAttribute(x.rsc))
-	if !slices.Contains(list, attribute{x.node, arbitration.RestartRequested}) || time.Since(began) > x.call.Timeout()/5 {
+	if !slices.Contains(list, attribute{x.node, arbitration.RestartRequested}) ||
+		time.Since(began) > x.call.Timeout()/5 {
 		return false
 	}
 	list, err := x.stack.attributes(ctx, arbitration.FlushAttribute(x.rsc))
 	return err == nil && !slices.Contains(list, attribute{x.node, "1"})
 }
 
-// restartOnRequest restarts the server in its role, after a monitor has found that it may have that role. It returns the
-// result of the monitor, for which before is the one up to now.
+// restartOnRequest restarts the server in its role, after a monitor has found that it may have that role. It returns
+// the result of the monitor, for which before is the one up to now.
 func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 	answer := func(text string) {
 		text = strings.NewReplacer(`"`, "'", "\n", "; ").Replace(text)
@@ -37,7 +39,7 @@ func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 	}
 	f, err := pg.facts(ctx)
 	if err == nil {
-		err = pg.checkConfig(ctx)
+		err = errors.Join(pg.checkConfig(ctx), pg.checkAuthentication(ctx))
 	}
 	if err != nil {
 		answer("it was left running: " + err.Error())

@@ -14,6 +14,10 @@ import (
 // rank tells the cluster how much this node suits as the next primary, in the order of package arbitration.
 func (x *instance) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
 	score := x.standing(c.record, m)
+	all = arbitration.WithoutForeignTerms(c.record, withMember(all, m), x.reports)
+	if all[at(all, m.Node)].Term != m.Term { // it cannot fetch what it lacks
+		score /= 10
+	}
 	if x.checkFirstPrimary(c, withMember(all, m)) != nil {
 		score = 0
 	}

@@ -78,7 +78,7 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 		select {
 		case err := <-ended:
 			cause, file := x.startFailure(log.Name(), offset)
-			return ocf.Errorf(ocf.ErrGeneric, "%s has ended (%v): %s; more is in %s", x.name(), err, cause, file)
+			return ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), cause, file, err)
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(often):

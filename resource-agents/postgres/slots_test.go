@@ -8,8 +8,10 @@ import (
 // The slots of other programs were missing on the new primary, and filled the disk of the former one.
 func TestSlots_FollowThePrimary(t *testing.T) {
 	c := newCluster(t, "wal_level=logical\nhot_standby_feedback=on\n", nodeA, nodeB)
-	const names = "select string_agg(slot_name, ' ' order by slot_name) from pg_replication_slots where slot_name !~ 'holdfast'"
-	c.ask(nodeA, "select pg_create_logical_replication_slot('changes', 'pgoutput'), pg_create_physical_replication_slot('backup', true)")
+	const names = "select string_agg(slot_name, ' ' order by slot_name) " +
+		"from pg_replication_slots where slot_name !~ 'holdfast'"
+	c.ask(nodeA, "select pg_create_logical_replication_slot('changes', 'pgoutput')")
+	c.ask(nodeA, "select pg_create_physical_replication_slot('backup', true)")
 	c.ask(nodeB, "select pg_create_physical_replication_slot('cascade', true)")
 	c.awaitAnswer(nodeB, names, "backup cascade")
 	c.must(nodeA, "demote")

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
@@ -14,8 +13,9 @@ import (
 // A stopped server cannot acknowledge commits if somebody starts it by hand: another one may be the primary by then.
 // That ends when the database is taken out of the cluster.
 
-// isRemoved reports whether the resource is no longer in the configuration.
-func (x *instance) isRemoved(ctx context.Context) bool {
+// isLeaving reports whether the resource is no longer in the configuration, or is stopped by hcs database delete. The
+// mark of that command alone may be left over from an interrupted one.
+func (x *instance) isLeaving(ctx context.Context, c configuration) bool {
 	out, err := x.stack.query(ctx, "/cib/configuration/resources")
 	if err != nil {
 		return false
@@ -24,12 +24,19 @@ func (x *instance) isRemoved(ctx context.Context) bool {
 	if err != nil || !section.IsTag("resources") {
 		return false
 	}
-	found := false
+	found, disabled := false, false
 	section.Walk(func(e *cibxml.Element) bool {
-		found = found || e.IsTag("primitive") && e.ID() == x.rsc
-		return !found
+		if e.IsTag("primitive") && e.ID() == x.rsc {
+			found = true
+			for set := range e.Tags("meta_attributes") {
+				for nv := range set.Tags("nvpair") {
+					disabled = disabled || nv.Get("name") == "target-role" && nv.Get("value") == "Stopped"
+				}
+			}
+		}
+		return true
 	})
-	return !found
+	return !found || c.released && disabled
 }
 
 // ownLines matches the agent's lines in postgresql.auto.conf.
@@ -40,8 +47,7 @@ var ownLines = regexp.MustCompile(`(?m)^((primary_conninfo|primary_slot_name|syn
 // servers stay standbys without a source.
 func (x postgreSQL) releaseIfRemoved(ctx context.Context) error {
 	c, err := x.configured(ctx)
-	released := c.released && strings.EqualFold(x.call.Meta("target_role"), "Stopped") // the mark may be left over
-	if err != nil || !released && !x.isRemoved(ctx) {
+	if err != nil || !x.isLeaving(ctx, c) {
 		return nil
 	}
 	slots, _ := filepath.Glob(x.file("pg_replslot/holdfast_*"))

@@ -121,6 +121,9 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 	if apart {
 		return fmt.Errorf("%s has more, and this node has other writes, which have to be rewound: %w", from.Node, errApart)
 	}
+	if err := x.disownHorizon(f.position); err != nil {
+		return err
+	}
 	if err := x.set(ctx, "primary_conninfo", x.primaryConninfo(from.Node), "primary_slot_name", ""); err != nil {
 		return err
 	}

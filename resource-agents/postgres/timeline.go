@@ -19,20 +19,11 @@ const taken = "# taken by another node\n"
 // reserve keeps PostgreSQL from using a timeline again that another node may have used without this one knowing: a timeline is
 // taken where its history is.
 func (x postgreSQL) reserve(from, to uint64) error {
-	who, err := x.account()
-	if err != nil {
-		return err
-	}
 	for t := from; t <= to; t++ {
-		path := x.file(fmt.Sprintf("pg_wal/%08X.history", t))
-		if exists(path) {
-			continue
-		}
-		if err := os.WriteFile(path, []byte(taken), 0o600); err != nil {
-			return err
-		}
-		if err := os.Chown(path, int(who.Uid), int(who.Gid)); err != nil {
-			return err
+		if path := x.file("pg_wal/" + historyName(t)); !exists(path) {
+			if err := x.replaceOwned(path, taken, skipSync); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -103,6 +94,9 @@ func (x postgreSQL) newestTerm(histories bool) (newest uint64) {
 func (x postgreSQL) term(facts) uint64 { return x.newestTerm(false) }
 
 func (x postgreSQL) prepare(r arbitration.Record, m arbitration.Member) (arbitration.Record, func() error, error) {
+	if err := x.markInheritedWAL(m.Position); err != nil {
+		x.call.Logf("cannot mark the inherited WAL: %v", err)
+	}
 	known := x.newestTerm(true)
 	r.Term = x.newestArchivedTimeline(max(r.Term, known))
 	next := r.After(m)

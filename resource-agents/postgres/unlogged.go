@@ -30,7 +30,8 @@ func (x postgreSQL) hasUnloggedTables() bool {
 
 // isLastWriter reports whether no other server has been promoted since this one wrote.
 func (x *instance) isLastWriter(c configuration, all []arbitration.Member) bool {
-	if c.other != "" || slices.ContainsFunc(all, func(m arbitration.Member) bool { return m.Primary && m.Node != x.node }) {
+	isOtherPrimary := func(m arbitration.Member) bool { return m.Primary && m.Node != x.node }
+	if c.other != "" || slices.ContainsFunc(all, isOtherPrimary) {
 		return false
 	}
 	return c.record.Generation == 0 || c.record.Primary == x.node && c.record.Term == x.engine.term(facts{})
@@ -43,7 +44,8 @@ func (x *instance) stayParked(ctx context.Context) bool {
 		return false
 	}
 	f, err := parkedServer{pg}.facts(ctx)
-	if err != nil || exists(x.file("backup_label")) || !x.isParked() && (!pg.hasUnloggedTables() || pg.checkConfig(ctx) != nil) {
+	if err != nil || exists(x.file("backup_label")) || !x.isParked() &&
+		(!pg.hasUnloggedTables() || pg.checkConfig(ctx) != nil) {
 		return false
 	}
 	c, err := x.configured(ctx)
@@ -69,8 +71,8 @@ func (x *instance) stayParked(ctx context.Context) bool {
 	return x.checkFirstPrimary(c, withMember(all, m)) == nil
 }
 
-// mayContinueTimeline reports whether every recorded member is locked. An absent one could have more of the timeline, if
-// this data directory is an old copy.
+// mayContinueTimeline reports whether every recorded member is locked. An absent one could have more of the timeline,
+// if this data directory is an old copy.
 func mayContinueTimeline(r arbitration.Record, all []arbitration.Member) bool {
 	return !slices.ContainsFunc(r.Members, func(node string) bool {
 		i := at(all, node)

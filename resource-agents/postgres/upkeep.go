@@ -216,7 +216,7 @@ func (x *instance) present(ctx context.Context, here, counted []string) ([]strin
 	}
 	names := []string{x.node}
 	for _, r := range list {
-		if !x.maySync(r.node) || x.contradicts(r) ||
+		if !x.maySync(r.node) || x.contradicts(r, slices.Contains(counted, r.node)) ||
 			slices.ContainsFunc(list, func(o receiver) bool { return x.isImpostor(o, r.node) }) {
 			continue
 		}

@@ -81,7 +81,9 @@ func (w walDirectory) forks(timeline uint64) []fork {
 // canFollow reports whether a server with this control file can replay a timeline, or has done so.
 func (w walDirectory) canFollow(c controlFile, timeline uint64) bool {
 	return timeline <= c.timeline ||
-		slices.ContainsFunc(w.forks(timeline), func(f fork) bool { return f.timeline == c.timeline && f.at >= c.position })
+		slices.ContainsFunc(w.forks(timeline), func(f fork) bool {
+			return f.timeline == c.timeline && f.at >= c.position
+		})
 }
 
 // skipHeader returns the first position from this one on that is not the header of a page.
