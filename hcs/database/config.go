@@ -35,7 +35,8 @@ func config(s *session.Session) *cobra.Command {
 	return verb.Noun("config", "Show and change the PostgreSQL settings of all servers",
 		"These settings override postgresql.conf. ALTER SYSTEM on a server overrides them there.",
 		verb.New(verb.Verb{
-			Use: "show NAME", Short: "Show the settings, and where they are not in effect", Min: 1, Max: 1, Complete: names,
+			Use: "show NAME", Short: "Show the settings, and where they are not in effect", Min: 1, Max: 1,
+			Complete: names,
 			Run: func(ctx context.Context, args []string) error {
 				x, err := find(ctx, s, args[0])
 				if err != nil {
@@ -46,8 +47,8 @@ func config(s *session.Session) *cobra.Command {
 		}),
 		verb.New(verb.Verb{
 			Use: "set NAME SETTING=VALUE...", Short: "Change settings on all servers", Min: 2, Max: -1, Complete: names,
-			Long: `Each running server checks the settings and reloads them. If one rejects them, the change is rolled back.
-No server is restarted: for settings that need it, run hcs database restart.`,
+			Long: `Each running server checks the settings and reloads them. If one rejects them, the change is
+rolled back. No server is restarted: for settings that need it, run hcs database restart.`,
 			Examples: `  hcs database config set shop work_mem=16MB max_connections=200`,
 			Run: func(ctx context.Context, args []string) error {
 				pairs, err := verb.Pairs(args[1:])
@@ -129,7 +130,8 @@ func (x *set) showSettings(s *session.Session) error {
 }
 
 // changeSettings edits the settings and waits for the verdict of the servers.
-func changeSettings(ctx context.Context, s *session.Session, name string, change func(pgsettings.Settings) error) error {
+func changeSettings(ctx context.Context, s *session.Session, name string,
+	change func(pgsettings.Settings) error) error {
 	var before, after pgsettings.Settings
 	apply := func(conf *cibxml.Element) (next *cibxml.Element, err error) {
 		if names := databases(conf); !slices.Contains(names, name) {
@@ -197,8 +199,9 @@ func (x *set) checkReload(s *session.Session, apply func(*cibxml.Element) (*cibx
 	}
 	for _, e := range f.Effects {
 		if x.isServer(e) && e.Verb == "Restart" {
-			return session.Fail(api.CodeError, "cannot change the settings of %s without a restart on %s, where an older "+
-				"version has started the server. Put each node into standby and back, one at a time", x.name, e.From)
+			return session.Fail(api.CodeError, "cannot change the settings of %s without a restart on %s, "+
+				"where an older version has started the server. Put each node into standby and back, one at a time",
+				x.name, e.From)
 		}
 	}
 	return nil
@@ -207,8 +210,8 @@ func (x *set) checkReload(s *session.Session, apply func(*cibxml.Element) (*cibx
 // verdicts returns the servers that have not seen the settings with a digest yet, and why others have rejected them.
 func (x *set) verdicts(digest string) (waiting, rejections []string) {
 	for _, m := range x.members {
-		switch h, ok := x.report(m.Node); {
-		case !ok:
+		switch h, reports := x.health[m.Node]; {
+		case !reports || m.Dead || m.Term == 0:
 		case h.Config.Digest != digest:
 			waiting = append(waiting, m.Node)
 		case h.Config.Rejected != "":
@@ -218,7 +221,8 @@ func (x *set) verdicts(digest string) (waiting, rejections []string) {
 	return waiting, rejections
 }
 
-func rollBackSettings(ctx context.Context, s *session.Session, name string, before, after pgsettings.Settings, why string,
+func rollBackSettings(ctx context.Context, s *session.Session, name string, before, after pgsettings.Settings,
+	why string,
 ) error {
 	_, err := s.Edit(context.WithoutCancel(ctx), func(conf *cibxml.Element) (*cibxml.Element, error) {
 		if now, err := readSettings(conf, name); err != nil || !maps.Equal(now, after) {

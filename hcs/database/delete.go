@@ -46,8 +46,8 @@ without a source.`,
 				return err
 			}
 			if x.primary() == "" && !force {
-				return session.Fail(api.CodeError, "cannot make a server of %s a standalone one: no primary is running. "+
-					"Start it first, or use --force", x.name)
+				return session.Fail(api.CodeError, "cannot make a server of %s a standalone one: "+
+					"no primary is running. Start it first, or use --force", x.name)
 			}
 			if err := s.Confirm("Stop all servers of " + x.name + " and take it out of the cluster?"); err != nil {
 				return err
@@ -72,7 +72,8 @@ func (x *set) takeOut(ctx context.Context, s *session.Session) (Deleted, error) 
 	done := Deleted{Database: x.name}
 	mark := func(ctx context.Context, value string) (*session.Edited, error) {
 		return s.Edit(ctx, func(conf *cibxml.Element) (*cibxml.Element, error) {
-			return edit.SetProperties(conf, []build.Pair{{Name: arbitration.ReleasedProperty(x.name), Value: value}}), nil
+			return edit.SetProperties(conf, []build.Pair{{Name: arbitration.ReleasedProperty(x.name), Value: value}}),
+				nil
 		})
 	}
 	if x.primary() != "" {
@@ -88,7 +89,9 @@ func (x *set) takeOut(ctx context.Context, s *session.Session) (Deleted, error) 
 	if err == nil {
 		_, err = removal.Edit(ctx, s, doc, next, func(string) (string, error) {
 			if now, err := find(ctx, s, x.name); err == nil && x.primary() != "" {
-				done.Standalone = now.record.Primary
+				if m := now.member(now.record.Primary); m != nil && m.Dead {
+					done.Standalone = m.Node
+				}
 			}
 			e, err := s.Edit(ctx, func(conf *cibxml.Element) (next *cibxml.Element, err error) {
 				next, done.Removed, err = x.without(conf)

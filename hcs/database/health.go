@@ -80,9 +80,10 @@ func (x *set) unreplicatedSlots(node string) (names []string) {
 	for _, slot := range primary.Slots {
 		if !slices.ContainsFunc(x.members, func(m arbitration.Member) bool {
 			h, _ := x.report(m.Node)
-			return !m.Primary && cmp.Or(node, m.Node) == m.Node && slices.ContainsFunc(h.Slots, func(o arbitration.Slot) bool {
-				return o.Name == slot.Name && o.Logical == slot.Logical && o.Failover == slot.Failover
-			})
+			return !m.Primary && cmp.Or(node, m.Node) == m.Node &&
+				slices.ContainsFunc(h.Slots, func(o arbitration.Slot) bool {
+					return o.Name == slot.Name && o.Logical == slot.Logical && o.Failover == slot.Failover
+				})
 		}) {
 			names = append(names, slot.Name)
 		}
@@ -125,7 +126,8 @@ func (x *set) canFailOver(s *session.Session) Failover {
 // schedulerWouldPromote covers maintenance mode, constraints and failure counts. It is true where nothing can be
 // foreseen, as with site_wait: replicas at another site get their scores only after the loss.
 func (x *set) schedulerWouldPromote(s *session.Session) bool {
-	if slices.ContainsFunc(x.members, func(m arbitration.Member) bool { return x.patient != "" && m.Site != x.record.Site }) {
+	isElsewhere := func(m arbitration.Member) bool { return m.Site != x.record.Site }
+	if x.patient != "" && slices.ContainsFunc(x.members, isElsewhere) {
 		return true
 	}
 	conf, err := edit.SetNode(x.conf, x.primary(), false, []build.Pair{{Name: "standby", Value: "on"}})

@@ -71,7 +71,8 @@ running. If a setting such as max_connections was lowered, the replicas restart 
 			if len(order) == 0 {
 				s.Say("No server of %s needs a restart.", x.name)
 			} else if left := x.pendingRestarts(); len(left) > 0 {
-				s.Warn("a restart is still pending on %s; see: hcs database status %s", strings.Join(left, ", "), x.name)
+				s.Warn("a restart is still pending on %s; see: hcs database status %s", strings.Join(left, ", "),
+					x.name)
 			}
 			return nil
 		},
@@ -119,7 +120,8 @@ func (x *set) restartOrder(named []string, pending bool) (order []string, err er
 			order = append(order, m.Node)
 		}
 		if why != "" {
-			return nil, session.Fail(api.CodeError, "cannot restart %s on %s: %s. Nothing was restarted", x.name, m.Node, why)
+			return nil, session.Fail(api.CodeError, "cannot restart %s on %s: %s. Nothing was restarted", x.name,
+				m.Node, why)
 		}
 	}
 	return append(order, last...), nil

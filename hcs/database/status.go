@@ -41,7 +41,7 @@ type Server struct {
 
 	// The rest is what PostgreSQL has reported at the last monitor.
 	ReplayLag *uint64   `json:"replay_lag,omitempty"` // in bytes that it has not replayed
-	Stream    string    `json:"stream,omitempty"`     // streaming, disconnected, restoring, recovering
+	Stream    string    `json:"stream,omitempty"`     // streaming, connecting, disconnected, restoring, recovering
 	Replay    string    `json:"replay,omitempty"`     // what holds replay up
 	Kind      string    `json:"kind,omitempty"`       // never promoted, asynchronous, delayed
 	Archive   *Archive  `json:"archive,omitempty"`
