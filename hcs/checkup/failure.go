@@ -1,15 +1,21 @@
 package checkup
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 )
 
 func (c *checker) failures() {
 	for _, f := range c.Cluster.Failures {
+		if rc := lrm.RC(f.RC); rc != rc.Effective() && f.Status == "complete" { // it ends with its cause
+			c.add(Attention, "", "%s is degraded on %s: %s", f.Resource, f.Node, cmp.Or(f.Reason, "the agent gives no reason"))
+			continue
+		}
 		what := fmt.Sprintf("%s of %s failed on %s: %s", f.Operation, f.Resource, f.Node, f.RCText)
 		if f.Status != "complete" {
 			what = fmt.Sprintf("%s of %s failed on %s: %s", f.Operation, f.Resource, f.Node, strings.ToLower(f.Status))

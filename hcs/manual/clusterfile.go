@@ -188,6 +188,7 @@ var sections = []section{
 	}},
 	{"[[database]]", "A replicated PostgreSQL with its addresses, as hcs database create makes it: the clone ID-clone, the addresses ID-ip and ID-read-ip, and their constraints.", [][2]string{
 		{"id, params", "Its name, and the parameters of ocf:holdfast:postgres. pgdata is needed."},
+		{"settings", `PostgreSQL settings for all servers, as hcs database config set stores them: { work_mem = "16MB" }.`},
 		{"ip, read_ip", "The address for writing, which follows the primary, and the address for reading, which is on a replica if there is one."},
 		{"meta, op.NAME, description", "Meta attributes of the clone, and operations in place of those that the agent advises."},
 	}},

@@ -43,6 +43,7 @@ var pure = []string{
 	"internal/deadline",
 	"internal/exitcode",
 	"internal/exposition",
+	"internal/pgsettings",
 	"qdevice/arbiter",
 	"qdevice/client",
 	"qdevice/wire",

@@ -133,7 +133,8 @@ func (q *Queue) conclude(now time.Time, r *resource, o *operation, out Outcome) 
 		r.queue = append(r.queue, o)
 		return
 	}
-	changed := o.last.Status != out.Status || o.last.RC != out.RC
+	changed := o.last.Status != out.Status || o.last.RC != out.RC ||
+		out.RC != out.RC.Effective() && o.last.ExitReason != out.ExitReason // a degraded resource has another problem now
 	if o.changedAt == 0 || changed {
 		o.changedAt = o.began.Unix()
 	}
