@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
+	"github.com/holdfast-ha/holdfast/hcs/internal/fileedit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 	"github.com/holdfast-ha/holdfast/qdevice/credentials"
@@ -50,8 +51,8 @@ hcs qdevice certs get HOST. two_node is removed from the cluster file: the devic
 		Flags:    func(f *pflag.FlagSet) { f.BoolVar(&force, "force", false, "also without a certificate") },
 		Run: func(ctx context.Context, args []string) error {
 			var d *parted
-			_, _, err := change(ctx, s, func(f *file) (string, error) {
-				if f.parsed.Quorum.Device != nil {
+			_, _, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) {
+				if f.Parsed.Quorum.Device != nil {
 					return "", session.Fail(api.CodeExists, "there is a quorum device already: hcs quorum device update changes it, hcs quorum device delete removes it")
 				}
 				var err error
@@ -61,8 +62,8 @@ hcs qdevice certs get HOST. two_node is removed from the cluster file: the devic
 				if err := certified(s, d, force); err != nil {
 					return "", err
 				}
-				text := clusterfile.Replace(f.text, "quorum.device", d.text())
-				if f.parsed.Quorum.TwoNode {
+				text := clusterfile.Replace(f.Text, "quorum.device", d.text())
+				if f.Parsed.Quorum.TwoNode {
 					text = clusterfile.Set(text, "quorum", []clusterfile.Setting{{Key: "two_node"}})
 				}
 				return text, nil
@@ -96,15 +97,15 @@ func updateDevice(s *session.Session) *cobra.Command {
 		Use: "update [OPTION=VALUE...] [model [net] OPTION=VALUE...] [heuristics OPTION=VALUE...]", Short: "Change options of the quorum device", Min: 1, Max: -1,
 		Long: deviceLong + " An empty value removes an option.",
 		Run: func(ctx context.Context, args []string) error {
-			_, changed, err := change(ctx, s, func(f *file) (string, error) {
-				if f.parsed.Quorum.Device == nil {
+			_, changed, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) {
+				if f.Parsed.Quorum.Device == nil {
 					return "", noDevice()
 				}
 				d, err := parts(args, false)
 				if err != nil {
 					return "", err
 				}
-				text := f.text
+				text := f.Text
 				for i, section := range []string{"quorum.device", "quorum.device.net", "quorum.device.heuristics"} {
 					if len(d.list[i]) > 0 {
 						text = clusterfile.Set(text, section, d.list[i])
@@ -129,12 +130,12 @@ func remove(s *session.Session) *cobra.Command {
 		Use: "delete", Aliases: []string{"remove"}, Short: "Take the quorum device out of the cluster", Min: 0, Max: 0,
 		Long: "A cluster of two nodes gets two_node instead, because it would stop with either node otherwise.",
 		Run: func(ctx context.Context, _ []string) error {
-			_, _, err := change(ctx, s, func(f *file) (string, error) {
-				if f.parsed.Quorum.Device == nil {
+			_, _, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) {
+				if f.Parsed.Quorum.Device == nil {
 					return "", noDevice()
 				}
-				text := clusterfile.Replace(f.text, "quorum.device", "")
-				if len(f.parsed.Nodes) == 2 {
+				text := clusterfile.Replace(f.Text, "quorum.device", "")
+				if len(f.Parsed.Nodes) == 2 {
 					text = clusterfile.Set(text, "quorum", []clusterfile.Setting{{Key: "two_node", Value: "true"}})
 				}
 				return text, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
+	"github.com/holdfast-ha/holdfast/hcs/internal/fileedit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 )
@@ -46,11 +47,11 @@ running cluster. The others take effect when corosyncd is restarted on each node
 			if err != nil {
 				return err
 			}
-			f, changed, err := change(ctx, s, func(f *file) (string, error) { return clusterfile.Set(f.text, "quorum", settings), nil })
+			f, changed, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) { return clusterfile.Set(f.Text, "quorum", settings), nil })
 			if err != nil {
 				return err
 			}
-			if changed && len(later) > 0 && !f.local {
+			if changed && len(later) > 0 && !f.Local {
 				s.Say("%s: takes effect on a node when corosyncd is restarted there (hcs cluster stop, hcs cluster start).", strings.Join(later, ", "))
 			}
 			if changed {
