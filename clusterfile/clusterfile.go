@@ -26,6 +26,8 @@ type File struct {
 	Fencing Fencing
 	System  System
 	Metrics Metrics
+	// HealthCheck is for load balancers.
+	HealthCheck HealthCheck
 	// Rest contains the sections that corosyncd does not use, such as resource and stonith. The readers for the CRM's
 	// sections start from it, and add to the same list of problems.
 	Rest *Section
@@ -41,7 +43,8 @@ type Ignored struct {
 }
 
 // Own are the top-level sections that do not become part of the CIB. Their settings exist only in the cluster file.
-var Own = []string{"cluster", "totem", "quorum", "logging", "fencing", "system", "throttle", "detector", "vitals", "monitor", "supervise", "metrics"}
+var Own = []string{"cluster", "totem", "quorum", "logging", "fencing", "system", "throttle", "detector", "vitals", "monitor", "supervise", "metrics",
+	"health_check"}
 
 // restSections are the top-level keys that belong to the CRM.
 var restSections = []string{
@@ -75,6 +78,7 @@ func Parse(name string, text []byte, more ...func(*File)) (*File, error) {
 	f.Fencing = readFencing(root, f.Totem)
 	f.System = readSystem(root)
 	f.Metrics = readMetrics(root, f.Cluster)
+	f.HealthCheck = readHealthCheck(root, f.Cluster, f.Metrics)
 	for _, key := range restSections {
 		root.use(key)
 	}

@@ -46,6 +46,8 @@ var inForce = map[string]string{
 
 	"metrics.listen": everyone, "metrics.crmd_port": crmd, "metrics.corosyncd_port": corosyncd, "metrics.fenced_port": fenced,
 
+	"health_check.listen": crmd, "health_check.port": crmd, "health_check.resource": crmd,
+
 	"throttle": crmd, "detector": crmd, "vitals": crmd, "monitor": crmd, "supervise": crmd,
 }
 

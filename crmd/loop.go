@@ -39,6 +39,7 @@ func (d *Daemon) loop(ctx context.Context) {
 // publish lets others see the present state. Only the loop calls it, and Run before there is one.
 func (d *Daemon) publish() {
 	old, m := d.snaps.load(), d.control.machine
+	d.health.trackRejoin(time.Now(), m.Document())
 	d.host.tune(m.Document())
 	s := &snapshot{doc: m.Document(), dc: m.DC(), leads: m.Leads(), acting: m.Acting(), obeys: d.worker.DC(), log: api.LogPosition(m.Committed()),
 		tickets: m.TicketRevision(), awaitsVote: m.AwaitsVote(), next: make(chan struct{})}

@@ -41,6 +41,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Administrator, "POST " + api.PathFail, nodes.fail},
 		{ipc.Administrator, "DELETE " + api.PathRemove, nodes.remove},
 		{ipc.Administrator, "POST " + api.PathShutdown, nodes.shutdown},
+		{ipc.Anyone, "GET " + api.PathHealthCheck, d.health.listener},
 		{ipc.Reader, "GET " + api.PathThrottle, vitals.throttle},
 		{ipc.Reader, "GET " + api.PathAlarms, vitals.alarms},
 		{ipc.Reader, "GET " + api.PathVitals, vitals.vitals},

@@ -16,6 +16,7 @@ func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 	d.neighbours.View(old, v)
 	d.agents.View(old, v)
 	d.control.step(now, controller.ViewChanged{View: *v})
+	d.health.trackRejoin(now, nil)
 	if !v.Stale {
 		d.exec.Thaw() // it starts nothing while the view may be over
 	}

@@ -59,6 +59,9 @@ func Run(ctx context.Context, name string, p ocf.Process) int {
 		}
 		name, p.Args = p.Args[0], p.Args[1:]
 	}
+	if name == "postgres" && len(p.Args) > 0 && p.Args[0] == postgres.ProbeAction {
+		return postgres.Probe(ctx, p)
+	}
 	for _, a := range agents {
 		if a.name == name {
 			return ocf.Main(ctx, a.make(), p)

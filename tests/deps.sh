@@ -3,9 +3,10 @@
 #
 #   demo   Go
 #   test   also PostgreSQL, without a database of its own, and the tools that the lab's nodes use
-#   lab    also a C compiler for the race detector, resource agents, and Corosync and Pacemaker unpacked in .tools/peer
+#   lab    also a C compiler for the race detector, resource agents, HAProxy, pgBackRest, and Corosync and Pacemaker
+#          unpacked in .tools/peer
 #   all    also the peers and tools that any test of `make test-all` runs: Pacemaker, pcs, crmsh, sbd, ipmi_sim, ...
-#   bench  the peers to measure; with BENCH=databases, Patroni and etcd
+#   bench  the peers to measure; with BENCH=databases, Patroni, etcd and HAProxy
 #   adopt  Corosync's quorum device and sbd, unpacked in .tools/extra
 #   vm     qemu, what the virtual machines run, and Debian's kernel and a Debian with systemd in .tools/vm
 #
@@ -82,6 +83,11 @@ if [ "$what" = all ]; then
 	need bzip2 bzip2
 	need python3 python3
 fi
+case $what in lab | all)
+	need haproxy haproxy
+	need pgbackrest pgbackrest
+	;;
+esac
 database= unpacked=
 case $what in
 test | all) database=yes ;;
@@ -90,6 +96,7 @@ esac
 if [ "$what" = bench ]; then
 	case ${BENCH:-} in *databases*)
 		database=yes unpacked=yes
+		need haproxy haproxy
 		need patroni patroni
 		need etcd etcd-server
 		need /usr/lib/python3/dist-packages/etcd python3-etcd

@@ -37,6 +37,21 @@ func (r *reader) advise(conf *cibxml.Element) {
 		}
 	}
 	r.adviseMetrics()
+	r.adviseHealthCheck()
+}
+
+// adviseHealthCheck says when the address is that of one node, or the resource is unknown.
+func (r *reader) adviseHealthCheck() {
+	section, h := r.root.Table("health_check"), r.file.HealthCheck
+	for _, n := range r.file.Nodes {
+		if a, err := netip.ParseAddr(h.Listen); err == nil && slices.Contains(n.Links, a) && len(r.file.Nodes) > 1 {
+			r.advice(section, "listen", "only "+n.Name+` has this address; "node" stands for each node's own`)
+		}
+	}
+	if _, known := r.objects[h.Resource]; h.Resource != "" && !known {
+		r.advice(section, "resource", "this file has no resource "+h.Resource+
+			"; if the cluster has none either, paths such as /primary answer 404")
+	}
 }
 
 // adviseMetrics says when the address for Prometheus is that of one node.

@@ -178,6 +178,12 @@ var sections = []section{
 		{"listen", "An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. Without this key the daemons do not listen."},
 		{"crmd_port, corosyncd_port, fenced_port", "The ports. Default: 9664 (which ha_cluster_exporter uses too), 9665 and 9666."},
 	}},
+	{"[health_check]", "Where crmd answers the HTTP health checks of load balancers, such as /primary.", [][2]string{
+		{"listen", "An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. " +
+			"Without this key health checks are off."},
+		{"port", "The TCP port. Default: 8008, as with Patroni."},
+		{"resource", "The resource that paths without /resource/ID refer to. Default: the only promotable clone."},
+	}},
 	{"[[resource]]", "Something that the cluster runs.", [][2]string{
 		{"id, agent, description", "Its name and its agent: ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME."},
 		{"group", "The group that it is a member of. Members run on one node and start in the order of the file."},

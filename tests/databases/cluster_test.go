@@ -114,3 +114,11 @@ func (w *world) tell() {
 		w.T.Logf("---- %s (%v)\n%s", n.Name, err, out)
 	}
 }
+
+// sql runs statements on the server of a node, and fails the test if they do not succeed.
+func (w *world) sql(n *lab.Node, statements string) string {
+	w.T.Helper()
+	out, err := postgres.Ask(w.Ctx, n.Addr(0).String(), statements)
+	w.Must(err)
+	return out
+}

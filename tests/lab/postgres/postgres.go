@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -77,13 +78,16 @@ const (
 	askTimeout  = 5 * time.Second
 )
 
-// Connect connects to a server from outside of the cluster.
+// Connect connects to a server from outside of the cluster. host is an address, with a port if that is not Port.
 func Connect(ctx context.Context, host string) (*pgconn.PgConn, error) {
 	c, err := pgconn.ParseConfig("sslmode=disable")
 	if err != nil {
 		return nil, err
 	}
 	c.Host, c.Port, c.User, c.Password, c.Database, c.Fallbacks = host, Port, User, "", "postgres", nil
+	if a, err := netip.ParseAddrPort(host); err == nil {
+		c.Host, c.Port = a.Addr().String(), a.Port()
+	}
 	c.DialFunc = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
