@@ -67,8 +67,8 @@ func (x openGauss) control(ctx context.Context, verb string, args ...string) err
 }
 
 // preset changes settings in the file, which is also what the server does for ALTER SYSTEM.
-func (x openGauss) preset(settings map[string]string) error {
-	return x.rewrite(gaussConfig, func(text string) string { return withSettings(text, settings) })
+func (x openGauss) preset(ctx context.Context, settings map[string]string) error {
+	return x.editConfig(ctx, func(text string) string { return withSettings(text, settings) })
 }
 
 func (x openGauss) set(ctx context.Context, pairs ...string) error {
@@ -76,7 +76,7 @@ func (x openGauss) set(ctx context.Context, pairs ...string) error {
 	for i := 0; i < len(pairs); i += 2 {
 		settings[pairs[i]] = pairs[i+1]
 	}
-	if err := x.preset(settings); err != nil {
+	if err := x.preset(ctx, settings); err != nil {
 		return err
 	}
 	for name, value := range settings {
@@ -105,21 +105,42 @@ func (x openGauss) reload(ctx context.Context, name, value string) error {
 
 // start also sets the name by which the rule for commits knows this server. With most_available_sync a primary would not wait for a lost replica.
 func (x openGauss) start(ctx context.Context) error {
-	settings := map[string]string{"application_name": x.node, "most_available_sync": "off", "synchronous_standby_names": unready}
-	if err := x.preset(settings); err != nil {
+	if err := x.refuseUnsupported(ctx); err != nil {
 		return err
 	}
-	return x.launch(ctx, []string{"-D", x.data, "-p", x.call.Text("port"), "-M", "pending"})
+	if err := x.saveFormerSlots(); err != nil {
+		return err
+	}
+	settings := map[string]string{"application_name": x.node, "most_available_sync": "off", "synchronous_standby_names": unready}
+	if err := x.preset(ctx, settings); err != nil {
+		return err
+	}
+	// In the file, the slot's name would be overwritten with the primary's.
+	return x.launch(ctx, []string{"-D", x.data, "-p", x.call.Text("port"), "-M", "pending",
+		"-c", "primary_slotname=" + slot(x.node)})
 }
 
-// standby reads the file in which the server keeps its state. That begins with the mode: 1 is a single server, 2 a primary.
-func (x openGauss) standby() bool {
+// gaussMode is the first field of the file in which the server keeps its state.
+type gaussMode uint32
+
+const (
+	gaussModeUnknown gaussMode = 0
+	gaussModeSingle  gaussMode = 1
+	gaussModePrimary gaussMode = 2
+	gaussModeCascade gaussMode = 4
+)
+
+func (x openGauss) mode() gaussMode {
 	raw, _ := os.ReadFile(x.file(gaussState))
 	if len(raw) < 4 {
-		return true
+		return gaussModeUnknown
 	}
-	mode := binary.NativeEndian.Uint32(raw)
-	return mode != 1 && mode != 2
+	return gaussMode(binary.NativeEndian.Uint32(raw))
+}
+
+func (x openGauss) standby() bool {
+	mode := x.mode()
+	return mode != gaussModeSingle && mode != gaussModePrimary
 }
 
 func (x openGauss) replaying() (uint64, bool) { return bytesRead(x.postmaster()), x.waits() }
@@ -138,9 +159,15 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 	if !exists(x.file(gaussConfig)) {
 		return fmt.Errorf("there is no %s, so openGauss does not know the other servers; set this one up with its own tools first", x.file(gaussConfig))
 	}
-	mode := "auto"
+	if err := x.refuseUnsupported(ctx); err != nil {
+		return err
+	}
+	args := []string{"-M", "standby"} // without -b, the build is incremental where possible
 	if x.empty() || how == copyAll {
-		mode = "full"
+		args = append(args, "-b", "full")
+	}
+	if err := x.saveFormerSlots(); err != nil {
+		return err
 	}
 	if err := x.halt(ctx, time.Minute); err != nil {
 		return err
@@ -149,10 +176,11 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 		return err
 	}
 	// The build starts the server as a standby, which gets the writes that were made meanwhile. Until it is whole, no commit may count on it.
-	if err := x.preset(map[string]string{"application_name": uncountedName}); err != nil {
+	// The name of its slot is in no synchronous_standby_names, and as application_name it selects that slot.
+	if err := x.preset(ctx, map[string]string{"application_name": slot(x.node)}); err != nil {
 		return err
 	}
-	if err := x.control(ctx, "build", "-b", mode, "-M", "standby"); err != nil {
+	if err := x.control(ctx, "build", args...); err != nil {
 		return err
 	}
 	if err := x.restart(ctx); err != nil { // under its own name, and whom it follows is for the next monitor to say
@@ -174,6 +202,8 @@ const (
 	gaussPrimary = "Primary"
 	gaussSingle  = "Normal"
 	gaussPending = "Pending"
+	gaussCascade = "Cascade Standby"
+	gaussMain    = "Main Standby" // of a standby cluster
 )
 
 // Whom a standby connects to, as disable_conn takes it.
@@ -185,7 +215,8 @@ const (
 const gaussFactsSQL = `select r.local_role, r.detail_information, l.term,
  case when pg_is_in_recovery() then l.lsn else pg_get_flush_lsn() end,
  (select count(*) from pg_stat_get_wal_receiver()), c.disconn_mode, c.disconn_host || ':' || c.disconn_port, c.redo_finished,
- current_setting('synchronous_standby_names')
+ current_setting('synchronous_standby_names'),
+ (select count(*) from pg_replication_slots where slot_type = 'physical' and not active)
  from pg_stat_get_stream_replications() r, pg_last_xlog_replay_location() l, read_disable_conn_file() c`
 
 // gaussFacts is the answer to that.
@@ -198,11 +229,12 @@ type gaussFacts struct {
 // parseGaussFacts leaves in source the address from which a standby receives, or "anybody".
 func parseGaussFacts(line string) (gaussFacts, error) {
 	c := strings.Split(line, "|")
-	if len(c) != 9 {
+	if len(c) != 10 {
 		return gaussFacts{}, fmt.Errorf("openGauss describes itself with %q", line)
 	}
 	g := gaussFacts{role: c[0], receiving: c[4] != "0"}
 	g.primary, g.names = g.role == gaussPrimary || g.role == gaussSingle, c[8]
+	g.slots = c[9] != "0"
 	g.astray = c[1] == "WAL segment removed" || c[1] == "Timeline not matched"
 	g.term, _ = strconv.ParseUint(c[2], 10, 64)
 	g.position = lsn(c[3])
@@ -222,7 +254,11 @@ func (x openGauss) describe(ctx context.Context) (gaussFacts, error) {
 	if err != nil {
 		return gaussFacts{}, err
 	}
-	return parseGaussFacts(out)
+	g, err := parseGaussFacts(out)
+	if g.role == gaussCascade || g.role == gaussMain {
+		err = x.refuseRole(g.role)
+	}
+	return g, err
 }
 
 func (x openGauss) facts(ctx context.Context) (facts, error) {

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -21,6 +22,13 @@ func (x openGauss) direct(ctx context.Context, mode, host, port string) error {
 // obstinate is how long a standby may go on to receive after it was told not to. Then it is restarted.
 const obstinate = 2 * time.Second
 
+// No replconninfo has this address. A standby that may connect only to it ends its WAL receiver, and starts none.
+const (
+	noHost = "127.0.0.1"
+	noPort = "1"
+)
+
+// detach takes two steps, because prohibit_connection is refused while a WAL receiver is connected.
 func (x openGauss) detach(ctx context.Context) (facts, error) {
 	for since := time.Now(); ; {
 		g, err := x.describe(ctx)
@@ -34,7 +42,9 @@ func (x openGauss) detach(ctx context.Context) (facts, error) {
 			if err := x.restart(ctx); err != nil {
 				return facts{}, err
 			}
-		case g.source != "":
+		case g.source != "" && g.source != noHost+":"+noPort:
+			err = x.direct(ctx, toOne, noHost, noPort)
+		case g.source != "" && !g.receiving:
 			err = x.direct(ctx, toNobody, "", "0") // it refuses as long as it replays
 		}
 		if late := pause(ctx, 50*time.Millisecond); late != nil {
@@ -65,6 +75,9 @@ func (x openGauss) admit(ctx context.Context, _ []string) error {
 	if err != nil {
 		return err
 	}
+	if err := x.publishCascades(ctx); err != nil { // first, since a standby acts as soon as it has the address
+		return err
+	}
 	return x.stack.publish(ctx, x.node, x.addressAttribute(), address, true)
 }
 
@@ -80,6 +93,12 @@ func (x openGauss) receive(ctx context.Context, from string) error {
 	colon := strings.LastIndex(address, ":")
 	if _, err := strconv.ParseUint(address[colon+1:], 10, 16); err != nil || colon <= 0 {
 		return fmt.Errorf("%s has not told the address of its server; look at replconninfo1 in its %s", from, gaussConfig)
+	}
+	if err := x.refuseUnsupported(ctx); err != nil {
+		return err
+	}
+	if err := x.publishFormerSlots(ctx); err != nil {
+		return err
 	}
 	if err := x.direct(ctx, toOne, address[:colon], address[colon+1:]); err != nil {
 		return err
@@ -118,7 +137,7 @@ func (openGauss) forsaken(context.Context, facts, string) bool { return false }
 func (openGauss) stalled(context.Context, facts) error { return nil }
 
 func (x openGauss) retire(ctx context.Context) {
-	if err := x.refuseWrites(ctx, false); err != nil {
+	if err := errors.Join(x.refuseWrites(ctx, false), x.dropAbandonedSlots(ctx, false)); err != nil {
 		x.call.Logf("what belongs to a primary stays: %v", err)
 	}
 }
@@ -138,8 +157,14 @@ func (x openGauss) promote(ctx context.Context, term uint64) (facts, error) {
 	return x.facts(ctx)
 }
 
-// prune has nothing to do: max_size_for_xlog_prune says how much the server keeps.
-func (openGauss) prune(context.Context, []string) error { return nil }
+// prune keeps the slot of a node that is away: max_size_for_xlog_prune bounds that. A failure is only logged, because
+// it must not keep the synchronous standbys from being updated.
+func (x openGauss) prune(ctx context.Context, _ []string) error {
+	if err := x.dropAbandonedSlots(ctx, true); err != nil {
+		x.call.Logf("%v", err)
+	}
+	return nil
+}
 
 func (x openGauss) receivers(ctx context.Context) (uint64, []receiver, error) {
 	out, err := x.sql(ctx, "select pg_get_flush_lsn()", "select application_name, state, receiver_flush_location from pg_stat_replication order by 1")
@@ -161,7 +186,7 @@ const readOnlyLine = "default_transaction_read_only = on # a disk is too full\n"
 
 func (x openGauss) refuseWrites(ctx context.Context, refuse bool) error {
 	changed := false
-	err := x.rewrite(gaussConfig, func(text string) string {
+	err := x.editConfig(ctx, func(text string) string {
 		if changed = strings.Contains(text, readOnlyLine) != refuse; !changed {
 			return text
 		}

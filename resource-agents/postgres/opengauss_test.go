@@ -14,11 +14,11 @@ import (
 // A standby counts as cut off only when it may connect to nobody. One that nobody has directed looks for a primary by itself.
 func TestGaussFacts(t *testing.T) {
 	for line, want := range map[string]facts{
-		`Primary|Normal|7|00000001/0000A000|0|polling_connection|:0|false|ANY 1 ("n2")`: {primary: true, term: 7, position: 1<<32 | 0xa000, whole: true, names: `ANY 1 ("n2")`},
-		`Pending|Normal|7|0/A000|0|polling_connection|:0|false|`:                        {term: 7, position: 0xa000},
-		`Standby|Disconnected|7|0/A000|0|prohibit_connection|:0|true|`:                  {term: 7, position: 0xa000, whole: true},
-		`Standby|Disconnected|7|0/A000|0|polling_connection|:0|true|`:                   {term: 7, position: 0xa000, whole: true, source: "anybody"},
-		`Standby|WAL segment removed|6|0/A000|0|specify_connection|fd00::1:15401|true|`: {term: 6, position: 0xa000, whole: true, source: "fd00::1:15401", astray: true},
+		`Primary|Normal|7|00000001/0000A000|0|polling_connection|:0|false|ANY 1 ("n2")|1`: {slots: true, primary: true, term: 7, position: 1<<32 | 0xa000, whole: true, names: `ANY 1 ("n2")`},
+		`Pending|Normal|7|0/A000|0|polling_connection|:0|false||0`:                        {term: 7, position: 0xa000},
+		`Standby|Disconnected|7|0/A000|0|prohibit_connection|:0|true||0`:                  {term: 7, position: 0xa000, whole: true},
+		`Standby|Disconnected|7|0/A000|0|polling_connection|:0|true||0`:                   {term: 7, position: 0xa000, whole: true, source: "anybody"},
+		`Standby|WAL segment removed|6|0/A000|0|specify_connection|fd00::1:15401|true||0`: {term: 6, position: 0xa000, whole: true, source: "fd00::1:15401", astray: true},
 	} {
 		want.replayed = want.position
 		if got, err := parseGaussFacts(line); err != nil || got.facts != want {

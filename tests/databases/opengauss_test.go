@@ -1,9 +1,12 @@
 package databases
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/opengauss"
 	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
@@ -19,6 +22,13 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 	w.create("", "bindir="+opengauss.Programs)
 	writers := w.write()
 
+	// Slots of the installer and of an earlier agent are abandoned. That of a backup tool is not.
+	first := w.primary()
+	for _, name := range []string{opengauss.InstalledName(w.Node("n2")), "n3", "holdfast_copy", "backup"} {
+		w.sql(first, "select pg_create_physical_replication_slot('"+name+"')")
+	}
+	w.awaitSlots(first, "backup", "holdfast_n2", "holdfast_n3")
+
 	old := trial.Others(w.Nodes(), w.primary())[0]
 	writers.begin()
 	w.hcs(old, "database", "switchover", "db", old.Name)
@@ -28,9 +38,12 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 		t.Fatalf("the primary is on %s after a switchover to %s", at.Name, old.Name)
 	}
 
+	w.awaitSlots(first, "backup")
+
 	rest := trial.Others(w.Nodes(), old)
 	behind, best := rest[0], rest[1]
 	w.Modify("constraints", `<constraints><rsc_location id="wish" rsc="db-clone" role="Promoted" node="`+behind.Name+`" score="50"/></constraints>`)
+	started := w.sql(best, "select pg_postmaster_start_time()")
 	w.starve(old, behind)
 	writers.goOn("one standby gets nothing")
 	w.Power.Behave(old.Name, power.Behaviour{KeepOff: true})
@@ -39,6 +52,9 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 	writers.goOn("power cut")
 	if at := w.primary(); at != best {
 		t.Errorf("%s is the primary, although %s had more", at.Name, best.Name)
+	}
+	if w.sql(best, "select pg_postmaster_start_time()") != started {
+		t.Errorf("the failover has restarted the standby %s", best.Name)
 	}
 	w.Power.Behave(old.Name, power.Behaviour{})
 	w.Must(old.PowerOn(w.Ctx))
@@ -52,4 +68,13 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 	if _, err := postgres.Ask(w.Ctx, w.Net.Float(1).String(), "select count(*) from noted"); err != nil {
 		t.Errorf("the address for reading: %v", err)
 	}
+}
+
+// awaitSlots waits until a server has exactly these replication slots.
+func (w *world) awaitSlots(n *lab.Node, want ...string) {
+	w.T.Helper()
+	w.settles(fmt.Sprintf("%s has the slots %v", n.Name, want), func() (bool, error) {
+		out, err := postgres.Ask(w.Ctx, n.Addr(0).String(), "select slot_name from pg_replication_slots order by 1")
+		return slices.Equal(strings.Fields(out), want), fmt.Errorf("%q (%v)", out, err)
+	})
 }

@@ -28,7 +28,8 @@ func Init(ctx context.Context, nodes []*lab.Node) error {
 		return err
 	}
 	for _, n := range nodes {
-		if err := install(ctx, n, string(settings)+channels(n, nodes)); err != nil {
+		own := fmt.Sprintf("application_name = '%s'\n%s", InstalledName(n), channels(n, nodes))
+		if err := install(ctx, n, string(settings)+own); err != nil {
 			return err
 		}
 	}
@@ -36,6 +37,9 @@ func Init(ctx context.Context, nodes []*lab.Node) error {
 		"init", postgres.Programs(), postgres.Data, path.Dir(Programs)+"/functions.sql")
 	return err
 }
+
+// InstalledName is the application_name, and so the slot name, that openGauss's installer has given a server.
+func InstalledName(n *lab.Node) string { return fmt.Sprintf("dn_%d", 6000+n.ID) }
 
 // channels are the settings by which a server knows the others.
 func channels(n *lab.Node, all []*lab.Node) (lines string) {
@@ -53,7 +57,7 @@ const setup = `mkdir -p "$1/../lib"; ln -s "$2/postgres" "$1/../lib/gaussdb"; ln
 data=$3; . "$1/common"; plain; chown -R postgres: "$3"; chmod 700 "$3"`
 
 func install(ctx context.Context, n *lab.Node, settings string) error {
-	for _, name := range []string{"bin/common", "bin/gaussdb", "bin/gs_ctl", "bin/gsql", "functions.sql"} {
+	for _, name := range []string{"bin/common", "bin/gaussdb", "bin/gs_ctl", "bin/gsql", "bin/take_config", "functions.sql"} {
 		text, err := files.ReadFile(name)
 		if err == nil {
 			err = n.WriteFile(path.Join(path.Dir(Programs), name), text, 0o755)
