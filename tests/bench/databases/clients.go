@@ -77,7 +77,7 @@ func (c *clients) write(ctx context.Context, host string, id int64) {
 	case conn = <-c.free[host]:
 	default:
 		var err error
-		if conn, err = postgres.Connect(ctx, host); err != nil {
+		if conn, err = postgres.ConnectPlain(ctx, host); err != nil {
 			return
 		}
 	}

@@ -51,6 +51,7 @@ var stacks = []struct {
 	make func() stack
 }{
 	{"holdfast", func() stack { return &ours{} }},
+	{"holdfast-haproxy", func() stack { return &ours{proxied: true} }},
 	{"patroni", func() stack { return &patroni{ttl: documentedTTL} }},
 	{"patroni-short", func() stack { return &patroni{ttl: shortestTTL} }},
 	{"pgsql", func() stack { return &pgsql{} }},
@@ -143,7 +144,7 @@ func (m *measurement) run(ctx context.Context, runs int) error {
 // settle waits until every server replicates, and returns the primary.
 func (m *measurement) settle(ctx context.Context) (primary *lab.Node, err error) {
 	return primary, holdfast.Poll(ctx, "all servers replicate", patience, func(ctx context.Context) (bool, error) {
-		if primary = postgres.Primary(ctx, m.stack.lab().Nodes()); primary == nil {
+		if primary = postgres.Primary(ctx, m.stack.lab().Nodes()[:nodeCount]); primary == nil {
 			return false, fmt.Errorf("no server takes writes")
 		}
 		err := m.stack.whole(ctx, primary)
@@ -198,7 +199,7 @@ func (m *measurement) switchover(ctx context.Context) error {
 	}
 	// Some commands return before the old primary has stopped.
 	err = holdfast.Poll(ctx, from.Name+" is no longer the primary", patience, func(ctx context.Context) (bool, error) {
-		now := postgres.Primary(ctx, m.stack.lab().Nodes())
+		now := postgres.Primary(ctx, m.stack.lab().Nodes()[:nodeCount])
 		return now != nil && now != from, nil
 	})
 	if err != nil {

@@ -8,16 +8,32 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/haproxy"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 )
 
 // ours is a database of `hcs database create`.
-type ours struct{ cluster *holdfast.Cluster }
+type ours struct {
+	cluster *holdfast.Cluster
+	// proxied is set if clients connect through HAProxy on a fourth machine, and there is no floating address.
+	proxied bool
+}
 
-func (*ours) settings() string { return "token = 1000" }
-func (*ours) missing() string  { return "" }
+func (o *ours) settings() string {
+	if o.proxied {
+		return "token = 1000, HAProxy as in docs/load-balancers.md"
+	}
+	return "token = 1000"
+}
+
+func (o *ours) missing() string {
+	if o.proxied {
+		return haproxy.Missing()
+	}
+	return ""
+}
 
 func (o *ours) lab() *lab.Cluster {
 	if o.cluster == nil {
@@ -26,10 +42,19 @@ func (o *ours) lab() *lab.Cluster {
 	return o.cluster.Cluster
 }
 
-func (o *ours) hosts() []string { return []string{o.cluster.Net.Float(0).String()} }
+func (o *ours) hosts() []string {
+	if o.proxied {
+		return []string{fmt.Sprintf("%s:%d", o.cluster.Bare()[0].Addr(0), haproxy.WritePort)}
+	}
+	return []string{o.cluster.Net.Float(0).String()}
+}
 
 func (o *ours) up(ctx context.Context, log *slog.Logger) (err error) {
-	if o.cluster, err = holdfast.New(holdfast.Options{Options: lab.Options{Nodes: nodeCount, Log: log}}); err != nil {
+	options := holdfast.Options{Options: lab.Options{Nodes: nodeCount, Log: log}}
+	if o.proxied {
+		options.Bare, options.Sections = 1, "[health_check]\nlisten = \"node\"\n"
+	}
+	if o.cluster, err = holdfast.New(options); err != nil {
 		return err
 	}
 	// A machine is not back before others have taken over.
@@ -48,8 +73,14 @@ func (o *ours) up(ctx context.Context, log *slog.Logger) (err error) {
 	if _, err := holdfast.CIB(ctx, first, device); err != nil {
 		return err
 	}
-	_, err = first.Exec(ctx, "hcs", "database", "create", "shop", "pgdata="+postgres.Data, "--ip", o.hosts()[0]+"/24")
-	return err
+	create := []string{"hcs", "database", "create", "shop", "pgdata=" + postgres.Data}
+	if !o.proxied {
+		create = append(create, "--ip", o.hosts()[0]+"/24")
+	}
+	if _, err := first.Exec(ctx, create...); err != nil || !o.proxied {
+		return err
+	}
+	return haproxy.Start(ctx, o.cluster.Bare()[0], o.cluster.Nodes())
 }
 
 // whole asks the cluster, since what it knows decides who may be promoted.

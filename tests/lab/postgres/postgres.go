@@ -23,7 +23,7 @@ const (
 	Data = "/var/lib/postgresql/shop"
 	// Port is the port of the servers.
 	Port = 5432
-	// User may do everything, and needs no password.
+	// User may do everything. It needs no password in a database of Init.
 	User = "postgres"
 	// Settings are lines for postgresql.conf: what servers in the lab need, however they are managed.
 	Settings = `listen_addresses = '*'
@@ -78,16 +78,27 @@ const (
 	askTimeout  = 5 * time.Second
 )
 
-// Connect connects to a server from outside of the cluster. host is an address, with a port if that is not Port.
+// Connect connects to a server from outside of the cluster, with TLS and Password if the server wants them. host is an
+// address, with a port if that is not Port.
 func Connect(ctx context.Context, host string) (*pgconn.PgConn, error) {
-	c, err := pgconn.ParseConfig("sslmode=disable")
+	return connect(ctx, host, "prefer")
+}
+
+// ConnectPlain is Connect without the round trip that asks for TLS.
+func ConnectPlain(ctx context.Context, host string) (*pgconn.PgConn, error) {
+	return connect(ctx, host, "disable")
+}
+
+func connect(ctx context.Context, host, sslmode string) (*pgconn.PgConn, error) {
+	port := uint16(Port)
+	if a, err := netip.ParseAddrPort(host); err == nil {
+		host, port = a.Addr().String(), a.Port()
+	}
+	c, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%d sslmode=%s", host, port, sslmode))
 	if err != nil {
 		return nil, err
 	}
-	c.Host, c.Port, c.User, c.Password, c.Database, c.Fallbacks = host, Port, User, "", "postgres", nil
-	if a, err := netip.ParseAddrPort(host); err == nil {
-		c.Host, c.Port = a.Addr().String(), a.Port()
-	}
+	c.User, c.Password, c.Database = User, Password, "postgres"
 	c.DialFunc = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
