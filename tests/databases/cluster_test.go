@@ -21,8 +21,11 @@ func TestMain(m *testing.M) { holdfast.Main(m.Run) }
 // world is a cluster whose nodes run one replicated database, with an address for writing.
 type world struct {
 	*trial.Trial
-	vip   string
-	mends []func() error // of the present fault
+	vip    string
+	pgdata string
+	mends  []func() error // of the present fault
+	// backups are the directories of the base backups that were made.
+	backups []string
 }
 
 // data is the data directory on each node.
@@ -38,9 +41,18 @@ func start(t *testing.T, n int, properties string) *world {
 func form(t *testing.T, n int, properties string, o holdfast.Options, params ...string) *world {
 	t.Helper()
 	w := machines(t, n, o)
-	w.Must(postgres.Init(w.Ctx, w.Node("n1"), ""))
+	w.initdb()
 	w.create(properties, params...)
 	return w
+}
+
+// initdb gives n1 a new database with passwords, TLS and a WAL archive.
+func (w *world) initdb() {
+	w.T.Helper()
+	for _, n := range w.Bare() {
+		w.Must(n.PowerOn(w.Ctx))
+	}
+	w.Must(postgres.InitProduction(w.Ctx, slices.Concat(w.Nodes(), w.Bare())))
 }
 
 // machines is a cluster without a database.
@@ -50,7 +62,7 @@ func machines(t *testing.T, n int, o holdfast.Options) *world {
 		t.Skip(why)
 	}
 	o.Nodes = n
-	w := &world{Trial: trial.Start(t, o)}
+	w := &world{Trial: trial.Start(t, o), pgdata: data}
 	w.vip = w.Net.Float(0).String()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -71,7 +83,8 @@ func (w *world) create(properties string, params ...string) {
 	if postgres.Chosen != "" && !slices.ContainsFunc(params, func(p string) bool { return strings.HasPrefix(p, "bindir=") }) {
 		params = append(params, "bindir="+postgres.Chosen)
 	}
-	create := append([]string{"hcs", "database", "create", "db", "pgdata=" + data, "--ip", w.vip + "/24", "--read-ip", w.Net.Float(1).String() + "/24"}, params...)
+	params = append(params, "conninfo="+postgres.Conninfo)
+	create := append([]string{"hcs", "database", "create", "db", "pgdata=" + w.pgdata, "--ip", w.vip + "/24", "--read-ip", w.Net.Float(1).String() + "/24"}, params...)
 	_, err := w.Node("n1").Exec(w.Ctx, create...)
 	w.Must(err)
 	w.whole(len(w.Nodes()))

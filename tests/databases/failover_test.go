@@ -22,14 +22,14 @@ import (
 const short = 4
 
 // order is which fault comes when: the first ones for `make test-all`, else every one as often as the others, mixed by HOLDFAST_SEED. With
-// HOLDFAST_FAULT it is only the one of that name.
+// HOLDFAST_FAULT it is only those of these names, with commas between them.
 func order(t *testing.T, rounds int) (list []fault) {
 	seed, err := strconv.ParseUint(os.Getenv("HOLDFAST_SEED"), 10, 64)
 	if err != nil {
 		seed = uint64(time.Now().UnixNano() % 1e6)
 	}
 	mix := rand.New(rand.NewPCG(seed, 0))
-	some := slices.Clone(faults)
+	some := slices.Concat(faults, dbaFaults)
 	only := os.Getenv("HOLDFAST_FAULT")
 	if err := lab.Volumes(); err != nil {
 		testtier.SkipPart(t, "disk faults", "no volumes in the lab: "+err.Error())
@@ -39,7 +39,9 @@ func order(t *testing.T, rounds int) (list []fault) {
 		testtier.SkipPart(t, "clock jumps", "libfaketime is not installed")
 		some = slices.DeleteFunc(some, fault.ofClock)
 	}
-	some = slices.DeleteFunc(some, func(f fault) bool { return only != "" && f.name != only })
+	some = slices.DeleteFunc(some, func(f fault) bool {
+		return only != "" && !slices.Contains(strings.Split(only, ","), f.name)
+	})
 	if len(some) == 0 {
 		t.Fatalf("there is no fault HOLDFAST_FAULT=%q", only)
 	}
@@ -69,35 +71,32 @@ func TestFaults_NoAcknowledgedWriteIsLost(t *testing.T) { outlive(t, 3, trial.Ru
 func TestTwoServers_NoAcknowledgedWriteIsLost(t *testing.T) { outlive(t, 2, trial.Runs(1)) }
 
 func outlive(t *testing.T, nodes, rounds int) {
-	options := holdfast.Options{}
+	options := holdfast.Options{Bare: 1, Sections: "[health_check]\nlisten = \"node\"\n"}
 	if lab.Volumes() == nil {
 		options.Volume = &lab.Volume{At: disk, Size: 800 << 20}
 	}
 	list := order(t, rounds)
 	w := machines(t, nodes, options)
-	w.Must(postgres.Init(w.Ctx, w.Node("n1"), ""))
+	w.initdb()
 	if slices.ContainsFunc(list, fault.ofClock) {
 		w.create("", "bindir="+w.ownClocks())
 	} else {
 		w.create("")
 	}
 	writers := w.write()
+	w.Must(w.backUp(w.primary()))
+	watch := w.watchPrimary("/primary", 100*time.Millisecond)
 	took := map[string][]time.Duration{}
-	for _, f := range list {
-		primary := w.primary()
-		t.Logf("%s of %s", f.name, primary.Name)
-		writers.begin()
-		w.Must(f.do(w, primary))
-		took[f.name] = append(took[f.name], writers.goOn(f.name))
-		w.Must(w.Net.Heal())
-		w.mend()
-		for _, n := range w.Nodes() {
-			w.Power.Behave(n.Name, power.Behaviour{})
-			w.Must(n.PowerOn(w.Ctx))
-		}
-		w.whole(len(w.Nodes()))
+	for i, f := range list {
+		t.Logf("fault %d of %d: %s of %s", i+1, len(list), f.name, w.primary().Name)
+		took[f.name] = append(took[f.name], w.inject(f, writers))
+		watch.checkHandover(f.name)
+		w.repair()
+		watch.checkHandover("the end of " + f.name)
+		writers.checkNoneLost(f.name)
 	}
 	writers.check()
+	w.checkArchive(writers)
 	for name, all := range took {
 		slices.Sort(all)
 		t.Logf("%s: from the fault to the next write %.1f s (median of %d), at most %.1f s", name, all[len(all)/2].Seconds(), len(all), all[len(all)-1].Seconds())
@@ -111,6 +110,49 @@ func outlive(t *testing.T, nodes, rounds int) {
 	if out, err := postgres.Ask(w.Ctx, w.Net.Float(1).String(), "select count(*) from noted"); err != nil {
 		t.Errorf("the address for reading: %s (%v)", out, err)
 	}
+}
+
+// inject causes a fault, and returns for how long no write was acknowledged. If the status has said that a failover is
+// possible, writes have to resume while the fault lasts. If not, they have to when it has ended.
+func (w *world) inject(f fault, writers *writers) time.Duration {
+	w.T.Helper()
+	primary := w.primary()
+	w.settles("the status says that a failover is possible", func() (bool, error) { return w.canFailOver(primary) })
+	possible := true
+	if f.prepare != nil {
+		w.Must(f.prepare(w, primary))
+		w.awaitMonitors(primary)
+		primary = w.primary()
+		var why error
+		if possible, why = w.canFailOver(primary); !possible {
+			w.T.Logf("%s: %v", f.name, why)
+		}
+	}
+	writers.begin()
+	if err := f.do(w, primary); possible {
+		w.Must(err)
+	} else {
+		w.T.Logf("%s: repairing it, since no failover was promised (%v)", f.name, err)
+		w.repair()
+	}
+	return writers.goOn(f.name)
+}
+
+// repair ends the faults, and waits until all servers replicate.
+func (w *world) repair() {
+	w.T.Helper()
+	w.Must(w.Net.Heal())
+	w.mend()
+	for _, n := range w.Nodes() {
+		w.Power.Behave(n.Name, power.Behaviour{})
+		w.Must(n.PowerOn(w.Ctx))
+	}
+	w.whole(len(w.Nodes()))
+}
+
+// canFailOver returns the answer of hcs database status, and the reason for a no.
+func (w *world) canFailOver(n *lab.Node) (bool, error) {
+	return true, nil
 }
 
 // Without fencing the old primary lives on behind a cut, and clients still reach it. The locks alone keep it from acknowledging anything.

@@ -17,7 +17,9 @@ import (
 // fault is what happens to the primary.
 type fault struct {
 	name string
-	do   func(w *world, primary *lab.Node) error
+	// prepare is what a DBA does before, nil for nothing.
+	prepare func(w *world, primary *lab.Node) error
+	do      func(w *world, primary *lab.Node) error
 }
 
 // ofDisk tells that the database needs a disk of its own for that.
@@ -25,30 +27,23 @@ func (f fault) ofDisk() bool { return strings.HasSuffix(f.name, " disk") }
 
 // faults are those that are tried. The network is repaired after each one.
 var faults = []fault{
-	{"power cut", func(w *world, n *lab.Node) error {
-		w.Power.Behave(n.Name, power.Behaviour{KeepOff: true}) // a real machine is not back that soon
-		return n.PowerOff()
-	}},
-	{"kill -9", func(_ *world, n *lab.Node) error { _, err := n.Signal("postgres", syscall.SIGKILL); return err }},
-	{"switchover", func(w *world, n *lab.Node) error {
-		to := trial.Others(w.Nodes(), n)[0]
-		_, err := n.Exec(w.Ctx, "hcs", "database", "switchover", "db", to.Name)
-		return err
-	}},
-	{"hung disk", func(w *world, n *lab.Node) error {
+	{name: "power cut", do: cutPower},
+	{name: "kill -9", do: func(_ *world, n *lab.Node) error { _, err := n.Signal("postgres", syscall.SIGKILL); return err }},
+	{name: "switchover", do: switchOver},
+	{name: "hung disk", do: func(w *world, n *lab.Node) error {
 		w.after(n.WorkVolume)
 		return n.HangVolume()
 	}},
-	{"cut off from the others", func(w *world, n *lab.Node) error {
+	{name: "cut off from the others", do: func(w *world, n *lab.Node) error {
 		return w.Net.Partition(len(w.Nodes()), []int{n.ID}, ids(trial.Others(w.Nodes(), n)))
 	}},
-	{"cut off with one other node", func(w *world, n *lab.Node) error {
+	{name: "cut off with one other node", do: func(w *world, n *lab.Node) error {
 		rest := trial.Others(w.Nodes(), n)
 		return w.Net.Partition(len(w.Nodes()), []int{n.ID, rest[0].ID}, ids(rest[1:]))
 	}},
-	{"frozen machine", func(_ *world, n *lab.Node) error { return n.Freeze() }},
-	{"frozen server", func(_ *world, n *lab.Node) error { _, err := n.Signal("postgres", syscall.SIGSTOP); return err }},
-	{"slow network", func(w *world, n *lab.Node) error {
+	{name: "frozen machine", do: func(_ *world, n *lab.Node) error { return n.Freeze() }},
+	{name: "frozen server", do: func(_ *world, n *lab.Node) error { _, err := n.Signal("postgres", syscall.SIGSTOP); return err }},
+	{name: "slow network", do: func(w *world, n *lab.Node) error {
 		for _, o := range trial.Others(w.Nodes(), n) {
 			slow := fabric.Impairment{Delay: 150 * time.Millisecond, Jitter: 50 * time.Millisecond}
 			if err := errors.Join(w.Net.Impair(n.ID, o.ID, 0, slow), w.Net.Impair(o.ID, n.ID, 0, slow)); err != nil {
@@ -57,20 +52,20 @@ var faults = []fault{
 		}
 		return nil
 	}},
-	{"daemons killed", func(_ *world, n *lab.Node) error {
+	{name: "daemons killed", do: func(_ *world, n *lab.Node) error {
 		_, err1 := n.Signal("crmd", syscall.SIGKILL)
 		_, err2 := n.Signal("corosyncd", syscall.SIGKILL)
 		return errors.Join(err1, err2)
 	}},
-	{"crash of the server", func(w *world, n *lab.Node) error {
+	{name: "crash of the server", do: func(w *world, n *lab.Node) error {
 		_, err := n.Exec(w.Ctx, "sh", "-c", "kill -SEGV $(pgrep -f '[p]ostgres: walwriter')")
 		return err
 	}},
-	{clockJump, func(w *world, n *lab.Node) error {
+	{name: clockJump, do: func(w *world, n *lab.Node) error {
 		w.after(func() error { return w.setClock(n, 0) })
 		return w.setClock(n, time.Duration(rand.IntN(2)*2-1)*time.Hour)
 	}},
-	{"full disk", func(w *world, n *lab.Node) error {
+	{name: "full disk", do: func(w *world, n *lab.Node) error {
 		// A server that cannot write its log ends, and another one takes over. One that cannot extend a table refuses writes until an administrator makes room.
 		room := time.AfterFunc(fullFor, func() { _ = os.Remove(n.OnVolume("full")) })
 		w.after(func() error {
@@ -84,13 +79,23 @@ var faults = []fault{
 		_, err := n.Exec(w.Ctx, "sh", "-c", "cat /dev/zero >"+disk+"/full 2>/dev/null; true")
 		return err
 	}},
-	{"stack restarted", func(w *world, n *lab.Node) error {
+	{name: "stack restarted", do: func(w *world, n *lab.Node) error {
 		if _, err := n.Exec(w.Ctx, "lab-stack", "stop"); err != nil {
 			return err
 		}
 		_, err := n.Exec(w.Ctx, "lab-stack", "start")
 		return err
 	}},
+}
+
+func cutPower(w *world, n *lab.Node) error {
+	w.Power.Behave(n.Name, power.Behaviour{KeepOff: true}) // a real machine is not back that soon
+	return n.PowerOff()
+}
+
+func switchOver(w *world, n *lab.Node) error {
+	_, err := n.Exec(w.Ctx, "hcs", "database", "switchover", "db", trial.Others(w.Nodes(), n)[0].Name)
+	return err
 }
 
 // disk is where each node has a file system of its own for the database, which can be full, or hang.

@@ -96,14 +96,14 @@ func TestCreate_CopiesALargeDatabase(t *testing.T) {
 	const rows = 1_000_000
 	w := machines(t, 2, holdfast.Options{})
 	first := w.Node("n1")
-	w.Must(postgres.Init(w.Ctx, first, ""))
+	w.initdb()
 	_, err := first.Exec(w.Ctx, "sh", "-ec", `echo "$3" | setpriv --reuid=postgres --regid=postgres --clear-groups "$1/postgres" --single -D "$2" -c exit_on_error=on postgres`,
 		"fill", postgres.Programs(), data, fmt.Sprintf("create table large as select n, repeat('x', 1000) from generate_series(1, %d) n", rows))
 	w.Must(err)
 	began := time.Now()
 	w.create("")
 	t.Logf("the replica counted for commits after %.0f s", time.Since(began).Seconds())
-	out, err := w.Node("n2").Exec(w.Ctx, postgres.Programs()+"/psql", "-XAt", "-h", "/tmp", "-U", postgres.User, "-c", "select count(*), pg_table_size('large') > 1e9 from large")
+	out, err := postgres.Shell(w.Ctx, w.Node("n2"), `psql -XAtc "$1"`, "select count(*), pg_table_size('large') > 1e9 from large")
 	if want := fmt.Sprintf("%d|t", rows); strings.TrimSpace(out) != want {
 		t.Errorf("the replica has %s of %s (%v)", out, want, err)
 	}

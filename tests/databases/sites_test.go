@@ -20,7 +20,7 @@ func TestSite_IsGivenUpAndComesBack(t *testing.T) {
 		w.hcs(south, "node", "attribute", n.Name, "site=north")
 	}
 	w.hcs(south, "node", "attribute", south.Name, "site=south")
-	w.Must(postgres.Init(w.Ctx, north[0], ""))
+	w.initdb()
 	w.create("", "sites=north south")
 	_, err := postgres.Ask(w.Ctx, w.vip, "create table before ()")
 	w.Must(err)
@@ -98,7 +98,7 @@ func TestSite_AThirdPlaceDecides(t *testing.T) {
 			return err == nil && v.Quorum.Device.Cast, err
 		})
 	}
-	w.Must(postgres.Init(w.Ctx, first, ""))
+	w.initdb()
 	w.create("")
 	writers := w.write()
 

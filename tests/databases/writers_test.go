@@ -9,6 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
 )
@@ -50,13 +53,15 @@ func (w *world) write() *writers {
 
 func (x *writers) run(ctx context.Context, writer int) {
 	nodes := x.w.Nodes()
+	conns := pool{}
+	defer conns.close()
 	for i := 0; ctx.Err() == nil; i++ {
 		host := x.w.vip
 		if writer >= writerCount/2 {
 			host = nodes[i%len(nodes)].Addr(0).String()
 		}
 		a := ack{id: fmt.Sprintf("%d-%d", writer, i), from: time.Now()}
-		out, err := postgres.Ask(ctx, host, "insert into noted values ('"+a.id+"') returning substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)")
+		out, err := conns.ask(ctx, host, "insert into noted values ('"+a.id+"') returning substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)")
 		if err == nil {
 			a.to = time.Now()
 			if a.timeline, err = strconv.ParseUint(out, 16, 64); err != nil {
@@ -71,6 +76,28 @@ func (x *writers) run(ctx context.Context, writer int) {
 		select {
 		case <-ctx.Done():
 		case <-time.After(30 * time.Millisecond):
+		}
+	}
+}
+
+// pool keeps a connection to each host, as an application does. So a writer also stays with a former primary.
+type pool map[string]*pgconn.PgConn
+
+func (p pool) ask(ctx context.Context, host, statement string) (out string, err error) {
+	if p[host] == nil || p[host].IsClosed() {
+		if p[host], err = postgres.Connect(ctx, host); err != nil {
+			return "", err
+		}
+	}
+	return postgres.Query(ctx, p[host], statement)
+}
+
+func (p pool) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	for _, conn := range p {
+		if conn != nil {
+			conn.Close(ctx)
 		}
 	}
 }
@@ -109,19 +136,7 @@ func (x *writers) check() {
 	if len(x.acks) == 0 {
 		t.Fatal("nothing was acknowledged")
 	}
-	out, err := postgres.Ask(x.w.Ctx, x.w.primary().Addr(0).String(), "select id from noted")
-	x.w.Must(err)
-	there := map[string]bool{}
-	for _, id := range strings.Fields(out) {
-		there[id] = true
-	}
-	lost := 0
-	for _, a := range x.acks {
-		if !there[a.id] {
-			lost++
-			t.Errorf("write %s of timeline %d, acknowledged at %s, is lost", a.id, a.timeline, a.to.Format("15:04:05.000"))
-		}
-	}
+	x.checkNoneLost("at the end")
 	// A server of an older timeline acknowledges nothing that was sent after a newer one has acknowledged something.
 	slices.SortFunc(x.acks, func(a, b ack) int { return a.to.Compare(b.to) })
 	newest := ack{}
@@ -133,5 +148,32 @@ func (x *writers) check() {
 			newest = a
 		}
 	}
-	t.Logf("%d acknowledged writes, %d lost, newest timeline %d", len(x.acks), lost, newest.timeline)
+	t.Logf("%d acknowledged writes, newest timeline %d", len(x.acks), newest.timeline)
+}
+
+// checkNoneLost ends the test if the primary lacks a write that has been acknowledged.
+func (x *writers) checkNoneLost(when string) {
+	x.w.T.Helper()
+	var lost []ack
+	x.w.settles("the primary lists its rows", func() (ok bool, err error) {
+		lost, err = x.findLost(x.w.primary())
+		return err == nil, err
+	})
+	if len(lost) > 0 {
+		x.w.T.Fatalf("%s: %d acknowledged writes are lost; the first one is %s of timeline %d, acknowledged at %s",
+			when, len(lost), lost[0].id, lost[0].timeline, lost[0].to.Format("15:04:05.000"))
+	}
+}
+
+// findLost returns the writes that have been acknowledged so far, and that a server lacks.
+func (x *writers) findLost(n *lab.Node) ([]ack, error) {
+	x.mu.Lock()
+	acks := slices.Clone(x.acks)
+	x.mu.Unlock()
+	out, err := postgres.Ask(x.w.Ctx, n.Addr(0).String(), "select string_agg(id, ' ') from noted")
+	there := map[string]bool{}
+	for id := range strings.FieldsSeq(out) {
+		there[id] = true
+	}
+	return slices.DeleteFunc(acks, func(a ack) bool { return there[a.id] }), err
 }
