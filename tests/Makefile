@@ -57,7 +57,7 @@ chaos: deps build ## 50 link cuts of two nodes with each kind of fence device, s
 	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v chaos -race -timeout 4h ./tests/failover)
 
 databases: RUNS = 30
-databases: deps ## RUNS random faults of a real PostgreSQL under writers, from power cuts to hung disks: no acknowledged write is lost
+databases: deps ## RUNS random faults of a real PostgreSQL under writers, from power cuts to a DBA's acts: no acknowledged write is lost, and the archive is whole
 	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v databases -race -timeout 4h ./tests/databases
 
 qnetd: RUNS = 20
