@@ -15,7 +15,7 @@ import (
 func (w *world) spare() *lab.Node { return w.Bare()[0] }
 
 // spareData is the data directory on that machine.
-const spareData = "/var/lib/postgresql/spare"
+const spareData = "/var/tmp/spare"
 
 // backUp makes a base backup of a server. It has no WAL, so it is useless without the archive.
 func (w *world) backUp(n *lab.Node) error {

@@ -25,7 +25,7 @@ const (
 	ProductionAccess = "hostssl all,replication all 10.0.0.0/8 scram-sha-256\n"
 	// Conninfo is what a machine adds to a connection string to reach a production database.
 	Conninfo = "passfile=" + etc + "/pgpass sslmode=verify-full sslrootcert=" + etc + "/server.crt"
-	// LocalSettings is included by postgresql.conf if it exists. No base backup copies it to another machine.
+	// LocalSettings is included by postgresql.conf. No base backup copies it to another machine.
 	LocalSettings = etc + "/local.conf"
 	// Repository is a directory for backups and the WAL archive that all machines share.
 	Repository = "/run/lab/repository"
@@ -43,7 +43,7 @@ ssl_key_file = '` + etc + `/server.key'
 const productionSettings = TLSSettings + `archive_mode = on
 archive_command = '` + etc + `/archive push %p %f'
 restore_command = '` + etc + `/archive get %p %f'
-include_if_exists = '` + LocalSettings + `'
+include = '` + LocalSettings + `'
 `
 
 // archiveScript follows PostgreSQL's rules for an archive: a file appears whole, and is never replaced by another one.
@@ -91,6 +91,7 @@ func PrepareProduction(ctx context.Context, machines []*lab.Node) error {
 			n.WriteFile(etc+"/server.key", key, 0o600),
 			n.WriteFile(PasswordFile, []byte(Password+"\n"), 0o600),
 			n.WriteFile(etc+"/pgpass", []byte("*:*:*:"+User+":"+Password+"\n"), 0o600),
+			n.WriteFile(LocalSettings, nil, 0o644),
 			n.WriteFile(etc+"/archive", []byte(archiveScript), 0o755))
 		if err == nil {
 			_, err = n.Exec(ctx, "chown", "-R", "postgres:", etc)
