@@ -39,7 +39,7 @@ const (
 // DatabaseProbe is what a database server reports about itself.
 type DatabaseProbe struct {
 	State DatabaseState `json:"state"`
-	// Received and Replayed are the LSNs of a replica. Streaming is set while it has a WAL receiver.
+	// Received and Replayed are the LSNs of a replica. Streaming is set while its WAL receiver is connected.
 	Received  uint64 `json:"received,omitempty"`
 	Replayed  uint64 `json:"replayed,omitempty"`
 	Streaming bool   `json:"streaming,omitempty"`

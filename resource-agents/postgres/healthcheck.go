@@ -38,5 +38,5 @@ func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
 		return api.DatabaseProbe{State: api.DatabasePrimary}
 	}
 	return api.DatabaseProbe{State: api.DatabaseReplica, Received: f.position, Replayed: f.replayed,
-		Streaming: f.receiver != 0}
+		Streaming: f.streaming}
 }

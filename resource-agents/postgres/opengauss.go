@@ -234,7 +234,7 @@ func parseGaussFacts(line string) (gaussFacts, error) {
 	}
 	g := gaussFacts{role: c[0], receiving: c[4] != "0"}
 	g.primary, g.names = g.role == gaussPrimary || g.role == gaussSingle, c[8]
-	g.slots = c[9] != "0"
+	g.slots, g.streaming = c[9] != "0", g.receiving
 	g.astray = c[1] == "WAL segment removed" || c[1] == "Timeline not matched"
 	g.term, _ = strconv.ParseUint(c[2], 10, 64)
 	g.position = lsn(c[3])

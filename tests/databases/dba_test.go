@@ -30,6 +30,10 @@ var dbaFaults = []fault{
 		return w.configure("work_mem = '8 MB", w.Nodes()...)
 	}, do: cutPower},
 	{name: "ALTER SYSTEM", prepare: alterSystem, do: switchOver},
+	{name: "config set and a rolling restart", prepare: setConfig, do: func(w *world, n *lab.Node) error {
+		_, err := n.Exec(w.Ctx, "hcs", "database", "restart", "db")
+		return err
+	}},
 	{name: "backup", prepare: (*world).backUp, do: cutPower},
 	{name: "started clone", prepare: startClone, do: cutPower},
 	{name: "trial restore that archives", prepare: restoreIntoTheArchive, do: cutPower},
@@ -90,6 +94,20 @@ func alterSystem(w *world, _ *lab.Node) error {
 		return nil
 	})
 	return nil
+}
+
+// setConfig tries an invalid value for all servers, and then sets one that needs a restart.
+func setConfig(w *world, n *lab.Node) error {
+	w.refused(n, "shared_buffers", "database", "config", "set", "db", "shared_buffers=plenty")
+	want := fmt.Sprintf("%dMB", 17+rand.IntN(15))
+	w.after(func() error {
+		if got := w.sql(w.primary(), "show shared_buffers"); got != want {
+			return fmt.Errorf("shared_buffers is %s after a restart for %s", got, want)
+		}
+		return nil
+	})
+	_, err := n.Exec(w.Ctx, "hcs", "database", "config", "set", "db", "shared_buffers="+want)
+	return err
 }
 
 // startClone starts a backup of a replica as it is. The clone has the replica's name and slot, and gets the chance to

@@ -2,6 +2,8 @@ package databases
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/hcs/database"
 	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
@@ -152,6 +155,16 @@ func (w *world) repair() {
 
 // canFailOver returns the answer of hcs database status, and the reason for a no.
 func (w *world) canFailOver(n *lab.Node) (bool, error) {
+	out, err := n.Exec(w.Ctx, "hcs", "database", "status", "db", "--json")
+	w.Must(err)
+	var servers []database.Server
+	w.Must(json.Unmarshal([]byte(out), &servers))
+	if len(servers) == 0 || servers[0].Failover == nil {
+		w.T.Fatalf("the status does not say whether a failover is possible:\n%s", out)
+	}
+	if answer := servers[0].Failover; !answer.Possible {
+		return false, fmt.Errorf("no failover is possible: %s", answer.Reason)
+	}
 	return true, nil
 }
 
