@@ -123,7 +123,8 @@ func (w *world) tell() {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	for _, n := range w.Nodes() {
-		out, err := n.Exec(ctx, "sh", "-c", "tail -n 40 /var/log/postgresql/db.log; crm_attribute -n replication-db -G -q; attrd_updater -Q -A -n replication-db; attrd_updater -Q -A -n master-db; ps ax | grep -c '[p]ostgres'")
+		out, err := n.Exec(ctx, "sh", "-c", "grep -v -e 'cannot execute INSERT' -e 'insert into noted' /var/log/postgresql/db.log | "+
+			"tail -n 40; crm_attribute -n replication-db -G -q; attrd_updater -Q -A -n replication-db; attrd_updater -Q -A -n master-db; ps ax | grep -c '[p]ostgres'")
 		w.T.Logf("---- %s (%v)\n%s", n.Name, err, out)
 	}
 }

@@ -182,7 +182,7 @@ func breakArchive(w *world, primary *lab.Node) error {
 
 // rebootPrimary cuts the primary's power, and has it start again while the DBA's change is still there.
 func rebootPrimary(w *world, n *lab.Node) error {
-	if err := n.PowerOff(); err != nil {
+	if err := cutPower(w, n); err != nil {
 		return err
 	}
 	w.settles("another server is the primary", func() (bool, error) {
