@@ -91,6 +91,10 @@ func outlive(t *testing.T, nodes, rounds int) {
 	watch := w.watchPrimary("/primary", 100*time.Millisecond)
 	took := map[string][]time.Duration{}
 	for i, f := range list {
+		if end, ok := t.Deadline(); ok && rounds > short && time.Until(end) < 4*time.Minute {
+			t.Errorf("only %d of %d faults fit into -timeout; the final checks follow", i, len(list))
+			break
+		}
 		t.Logf("fault %d of %d: %s of %s", i+1, len(list), f.name, w.primary().Name)
 		took[f.name] = append(took[f.name], w.inject(f, writers))
 		watch.checkHandover(f.name)
