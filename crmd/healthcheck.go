@@ -79,8 +79,8 @@ func (h *healthChecks) probeDatabase(ctx context.Context, database string) (prob
 	if params == nil {
 		return probe
 	}
-	out := h.operations.exec.ByHand(ctx, executor.Op{Rsc: database, Class: "ocf", Provider: "holdfast", Type: "postgres",
-		Task: api.DatabaseProbeAction, Params: params, Meta: map[string]string{"on_node": h.node},
+	out := h.operations.exec.ByHand(ctx, executor.Op{Rsc: database, Class: "ocf", Provider: "holdfast",
+		Type: "postgres", Task: api.DatabaseProbeAction, Params: params, Meta: map[string]string{"on_node": h.node},
 		TimeoutMs: databaseProbeTimeout.Milliseconds()})
 	if json.Unmarshal([]byte(out.Stdout), &probe) != nil || probe.State == api.DatabaseUnknown {
 		h.operations.log.Debug("a database did not answer the probe of a health check", "resource", database,

@@ -136,13 +136,13 @@ func (x openGauss) publishCascades(ctx context.Context) error {
 func (x openGauss) refuseUnsupported(ctx context.Context) error {
 	settings := x.readConfig()
 	if mode := findUnsupported(settings); mode != "" {
-		return ocf.Errorf(ocf.ErrInstalled, "cannot manage openGauss with %s in %s: only streaming replication is supported",
-			mode, x.file(gaussConfig))
+		return ocf.Errorf(ocf.ErrInstalled,
+			"cannot manage openGauss with %s in %s: only streaming replication is supported", mode, x.file(gaussConfig))
 	}
 	own, _ := channelEnd(settings["replconninfo1"], "local")
 	published, _ := x.stack.attributes(ctx, x.cascadesAttribute()) // without a primary there is none
-	if x.mode() == gaussModeCascade ||
-		slices.ContainsFunc(published, func(a attribute) bool { return slices.Contains(strings.Fields(a.value), own) }) {
+	listsThisServer := func(a attribute) bool { return slices.Contains(strings.Fields(a.value), own) }
+	if x.mode() == gaussModeCascade || slices.ContainsFunc(published, listsThisServer) {
 		return x.refuseRole(gaussCascade)
 	}
 	return nil

@@ -92,7 +92,8 @@ func TestGauss_SlotNameIsLowerCaseAndNotInTheFile(t *testing.T) {
 		return err
 	})
 	after, _ := os.ReadFile(data + "/" + gaussConfig)
-	if !strings.Contains(said, "-c primary_slotname=holdfast_db_2_example") || strings.Contains(string(after), "slotname") {
+	if !strings.Contains(said, "-c primary_slotname=holdfast_db_2_example") ||
+		strings.Contains(string(after), "slotname") {
 		t.Errorf("%s, and the file is %q", said, after)
 	}
 }

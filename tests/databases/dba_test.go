@@ -124,8 +124,8 @@ func startClone(w *world, primary *lab.Node) error {
 	return w.restartReceivers(replica)
 }
 
-// restoreIntoTheArchive tries the newest backup, and forgets to turn archiving off. That leaves the history of a foreign
-// timeline in the archive.
+// restoreIntoTheArchive tries the newest backup, and forgets to turn archiving off. That leaves the history of a
+// foreign timeline in the archive.
 func restoreIntoTheArchive(w *world, primary *lab.Node) error {
 	timeline := w.sql(primary, "select ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int")
 	if err := w.restore(w.Ctx, w.backups[len(w.backups)-1], "-c recovery_target_timeline="+timeline); err != nil {

@@ -38,7 +38,7 @@ func (t Target) Validate(r Request) *Refusal {
 	case r.Check == Replica && !t.Promotable:
 		return refuse(StatusNotFound, "%s is not promotable, so it has no replicas: use /read-only", t.ID)
 	case r.Check == Primary && t.Cloned && !t.Promotable:
-		return refuse(StatusNotFound, "%s is a clone that is not promotable, so it has no primary: use /read-only", t.ID)
+		return refuse(StatusNotFound, "%s is not promotable, so it has no primary: use /read-only", t.ID)
 	}
 	return nil
 }

@@ -176,7 +176,7 @@ func TestPrimary_OnlyWhileNoOtherNodeCanPass(t *testing.T) {
 		"promote pending":     {history("n1 state demote 0", "n1 state promote pending"), "503 promoting"},
 		"crmd restarted":      {func(s *scene) { s.histories["n1"].Delete("state") }, "503 not been probed"},
 		"probed":              {history("n1 state monitor 8"), "200"},
-		"probe unreported":    {func(s *scene) { s.run("n1 state monitor 8"); s.unreported = true }, "503 not confirmed"},
+		"probe unreported":    {func(s *scene) { s.run("n1 state monitor 8"); s.unreported = true }, "503 the DC"},
 		"probe before rejoin": {func(s *scene) { s.run("n1 state monitor 8"); s.Rejoin = Rejoin{} }, "503 caught up"},
 		"promoted by hand":    {history("n2 state monitor 8"), "503 same role on n2"},
 		"fenced":              {func(s *scene) { s.Fenced = true }, "503 fenced"},
@@ -281,7 +281,8 @@ func TestDatabase_TheServerHasTheLastWord(t *testing.T) {
 	s.expect(t, "/resource/db/primary", "503 not recorded")
 
 	s.run("n1 db demote 0")
-	s.Members = []api.AttrValue{{Node: "n1", Value: "standby 0 3 100 n2 - 0"}, {Node: "n2", Value: "primary 0 3 5000 - - 0"}}
+	s.Members = []api.AttrValue{{Node: "n1", Value: "standby 0 3 100 n2 - 0"},
+		{Node: "n2", Value: "primary 0 3 5000 - - 0"}}
 	for state, want := range map[api.DatabaseState]string{api.DatabasePrimary: "503 accepts writes",
 		api.DatabaseUnknown: "503 not answered", api.DatabaseCopying: "503 copied"} {
 		s.Probe.State = state
@@ -304,7 +305,8 @@ func TestDatabase_TheServerHasTheLastWord(t *testing.T) {
 }
 
 func TestParseBytes(t *testing.T) {
-	for text, want := range map[string]uint64{"0": 0, "1048576": 1 << 20, "16kB": 16 << 10, "1.5 GB": 3 << 29, "2mb": 2 << 20} {
+	for text, want := range map[string]uint64{"0": 0, "1048576": 1 << 20, "16kB": 16 << 10,
+		"1.5 GB": 3 << 29, "2mb": 2 << 20} {
 		if got, ok := parseBytes(text); !ok || got != want {
 			t.Errorf("%q: %d, %v", text, got, ok)
 		}

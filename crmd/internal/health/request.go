@@ -90,7 +90,7 @@ func ParseRequest(path string, query map[string][]string) (Request, *Refusal) {
 		case key == "lag":
 			lag, ok := parseBytes(values[0])
 			if !ok {
-				return r, refuse(StatusBadRequest, "invalid lag %q: use bytes, or a size such as 16kB, 64MB or 1GB", values[0])
+				return r, refuse(StatusBadRequest, "invalid lag %q: use bytes, or a size such as 16MB", values[0])
 			}
 			r.MaxLag = &lag
 		case isTag:

@@ -63,8 +63,8 @@ The port has no authentication. It shows the names and roles of resources, and c
 			}
 			return change(ctx, s, "Enabled health checks. To see the answers: hcs health-check status",
 				func(f *fileedit.File) string {
-					address := cmp.Or(listen, f.Parsed.HealthCheck.Listen, "node")
-					text := clusterfile.Set(f.Text, section, []clusterfile.Setting{{Key: "listen", Value: strconv.Quote(address)}})
+					address := strconv.Quote(cmp.Or(listen, f.Parsed.HealthCheck.Listen, "node"))
+					text := clusterfile.Set(f.Text, section, []clusterfile.Setting{{Key: "listen", Value: address}})
 					return clusterfile.Set(text, section, settings)
 				})
 		},

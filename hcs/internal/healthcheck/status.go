@@ -42,7 +42,7 @@ func status(s *session.Session) *cobra.Command {
 				path = args[0]
 			}
 			if !strings.HasPrefix(path, "/") {
-				return session.Fail(api.CodeUsage, "invalid path %q: use one such as /replica or /resource/ID/primary", path)
+				return session.Fail(api.CodeUsage, "invalid path %q: use one such as /replica", path)
 			}
 			f, err := fileedit.Load(ctx, s, subject)
 			if err != nil {
