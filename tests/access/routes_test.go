@@ -43,6 +43,7 @@ crmd      POST   /v1/cleanup              judged
 crmd      POST   /v1/fail                 administrator
 crmd      DELETE /v1/nodes                administrator
 crmd      POST   /v1/shutdown             administrator
+crmd      GET    /v1/health-check         anyone
 crmd      GET    /v1/throttle             reader
 crmd      GET    /v1/alarms               reader
 crmd      GET    /v1/vitals               reader

@@ -20,6 +20,7 @@ var pure = []string{
 	"crmd/executor/opqueue",
 	"crmd/history",
 	"crmd/incident",
+	"crmd/internal/health",
 	"crmd/metrics",
 	"crmd/status",
 	"crmd/store/content",
