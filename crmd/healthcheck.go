@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -101,7 +100,7 @@ func (a *abilities) requireHealthChecks(ctx context.Context) error {
 		one, cancel := context.WithTimeout(ctx, callTimeout)
 		err := a.client(m.Name).Call(one, http.MethodGet, pathClient+api.PathHealthCheck, nil, nil)
 		cancel()
-		if err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusNotFound)) {
+		if ipc.IsUnknownRoute(err) {
 			return ipc.Errorf(api.CodeConfig, "health_check: the version of Holdfast on %s has no health checks; "+
 				"upgrade it first", m.Name)
 		}
