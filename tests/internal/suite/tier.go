@@ -26,6 +26,9 @@ var simulations = []string{
 // slowest are the packages whose unit tests take longest. They start first, so that the run does not end with them.
 var slowest = []string{"crmd", "hcs", "fenced"}
 
+// longest are the packages that take longest in test-all. They start first too.
+var longest = []string{"tests/databases", "tests/failover", "resource-agents/postgres"}
+
 // smokeTests are the tests with real clusters that "make test" adds to the unit tests.
 var smokeTests = []testID{
 	{"tests/failover", "TestPowerCut_ServiceMovesWithAFenceInBetween"},
@@ -48,21 +51,45 @@ func planTier(name string) ([]stage, error) {
 		unit, err := planUnitTests()
 		return []stage{unit, planNamedTests(smokeTests)}, err
 	case "test-all":
-		return []stage{{args: []string{"-race", "-timeout", "20m", "./..."}}}, nil
+		all, err := planAllTests()
+		return []stage{all}, err
 	}
 	return nil, fmt.Errorf("invalid tier %q: use check, test or test-all, or add arguments for go test", name)
 }
 
-func planUnitTests() (stage, error) {
+// listTestPackages returns the packages that have tests, relative to the module.
+func listTestPackages() ([]string, error) {
 	list := exec.Command("go", "list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}", "./...")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {
-		return stage{}, fmt.Errorf("cannot list the packages: %w", err)
+		return nil, fmt.Errorf("cannot list the packages: %w", err)
+	}
+	return strings.Fields(strings.ReplaceAll(string(out), module, "")), nil
+}
+
+func planAllTests() (stage, error) {
+	all, err := listTestPackages()
+	// Real clusters mostly wait for timeouts, so more packages than cores run at once.
+	args := []string{"-race", "-timeout", "30m", "-p", strconv.Itoa(runtime.GOMAXPROCS(0) + 2)}
+	for _, pkg := range longest {
+		args = append(args, "./"+pkg)
+	}
+	for _, pkg := range all {
+		if !slices.Contains(longest, pkg) {
+			args = append(args, "./"+pkg)
+		}
+	}
+	return stage{args: args}, err
+}
+
+func planUnitTests() (stage, error) {
+	all, err := listTestPackages()
+	if err != nil {
+		return stage{}, err
 	}
 	packages := slices.Concat(slowest, simulations)
-	for _, path := range strings.Fields(string(out)) {
-		pkg := strings.TrimPrefix(path, module)
+	for _, pkg := range all {
 		if !strings.HasPrefix(pkg, "tests/") && !slices.Contains(packages, pkg) {
 			packages = append(packages, pkg)
 		}
