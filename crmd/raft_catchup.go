@@ -38,11 +38,13 @@ func (r *raft) catchUp(dc string, epoch uint64) error {
 	ctx, cancel := context.WithTimeout(r.tasks.ctx, recoverTimeout)
 	defer cancel()
 	var offer snapshotOffer
-	if err := r.client(dc).Call(ctx, http.MethodGet, pathSnapshot, nil, &offer); err != nil && !ipc.IsUnknownRoute(err) {
+	err := r.client(dc).Call(ctx, http.MethodGet, pathSnapshot, nil, &offer)
+	if err != nil && !ipc.IsUnknownRoute(err) {
 		return fmt.Errorf("fetch the configuration from %s: %w", dc, err)
 	}
 	// The note describes the old log, so it comes first.
-	r.timeline.note(time.Now(), controller.Note{Kind: "raft", Subject: r.node, Text: r.parting(have, epoch), Loud: true})
+	note := controller.Note{Kind: "raft", Subject: r.node, Text: r.parting(have, epoch), Loud: true}
+	r.timeline.note(time.Now(), note)
 	if offer.Snapshot != nil {
 		err := r.store.Replace(ctx, epoch, offer.Snapshot)
 		if err == nil || ctx.Err() != nil {

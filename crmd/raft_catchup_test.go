@@ -11,7 +11,10 @@ func TestCatchUp_ReturningNodeAlwaysHasAConfiguration(t *testing.T) {
 	c.until("d1 runs on n2", func() bool { return c.journalText() == "start d1 n2" })
 	n2.powerOff()
 	c.views("n1")
-	c.until("n1 has re-bootstrapped raft", func() bool { s := n1.status(); return s.ReadOnly == "" && s.ClusterEpoch == 2 })
+	c.until("n1 has re-bootstrapped raft", func() bool {
+		s := n1.status()
+		return s.ReadOnly == "" && s.ClusterEpoch == 2
+	})
 
 	// Without a view, n1 does not add n2 to raft. So n2 has only what catchUp gives it.
 	n2.start()

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
-// askPause is the time between two questions of an acting DC to the others, how much of the log they have. Two of them may lead when one
-// has got more of it since it was asked.
+// askPause is how often an acting DC asks the others how much of the log they have. Two of them may lead when one has
+// got more of it since it was asked.
 const askPause = 5 * time.Second
 
 // actingDC chooses who leads a partition without a raft majority. wait is true while the choice cannot be made yet.
@@ -34,9 +34,10 @@ func (m *Machine) actingDC(now time.Time) (first string, wait bool) {
 		m.emit(AskProgress{slices.DeleteFunc(slices.Clone(candidates), func(n string) bool { return n == m.cfg.Node })})
 	}
 	if len(candidates) > 1 {
+		due := r.askedAt.Add(m.cfg.Times.EnlistWait)
 		for _, c := range candidates {
-			if _, known := r.progress[c]; !known && c != m.cfg.Node && now.Before(r.askedAt.Add(m.cfg.Times.EnlistWait)) {
-				r.next = r.askedAt.Add(m.cfg.Times.EnlistWait)
+			if _, known := r.progress[c]; !known && c != m.cfg.Node && now.Before(due) {
+				r.next = due
 				return "", true
 			}
 		}

@@ -119,7 +119,8 @@ func (s *Store) Replace(ctx context.Context, epoch uint64, snapshot *Snapshot) e
 		case c.Epoch < epoch || c.Epoch <= s.Epoch():
 			return fmt.Errorf("the snapshot is of epoch %s, which is too old", content.EpochText(c.Epoch))
 		case len(snapshot.Voters) == 0 || snapshot.hasServer(s.cfg.Node):
-			return fmt.Errorf("invalid servers in the snapshot: voters %v, learners %v", snapshot.Voters, snapshot.Learners)
+			return fmt.Errorf("invalid servers in the snapshot: voters %v, learners %v",
+				snapshot.Voters, snapshot.Learners)
 		}
 		s.cfg.Log.Info("replacing the raft log with a snapshot",
 			"epoch", content.EpochText(s.Epoch()), "new_epoch", content.EpochText(c.Epoch))

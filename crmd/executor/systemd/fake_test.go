@@ -22,7 +22,8 @@ func startBus(t *testing.T) string {
 	if err != nil {
 		t.Skip("needs dbus-daemon (package dbus)")
 	}
-	cmd := exec.Command(path, "--session", "--nofork", "--print-address", "--address=unix:path="+filepath.Join(t.TempDir(), "bus"))
+	cmd := exec.Command(path, "--session", "--nofork", "--print-address",
+		"--address=unix:path="+filepath.Join(t.TempDir(), "bus"))
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -52,8 +53,8 @@ type fakeSystemd struct {
 	hang    chan struct{} // when set, StartUnit waits for it
 	// slowReload, when set, makes a reload wait for a value.
 	slowReload chan struct{}
-	// shutdown, when set, is the directory of the drop-ins. If a unit has a drop-in, its stop waits for the units that are
-	// named there.
+	// shutdown, when set, is the directory of the drop-ins. If a unit has a drop-in, its stop waits for the units that
+	// are named there.
 	shutdown atomic.Pointer[string]
 }
 
@@ -84,7 +85,8 @@ func (f *fakeSystemd) serve(t *testing.T) *Client {
 	if err := conn.Export(f, "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"); err != nil {
 		t.Fatal(err)
 	}
-	if err := conn.ExportSubtree(unitObjects{f}, "/org/freedesktop/systemd1/unit", "org.freedesktop.DBus.Properties"); err != nil {
+	const units = "/org/freedesktop/systemd1/unit"
+	if err := conn.ExportSubtree(unitObjects{f}, units, "org.freedesktop.DBus.Properties"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := conn.RequestName("org.freedesktop.systemd1", godbus.NameFlagDoNotQueue); err != nil {

@@ -133,6 +133,7 @@ func TestLoopbackAddress_OnDifferentHostsIsNoSharedOutlet(t *testing.T) {
 	} {
 		own := bmcDevice("a", map[string]string{"ip": address, "pcmk_host_list": "n1"})
 		own.Banned = true // it runs on n2
-		want(t, newBook(own, bmcDevice("b", map[string]string{"ip": address, "pcmk_host_list": "n2"})).Judge(nil), verdicts)
+		other := bmcDevice("b", map[string]string{"ip": address, "pcmk_host_list": "n2"})
+		want(t, newBook(own, other).Judge(nil), verdicts)
 	}
 }
