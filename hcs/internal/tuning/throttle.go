@@ -3,10 +3,8 @@ package tuning
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -17,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/export"
 	"github.com/holdfast-ha/holdfast/clusterfile/watch"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
+	"github.com/holdfast-ha/holdfast/hcs/internal/fileedit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
@@ -103,24 +102,19 @@ func newUnsetVerb(s *session.Session) *cobra.Command {
 	})
 }
 
-// retryTimeout is how long a change is retried while others keep changing the cluster file.
-const retryTimeout = 5 * time.Second
-
 // change edits the cluster's file and reports what overrides the new settings.
 func change(ctx context.Context, s *session.Session, node string, settings []clusterfile.Setting) error {
-	if s.CIBFile != "" {
-		return session.Fail(api.CodeUsage, "the throttle's settings are not part of a CIB; leave out --cib")
-	}
 	doc, err := s.Document(ctx)
 	if err != nil {
 		return err
 	}
 	var file *clusterfile.File
-	session.Until(ctx, retryTimeout, func() bool {
-		file, err = editFile(ctx, s, node, settings)
-		return session.Code(err) != api.CodeOld
+	_, changed, err := fileedit.Change(ctx, s, "the throttle's settings", func(f *fileedit.File) (string, error) {
+		text, parsed, err := applySettings(s, f.Text, node, settings)
+		file = parsed
+		return text, err
 	})
-	if err != nil {
+	if !changed {
 		return err
 	}
 	if node != "" {
@@ -142,30 +136,25 @@ func change(ctx context.Context, s *session.Session, node string, settings []clu
 	return nil
 }
 
-func editFile(
-	ctx context.Context, s *session.Session, node string, all []clusterfile.Setting,
-) (*clusterfile.File, error) {
-	crm := s.CRM()
-	defer crm.Close()
-	var agreed api.ClusterFile
-	if err := crm.Call(ctx, http.MethodGet, api.PathFile, nil, &agreed); err != nil {
-		return nil, err
-	}
-	text := agreed.Text
+// applySettings returns the text of a cluster file with the settings, and the parsed file.
+func applySettings(
+	s *session.Session, text, node string, all []clusterfile.Setting,
+) (string, *clusterfile.File, error) {
 	for _, x := range all {
 		next, err := export.SetThrottle(text, node, x.Key, x.Value)
 		if err != nil {
-			return nil, session.Fail(api.CodeUsage, "%v\nNothing was changed.", err)
+			return "", nil, session.Fail(api.CodeUsage, "%v\nNothing was changed.", err)
 		}
 		if x.Value == "" && strings.TrimSpace(next) == strings.TrimSpace(text) {
 			s.Warn("%s was not set", x.Key)
+			continue
 		}
 		text = next
 	}
 	readWatch := func(f *clusterfile.File) { watch.Read(f) }
 	file, err := clusterfile.Parse("the changed cluster file", []byte(text), readWatch)
 	if err != nil {
-		return nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.", err)
+		return "", nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.", err)
 	}
-	return file, crm.Call(ctx, http.MethodPut, api.PathFile, api.ClusterFile{Text: text, Base: agreed.Version}, nil)
+	return text, file, nil
 }
