@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/daemon/views"
-	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
 // healthChecks gives the server for the health checks of load balancers the state of this node.
@@ -90,20 +89,3 @@ func (h *healthChecks) probeDatabase(ctx context.Context, database string) (prob
 }
 
 func (h *healthChecks) listener(*http.Request) (any, error) { return h.server.Listener(), nil }
-
-// requireHealthChecks refuses [health_check] while a member runs a version that cannot read a cluster file with it.
-func (a *abilities) requireHealthChecks(ctx context.Context) error {
-	for _, m := range a.view().Members {
-		if m.Name == a.node {
-			continue
-		}
-		one, cancel := context.WithTimeout(ctx, callTimeout)
-		err := a.client(m.Name).Call(one, http.MethodGet, pathClient+api.PathHealthCheck, nil, nil)
-		cancel()
-		if ipc.IsUnknownRoute(err) {
-			return ipc.Errorf(api.CodeConfig, "health_check: the version of Holdfast on %s has no health checks; "+
-				"upgrade it first", m.Name)
-		}
-	}
-	return nil
-}

@@ -41,10 +41,8 @@ func (r *reconfiguration) nextFile(ctx context.Context, in api.ClusterFile, file
 	if err := file.Follows(now, r.snaps.load().status.View.Members); err != nil {
 		return next, ipc.Errorf(api.CodeConfig, "%v", err)
 	}
-	if file.HealthCheck.Configured && !now.HealthCheck.Configured {
-		if err := r.abilities.requireHealthChecks(ctx); err != nil {
-			return next, err
-		}
+	if err := r.abilities.checkNewSettings(ctx, now, file); err != nil {
+		return next, err
 	}
 	if relinks(now, file) {
 		if names := r.abilities.older(ctx, true); len(names) > 0 {
