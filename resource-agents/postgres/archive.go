@@ -92,7 +92,7 @@ func (x postgreSQL) markInheritedWAL(position uint64) (err error) {
 		if status := w.path + "/archive_status/" + name; exists(status + ".ready") {
 			err = errors.Join(err, os.Rename(status+".ready", status+".done"))
 		} else if !exists(status + ".done") {
-			err = errors.Join(err, os.WriteFile(status+".done", nil, 0o644))
+			err = errors.Join(err, x.replaceOwned(status+".done", "", skipSync))
 		}
 	}
 	return err

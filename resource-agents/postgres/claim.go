@@ -19,7 +19,7 @@ func (x *instance) claim(generation int) error {
 	if err := atomicfile.Write(x.claimFile(), []byte(strconv.Itoa(generation)), 0o644); err != nil {
 		return err
 	}
-	return os.Chown(x.claimFile(), int(who.Uid), int(who.Gid))
+	return os.Lchown(x.claimFile(), int(who.Uid), int(who.Gid))
 }
 
 // claimed is the generation of that note, 0 if there is none.

@@ -3,6 +3,7 @@ package postgres
 import (
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -18,7 +19,7 @@ func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'
 // rewrite changes a configuration file in the data directory.
 func (x *instance) rewrite(name string, change func(text string) string) error {
 	path := x.file(name)
-	raw, err := os.ReadFile(path)
+	raw, err := x.readUserFile(path)
 	if err != nil && !os.IsNotExist(err) {
 		return err
 	}
@@ -31,7 +32,41 @@ func (x *instance) rewrite(name string, change func(text string) string) error {
 			return err
 		}
 	}
-	return os.Chown(path, int(who.Uid), int(who.Gid)) // also after a crash between the two
+	return os.Lchown(path, int(who.Uid), int(who.Gid)) // also after a crash between the two
+}
+
+// openUserFile opens a file in a directory that the server's user can write to. The agent runs as root, so it follows a
+// symbolic link of that user only to the user's own file, or to a world-readable one if it only reads.
+func (x *instance) openUserFile(path string, flag int, mode os.FileMode) (*os.File, error) {
+	f, err := os.OpenFile(path, flag|syscall.O_NOFOLLOW, mode)
+	if !errors.Is(err, syscall.ELOOP) {
+		return f, err
+	}
+	who, err := x.account()
+	if err != nil {
+		return nil, err
+	}
+	var s syscall.Stat_t
+	if syscall.Lstat(path, &s) == nil && s.Uid == 0 {
+		return os.OpenFile(path, flag, mode)
+	}
+	if f, err = os.OpenFile(path, flag&^os.O_CREATE, 0); err != nil {
+		return nil, err
+	}
+	if syscall.Fstat(int(f.Fd()), &s) == nil && (s.Uid == who.Uid || flag == os.O_RDONLY && s.Mode&0o004 != 0) {
+		return f, nil
+	}
+	f.Close()
+	return nil, fmt.Errorf("%s is a link to a file that does not belong to the user %s", path, x.call.Text("user"))
+}
+
+func (x *instance) readUserFile(path string) ([]byte, error) {
+	f, err := x.openUserFile(path, os.O_RDONLY, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(f)
 }
 
 // withSettings returns the text of a configuration file in which these settings have these values.

@@ -30,7 +30,7 @@ func (x *instance) serviceFile() string { return x.call.StateFile(".pg_service.c
 
 // writeServiceFile defines the service. The file replaces the user's own service file, so it contains that too.
 func (x postgreSQL) writeServiceFile() error {
-	own, _ := os.ReadFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"), x.home()+"/.pg_service.conf"))
+	own, _ := x.readUserFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"), x.home()+"/.pg_service.conf"))
 	return x.writeState(x.serviceFile(), "["+serviceName+"]\n\n"+string(own))
 }
 

@@ -78,7 +78,7 @@ func (x postgreSQL) installSettings(ctx context.Context) (changed bool, err erro
 	if text == "" || err != nil || strings.Contains("\n"+string(main), "\n"+managedInclude) {
 		return changed, nil
 	}
-	f, err := os.OpenFile(x.mainConfigFile(), os.O_WRONLY|os.O_APPEND, 0)
+	f, err := x.openUserFile(x.mainConfigFile(), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return changed, err
 	}
@@ -107,8 +107,8 @@ func (x postgreSQL) launchWithSettings(ctx context.Context, launch func() error)
 	if _, err := x.installSettings(ctx); err != nil {
 		x.call.Logf("cannot apply the cluster-wide settings: %v", err)
 	}
-	current, _ := os.ReadFile(x.managedFile())
-	previous, _ := os.ReadFile(x.startedFile())
+	current, _ := x.readUserFile(x.managedFile())
+	previous, _ := x.readUserFile(x.startedFile())
 	err := launch()
 	switch {
 	case string(current) == string(previous):

@@ -29,10 +29,11 @@ func (x postgreSQL) signalStandby() error {
 	if err != nil {
 		return ocf.Errorf(ocf.ErrInstalled, "%v", err)
 	}
-	if err := os.WriteFile(x.file("standby.signal"), nil, 0o600); err != nil {
+	f, err := x.openUserFile(x.file("standby.signal"), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
 		return err
 	}
-	return os.Chown(x.file("standby.signal"), int(who.Uid), int(who.Gid))
+	return errors.Join(f.Chown(int(who.Uid), int(who.Gid)), f.Close())
 }
 
 func (x postgreSQL) start(ctx context.Context) error {

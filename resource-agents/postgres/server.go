@@ -95,7 +95,7 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 
 // log opens the file for what the server says before its own logging begins.
 func (x *instance) log() (*os.File, error) {
-	return os.OpenFile(x.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+	return x.openUserFile(x.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 }
 
 func (x *instance) logFile() string {
