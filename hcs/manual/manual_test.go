@@ -10,19 +10,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/holdfast-ha/holdfast/hcs"
 	"github.com/holdfast-ha/holdfast/hcs/manual"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 )
 
-var update = flag.Bool("update", false, "rewrite conf/man")
+var update = flag.Bool("update", false, "rewrite conf/man and docs/reference")
 
 const dir = "../../conf/man"
 
-func pages() map[string]string {
+func newRoot() *cobra.Command {
 	s := &session.Session{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard, Getenv: func(string) string { return "" }, Now: time.Now}
-	return manual.Pages(hcs.Root(s))
+	return hcs.Root(s)
 }
+
+func pages() map[string]string { return manual.Pages(newRoot()) }
 
 // The pages that are shipped are those of the commands as they are.
 func TestPages_AreUpToDate(t *testing.T) {

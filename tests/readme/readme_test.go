@@ -34,6 +34,8 @@ type run struct {
 var runs = []run{
 	{"three nodes", 3, "", nil, nil, []string{"README.md", "docs/timeouts.md", "docs/monitoring.md", "docs/throttle.md", "docs/fencing.md", "docs/compatibility.md",
 		"docs/security.md", "docs/upgrade.md", "docs/recovery.md"}},
+	{"everyday work", 3, "", nil, nil, []string{"README.md", "docs/agents.md", "docs/resources.md",
+		"docs/troubleshooting.md", "docs/operations.md"}},
 	{"two nodes", 2, "/usr/lib/ocf/resource.d/heartbeat/anything", map[string]string{
 		"testdata/corosync.conf": "/etc/corosync/corosync.conf", "testdata/cib.xml": "/var/lib/pacemaker/cib/cib.xml",
 	}, []string{
@@ -85,7 +87,7 @@ func followPages(t *testing.T, r run) {
 		}
 	}
 	for _, start := range r.left {
-		if err := d.command("n1# " + start); err != nil {
+		if err := d.command(step{line: "n1# " + start}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -129,15 +131,15 @@ func (d *desk) follow(page string) {
 		if b.info != "console" {
 			continue
 		}
-		for i, step := range b.lines {
+		for _, s := range b.listSteps() {
 			steps++
-			if order, ok := strings.CutPrefix(step, "lab> "); ok {
+			if order, ok := strings.CutPrefix(s.line, "lab> "); ok {
 				err = d.order(strings.Fields(order))
 			} else {
-				err = d.command(step)
+				err = d.command(s)
 			}
 			if err != nil {
-				d.t.Fatalf("%s: %s: %v", b.at(i), step, err)
+				d.t.Fatalf("%s: %s: %v", s.at, s.line, err)
 			}
 		}
 	}
@@ -152,8 +154,8 @@ func (d *desk) follow(page string) {
 }
 
 // command runs a line for a machine.
-func (d *desk) command(step string) error {
-	m := onNode.FindStringSubmatch(step)
+func (d *desk) command(s step) error {
+	m := onNode.FindStringSubmatch(s.line)
 	if m == nil {
 		return fmt.Errorf("this is neither for a machine nor for the lab")
 	}
@@ -162,7 +164,10 @@ func (d *desk) command(step string) error {
 	if err != nil || r.Code != 0 {
 		return fmt.Errorf("%v, status %d\n%s%s", err, r.Code, r.Stdout, r.Stderr)
 	}
-	d.t.Logf("%s\n%s", step, r.Stdout)
+	d.t.Logf("%s\n%s", s.line, r.Stdout)
+	if missing := s.findMissingColumns(r.Stdout); len(missing) > 0 {
+		return fmt.Errorf("the page shows the columns %v, which the output lacks", missing)
+	}
 	if p := printed.FindStringSubmatch(r.Stdout); p != nil {
 		d.token, d.hash = p[1], p[2]
 	}

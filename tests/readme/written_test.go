@@ -58,7 +58,7 @@ func known(line string) string {
 }
 
 // others are programs that pages name and that are not ours.
-var others = []string{"systemctl", "pcs", "apt"}
+var others = []string{"systemctl", "pcs", "apt", "runuser", "mv"}
 
 // TestPages_KnowTheirCommands checks what no lab runs: commands for hardware, and those within sentences.
 func TestPages_KnowTheirCommands(t *testing.T) {
@@ -88,18 +88,19 @@ func TestPages_KnowTheirCommands(t *testing.T) {
 		}
 		for _, b := range list {
 			switch b.info {
-			case "console", "":
+			case "console", "", "mermaid", "sql":
+			case "haproxy", "ini": // tests/databases runs them
 			case "toml":
 				if _, err := clusterfile.Parse(b.at(0), []byte(preface+strings.Join(b.lines, "\n"))); err != nil {
 					t.Errorf("%s: %v", b.at(0), err)
 				}
 			case "console hardware":
-				for i, line := range b.lines {
-					_, command, ok := strings.Cut(line, "# ")
+				for _, s := range b.listSteps() {
+					_, command, ok := strings.Cut(s.line, "# ")
 					if first, _, _ := strings.Cut(command, " "); !ok || first != "hcs" && !slices.Contains(others, first) && tools.Links()[first] == "" {
-						t.Errorf("%s: %s: this is not a command of a machine that is known", b.at(i), line)
+						t.Errorf("%s: %s: this is not a command of a machine that is known", s.at, s.line)
 					}
-					check(b.at(i), command)
+					check(s.at, command)
 				}
 			default:
 				t.Errorf("%s: a block of kind %q is not checked by anything", b.at(-1), b.info)
