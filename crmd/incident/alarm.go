@@ -150,9 +150,31 @@ func steps(thresholds []float64) string {
 	return strings.Join(words, ", ")
 }
 
+// maxLateMonitors is how many resources get an incident of their own for late monitors. Further ones are added to the
+// newest, so that an overloaded node with hundreds of resources does not flood the list.
+const maxLateMonitors = 4
+
+// findLateMonitor returns the open incident for a late monitor of a resource, or nil if it gets a new one.
+func (m *Machine) findLateMonitor(resource string) *record {
+	var open []*record
+	for _, r := range m.open {
+		if r.Kind != api.IncidentMonitor {
+			continue
+		}
+		if slices.Contains(r.Resources, resource) {
+			return r
+		}
+		open = append(open, r)
+	}
+	if len(open) < maxLateMonitors {
+		return nil
+	}
+	return open[len(open)-1]
+}
+
 // held records monitors that were late because of the host.
 func (m *Machine) held(now time.Time, ev MonitorHeld) {
-	r := m.find(func(r *record) bool { return r.Kind == api.IncidentMonitor })
+	r := m.findLateMonitor(ev.Resource)
 	if r == nil {
 		if ev.Over {
 			return

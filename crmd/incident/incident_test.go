@@ -357,14 +357,14 @@ func TestAlarm_AnInformationOfALostNodeIsEvidence(t *testing.T) {
 	}
 }
 
-func TestMonitor_LateAnswersAreOneRecordThatEndsByItself(t *testing.T) {
+func TestMonitor_LateAnswersOfAResourceAreOneRecordThatEndsByItself(t *testing.T) {
 	s := newScript(t, "n1", false)
 	s.step(Alarmed{alarm("cpu.overload", "n1", "", start)})
-	s.step(MonitorHeld{Resource: "a", Text: "no answer, 1 of 4"}, MonitorHeld{Resource: "b", Text: "no answer, 1 of 4"}, MonitorHeld{Resource: "a", Text: "answered", Over: true})
+	s.step(MonitorHeld{Resource: "a", Text: "no answer, 1 of 4"}, MonitorHeld{Resource: "a", Text: "no answer, 2 of 4"}, MonitorHeld{Resource: "a", Text: "answered", Over: true})
 	s.now = s.m.Deadline()
 	s.step(Wake{})
 	in := s.only(api.IncidentMonitor)
-	if in.State != api.IncidentOver || len(in.Resources) != 2 || in.Cause.Name != "cpu.overload" || !strings.Contains(in.Cause.Text, "late because the host was overloaded") {
+	if in.State != api.IncidentOver || len(in.Resources) != 1 || in.Cause.Name != "cpu.overload" || !strings.Contains(in.Cause.Text, "late because the host was overloaded") {
 		t.Errorf("%+v", in)
 	}
 }
