@@ -46,6 +46,7 @@ type Plan struct {
 	version string
 	agreed  api.ClusterFile
 	want    *wanted
+	retry   string // what to do when the plan is outdated, "" for the advice of apply
 }
 
 // Empty reports whether there is nothing to do.
@@ -76,7 +77,7 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 		Effects: []session.Effect{}, doc: doc, conf: merged.Configuration, version: cib.VersionOf(doc).String(), agreed: file, want: want}
 	p.Changes = append(p.Changes, hidden(ctx, s, merged.Configuration, want.config, outline.Diff(in.Live, merged.Configuration))...)
 	if s.CIBFile == "" {
-		p.File = append(p.File, fileChanges(file.Text, want.text)...)
+		p.File = append(p.File, outline.FileDiff(file.Text, want.text)...)
 	}
 	for _, a := range want.config.Advice {
 		p.Advice = append(p.Advice, fmt.Sprintf("%s:%d: %s: %s", want.path, a.Line, a.Key, a.Message))

@@ -1,4 +1,4 @@
-package apply
+package outline
 
 import (
 	"fmt"
@@ -9,17 +9,15 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/holdfast-ha/holdfast/clusterfile"
-	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 )
 
 // nodeKeys are the keys of [[node]] that do not become part of the CIB.
 var nodeKeys = []string{"id", "links", "votes", "throttle"}
 
-// fileChanges compares the sections that are not the CIB's. Texts that cannot be read count as empty: whoever
-// calls has checked the new one.
-func fileChanges(old, new string) []outline.SettingChange {
+// FileDiff compares the sections of two cluster files that are not part of the CIB. An invalid text counts as empty.
+func FileDiff(old, new string) []SettingChange {
 	before, after := settings(old), settings(new)
-	var list []outline.SettingChange
+	var list []SettingChange
 	keys := map[string]bool{}
 	for k := range before {
 		keys[k] = true
@@ -29,7 +27,7 @@ func fileChanges(old, new string) []outline.SettingChange {
 	}
 	for _, k := range slices.Sorted(maps.Keys(keys)) {
 		if before[k] != after[k] {
-			list = append(list, outline.SettingChange{Key: k, Old: before[k], New: after[k]})
+			list = append(list, SettingChange{Key: k, Old: before[k], New: after[k]})
 		}
 	}
 	return list
