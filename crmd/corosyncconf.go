@@ -30,7 +30,10 @@ func (c *clusterFile) writeCorosyncConf() error {
 	text := corosyncconf.Text(c.others)
 	switch old, err := os.ReadFile(c.conf); {
 	case err == nil && string(old) == text:
+		c.written = text
 		return nil
+	case err == nil && c.written == text && corosyncconf.Ours(old):
+		return nil // somebody has edited it: corosync-cfgtool -R has to find the edit, to say that it has no effect
 	case err == nil && !corosyncconf.Ours(old):
 		if !corosyncconf.Sample(old) {
 			return nil
@@ -44,5 +47,9 @@ func (c *clusterFile) writeCorosyncConf() error {
 	if err := os.MkdirAll(filepath.Dir(c.conf), 0o755); err != nil {
 		return err
 	}
-	return atomicfile.Write(c.conf, []byte(text), 0o644)
+	if err := atomicfile.Write(c.conf, []byte(text), 0o644); err != nil {
+		return err
+	}
+	c.written = text
+	return nil
 }

@@ -51,6 +51,13 @@ func TestCorosyncConf_FollowsTheClusterFileButReplacesNobodysOwn(t *testing.T) {
 	if got := put(strings.Replace(corosyncNodes, `"n2"`, `"n9"`, 1)); !strings.Contains(got, "name: n9") || strings.Contains(got, "name: n2") {
 		t.Errorf("after a change of the cluster file:\n%s", got)
 	}
+	edited := put(corosyncNodes) + "logging {\n    debug: on\n}\n"
+	if err := os.WriteFile(conf, []byte(edited), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got := put(corosyncNodes); got != edited {
+		t.Errorf("an edit was undone before a reload could report it:\n%s", got)
+	}
 	const own = "totem {\n    version: 2\n}\n"
 	if err := os.WriteFile(conf, []byte(own), 0o644); err != nil {
 		t.Fatal(err)
