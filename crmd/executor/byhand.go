@@ -31,7 +31,7 @@ func (e *Executor) ByHand(ctx context.Context, op Op) Attempt {
 	if op.Params, _, err = e.secrets(op); err != nil {
 		return Attempt{Outcome: withoutSecrets}
 	}
-	x, err := e.exec(ctx, op, path, op.Task, e.ocfEnvironment(op))
+	x, err := e.exec(ctx, op, path, op.Task, e.ocfEnvironment(op), nil)
 	if err != nil {
 		return Attempt{Outcome: notStarted(path, err)}
 	}

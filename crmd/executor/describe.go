@@ -63,6 +63,13 @@ func (c *metadataCache) get(key string, stamp fileStamp) *metadata.Agent {
 	return nil
 }
 
+// peek returns the cached metadata of an agent without checking its file, nil if there is none.
+func (c *metadataCache) peek(key string) *metadata.Agent {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.entries[key].agent
+}
+
 func (c *metadataCache) put(key string, stamp fileStamp, a *metadata.Agent) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

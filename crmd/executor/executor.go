@@ -43,6 +43,7 @@ type Executor struct {
 	env     []string // of every agent
 	devices devices
 	cache   metadataCache
+	repeats repeatFilter
 	fetches singleflight.Group
 
 	wakeStart, wakeReport chan struct{} // capacity 1

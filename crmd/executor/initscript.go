@@ -32,7 +32,7 @@ func (e *Executor) lsb(ctx context.Context, op Op) (Outcome, remains) {
 		task = "status"
 	}
 	path := e.initScript(op.Type)
-	x, err := e.exec(ctx, op, path, task, e.env)
+	x, err := e.exec(ctx, op, path, task, e.env, nil)
 	if err != nil {
 		return notStarted(path, err), remains{}
 	}

@@ -71,7 +71,7 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 		return withoutSecrets, remains{}
 	}
 	op.Params = params
-	x, err := e.exec(ctx, op, path, op.Task, e.ocfEnvironment(op))
+	x, err := e.exec(ctx, op, path, op.Task, e.ocfEnvironment(op), secrets)
 	if err != nil {
 		return notStarted(path, err), remains{}
 	}
@@ -114,8 +114,10 @@ func (e *Executor) agentPath(provider, typ string) (string, error) {
 }
 
 // exec runs an agent. A file without a #! line is run as a shell script, as execvp does.
-func (e *Executor) exec(ctx context.Context, op Op, path, task string, env []string) (ocfexec.Exit, error) {
-	c := ocfexec.Command{Path: path, Args: []string{task}, Env: env,
+func (e *Executor) exec(
+	ctx context.Context, op Op, path, task string, env []string, secrets map[string]string,
+) (ocfexec.Exit, error) {
+	c := ocfexec.Command{Path: path, Args: []string{task}, Env: env, StderrLine: e.agentLogger(op, secrets),
 		Timeout: time.Duration(op.TimeoutMs) * time.Millisecond, LeaderOnly: op.BlockOnFail, Label: op.Key()}
 	x, err := e.runner.Exec(ctx, c)
 	if errors.Is(err, syscall.ENOEXEC) {

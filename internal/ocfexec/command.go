@@ -27,6 +27,8 @@ type Command struct {
 	// Limit bounds stdout and stderr, in bytes each; 0 means DefaultLimit. If there is more, the end is kept, because the
 	// reason of a failure is usually there.
 	Limit int
+	// StderrLine, if set, is called with each line of stderr as it arrives, from one goroutine at a time.
+	StderrLine func(line string)
 	// As is the user as whom the child runs; nil means the user of this process.
 	As *syscall.Credential
 	// Label is stored in the note and says for whom the command runs.

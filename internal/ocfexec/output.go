@@ -1,6 +1,7 @@
 package ocfexec
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"syscall"
@@ -14,6 +15,8 @@ type output struct {
 	buf     []byte
 	dropped bool
 	done    chan struct{}
+	onLine  func(string)
+	line    []byte // the incomplete last line, for onLine
 }
 
 func newOutput(limit int) (*output, error) {
@@ -63,6 +66,9 @@ func (o *output) stop() {
 		}
 	}
 	o.read.Close()
+	if len(o.line) > 0 {
+		o.splitLines([]byte("\n"))
+	}
 }
 
 // abandon closes both ends of a pipe that no child got.
@@ -71,7 +77,23 @@ func (o *output) abandon() {
 	syscall.Close(o.write)
 }
 
+// maxLine bounds a line for onLine. The rest of a longer one is dropped.
+const maxLine = 8 << 10
+
+// splitLines passes complete lines to onLine.
+func (o *output) splitLines(p []byte) {
+	for o.onLine != nil && len(p) > 0 {
+		part, rest, complete := bytes.Cut(p, []byte("\n"))
+		o.line, p = append(o.line, part[:min(len(part), maxLine-len(o.line))]...), rest
+		if complete {
+			o.onLine(string(o.line))
+			o.line = o.line[:0]
+		}
+	}
+}
+
 func (o *output) add(p []byte) {
+	o.splitLines(p)
 	o.buf = append(o.buf, p...)
 	// The beginning is cut only when there is twice the limit, so that a long output is not moved too often.
 	if len(o.buf) > 2*o.limit {

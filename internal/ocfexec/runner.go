@@ -107,6 +107,7 @@ func (r *Runner) execOnce(ctx context.Context, c Command) (Exit, error) {
 		out.abandon()
 		return Exit{}, err
 	}
+	errs.onLine = c.StderrLine
 	in, err := r.newInput(c.Stdin)
 	if err != nil {
 		out.abandon()

@@ -68,6 +68,16 @@ func TestExec_ReportsCodeAndBothOutputs(t *testing.T) {
 	}
 }
 
+func TestExec_PassesOnStderrLineByLine(t *testing.T) {
+	var lines []string
+	c := sh("echo out; printf 'one\\ntw' >&2; printf 'o\\nlast' >&2")
+	c.StderrLine = func(line string) { lines = append(lines, line) }
+	run(t, startRunner(t, ""), c)
+	if got := strings.Join(lines, "|"); got != "one|two|last" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestExec_KeepsTheEndOfALongOutput(t *testing.T) {
 	c := sh("i=0; while [ $i -lt 3000 ]; do echo line $i; i=$((i+1)); done; echo reason >&2")
 	c.Limit = 100
