@@ -54,6 +54,7 @@ type clusterFile struct {
 	now       atomic.Pointer[config]
 	conf      string            // corosync.conf
 	others    *clusterfile.File // what conf is to say; only run uses it
+	written   string            // the text of conf as this crmd has made it; only run uses it
 	behind    bool              // corosyncd has not read the file in force; only run uses it
 	heartbeat time.Duration     // raft's, once the file has changed; only run uses it
 	untold    string            // why that could not be written
@@ -140,7 +141,8 @@ func (c *clusterFile) keepPorts(ctx context.Context, f content.File, next string
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := c.store.Propose(ctx, content.SetFile{File: content.File{Version: f.Version + 1, Text: next}}); err != nil {
+	change := content.SetFile{File: content.File{Version: f.Version + 1, Text: next}}
+	if err := c.store.ProposeFor(ctx, clusterRequest(c.node, "adopt changed ports"), change); err != nil {
 		c.log.Warn("the cluster has not taken over the ports with which this node was started", "err", err)
 	}
 }

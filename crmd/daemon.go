@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 	"github.com/holdfast-ha/holdfast/crmd/fencer"
+	"github.com/holdfast-ha/holdfast/crmd/internal/revstore"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/neighbours"
 	"github.com/holdfast-ha/holdfast/crmd/notify"
@@ -98,6 +99,7 @@ type Daemon struct {
 	file            clusterFile
 	reconfiguration reconfiguration
 	abilities       abilities
+	revisions       *revstore.Store
 
 	// The other nodes.
 	links        mesh.Links
@@ -167,7 +169,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
-		d.health.server.Run,
+		d.health.server.Run, d.revisions.Run, d.fetchRevisions,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/internal/revision"
 	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
@@ -23,6 +24,7 @@ type toDC struct {
 	client    func(node string) *ipc.Client
 	once      *once
 	forwarded bool     // the request comes from another node, and is not passed on
+	user      string   // for whom a change is made, if not for the caller
 	request   *request // of a change, so that it is not made twice; nil for what may be repeated
 }
 
@@ -101,6 +103,9 @@ func (t toDC) try(r *http.Request, s *snapshot, body, out any, here func(ctx con
 	ctx, cancel := t.snaps.whileMember(r.Context(), s.dc)
 	defer cancel()
 	err = t.client(s.dc).Call(ctx, r.Method, pathClient+t.uri(r.URL), body, out)
+	if err != nil && named {
+		err = t.request.abbreviate(err)
+	}
 	refused := (*ipc.Error)(nil)
 	switch said := errors.As(err, &refused); {
 	case said && refused.Code == api.CodeNotConnected, err != nil && !said && !named:
@@ -129,7 +134,7 @@ func (t toDC) change(r *http.Request, body, out any, make func(ctx context.Conte
 	if t.forwarded {
 		t.request = decodeRequest(r.URL.Query())
 	} else {
-		t.request = &request{name: rand.Text(), sent: t.once.log.Point()}
+		t.request = &request{name: revision.RequestName(rand.Text(), t.author(r)), sent: t.once.log.Point()}
 	}
 	return t.do(r, body, out, func(ctx context.Context) (any, error) { return t.once.do(ctx, *t.request, make, made) })
 }

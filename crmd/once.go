@@ -2,11 +2,14 @@ package crmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/crmd/store"
+	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
 // requestLog is the store, as far as it knows of requests.
@@ -44,6 +47,16 @@ func (r request) encode(q url.Values) {
 	if r.repeated {
 		q.Set(repeatsParam, fmt.Sprintf(pointFormat, r.sent.Epoch, r.sent.Index))
 	}
+}
+
+// abbreviate removes the encoded author from an error that quotes the request's URL.
+func (r request) abbreviate(err error) error {
+	id, _, _ := strings.Cut(r.name, ".")
+	if refused := (*ipc.Error)(nil); errors.As(err, &refused) {
+		refused.Message = strings.ReplaceAll(refused.Message, r.name, id)
+		return err
+	}
+	return errors.New(strings.ReplaceAll(err.Error(), r.name, id))
 }
 
 func decodeRequest(q url.Values) *request {

@@ -34,6 +34,8 @@ type raft struct {
 	// file is told that there may be a new cluster file.
 	file   func()
 	branch atomic.Pointer[branch]
+	// skips counts how often the content was replaced as a whole, without the entries that led to it.
+	skips atomic.Uint64
 	// replacing serializes catchUp: a DC that times out asks again.
 	replacing sync.Mutex
 	log       *slog.Logger
@@ -44,6 +46,9 @@ func (r *raft) applied(a store.Applied) {
 	r.changed()
 	if a.Content == nil {
 		return
+	}
+	if a.Change == nil {
+		r.skips.Add(1)
 	}
 	r.note(a.Content)
 	// What counts is the content when the loop gets to it, which may be newer.

@@ -78,7 +78,8 @@ func (r *raft) firstContent(ctx context.Context, dirs paths.Dirs) error {
 		if err != nil {
 			return err
 		}
-		if err := r.store.Propose(ctx, content.Replace{Base: content.NoDocument, Doc: doc}); err != nil {
+		change := content.Replace{Base: content.NoDocument, Doc: doc}
+		if err := r.store.ProposeFor(ctx, clusterRequest(r.node, "create the cluster"), change); err != nil {
 			return err
 		}
 	}
@@ -89,7 +90,8 @@ func (r *raft) firstContent(ctx context.Context, dirs paths.Dirs) error {
 	if err != nil {
 		return err
 	}
-	return r.store.Propose(ctx, content.SetFile{File: content.File{Version: 1, Text: string(text)}})
+	change := content.SetFile{File: content.File{Version: 1, Text: string(text)}}
+	return r.store.ProposeFor(ctx, clusterRequest(r.node, "create the cluster"), change)
 }
 
 // firstDocument reads the first configuration, which is empty without a file.

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/mesh"
 )
 
 // together is what is committed in one step with a write to the CIB.
@@ -61,6 +62,9 @@ func (r *raft) propose(o controller.Propose) {
 	r.tasks.spawn(func(ctx context.Context) { r.control.report(controller.Committed{ID: o.ID, Err: p.Wait(ctx)}) })
 }
 
+// admitNode describes the changes of proposeAnywhere in the history: apart from tokens, only joins use it.
+const admitNode = "admit a node"
+
 // proposeAnywhere makes a change of the replicated content through the leader of the log, whichever node that is.
 func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error {
 	give := time.Now().Add(dcWait)
@@ -69,7 +73,7 @@ func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error
 		var err error
 		switch leader {
 		case r.node:
-			err = r.store.Propose(ctx, change)
+			err = r.store.ProposeFor(ctx, clusterRequest(r.node, admitNode), change)
 		case "":
 			err = ipc.Errorf(api.CodeNotConnected, "the configuration log has no leader at the moment")
 		default:
@@ -96,7 +100,7 @@ func (r *raft) takeProposal(w http.ResponseWriter, req *http.Request) {
 	}
 	change, err := content.Decode(raw)
 	if err == nil {
-		err = r.store.Propose(req.Context(), change)
+		err = r.store.ProposeFor(req.Context(), clusterRequest(mesh.Peer(req.Context()), admitNode), change)
 	}
 	if isNotLeader(err) {
 		err = ipc.Errorf(api.CodeNotConnected, "%v", err)

@@ -73,7 +73,7 @@ func (r *reconfiguration) apply(ctx context.Context, cmd *cib.Command, t togethe
 		case len(names) > 0 && t.trial != nil:
 			return nil, ipc.Errorf(api.CodeError, "a change can wait for its confirmation only when every node has this version of Holdfast, as far as the cluster knows: upgrade or start %s first, or remove what does not come back (hcs node remove)", strings.Join(names, ", "))
 		case len(names) > 0:
-			if err := r.store.Propose(ctx, t.changes[0]); err != nil {
+			if err := r.store.ProposeFor(ctx, "file-"+request, t.changes[0]); err != nil {
 				return nil, err
 			}
 			t.changes = nil

@@ -34,7 +34,7 @@ func (r *reconfiguration) run(ctx context.Context) {
 		if t := r.store.Content().Trial; t != nil && s.leads && !s.acting {
 			if wait = time.Until(time.UnixMilli(t.Until)); wait <= 0 {
 				r.log.Warn("nobody has confirmed the last change in time; it is taken back", "by", t.By)
-				if err := r.takeBack(ctx, t, ""); err != nil {
+				if err := r.takeBack(ctx, t, clusterRequest(r.node, "roll back an unconfirmed change")); err != nil {
 					r.log.Error("a change that nobody has confirmed is not taken back yet", "err", err)
 				}
 				wait = revertRetry

@@ -23,7 +23,8 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, forwarded: forwarded}
 	cib := cibRoutes{dc: dc, control: &d.control, lag: &d.lag}
 	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft, departure: &d.departure}
-	incidents := incidentRoutes{dc: dc, archive: d.archive, planner: d.planner, timeline: &d.timeline}
+	history := historyRoutes{dc: dc, store: d.store, revisions: d.revisions, private: d.privateParams}
+	incidents := incidentRoutes{dc: dc, history: history, archive: d.archive, planner: d.planner, timeline: &d.timeline}
 	vitals := vitalsRoutes{dc: dc, control: &d.control, file: &d.file, observer: d.observer, supervisor: d.supervisor}
 	file := fileRoutes{cibRoutes: cib, reconfiguration: &d.reconfiguration}
 	secrets := secretRoutes{node: d.node, dir: cmp.Or(d.cfg.Executor.SecretsDir, cibsecret.Dir), view: d.views.Load, client: d.peers.Client}
@@ -52,6 +53,8 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Judged, "GET " + api.PathIncident, incidents.one},
 		{ipc.Judged, "GET " + api.PathSupervise, vitals.supervised},
 		{ipc.Judged, "GET " + api.PathPlanInput, incidents.planInput},
+		{ipc.Judged, "GET " + api.PathHistory, history.list},
+		{ipc.Judged, "GET " + api.PathRevision, history.one},
 		{ipc.Administrator, "POST " + api.PathTransfer, nodes.transfer},
 		{ipc.Reader, "GET " + api.PathFile, file.get},
 		{ipc.Administrator, "PUT " + api.PathFile, file.put},

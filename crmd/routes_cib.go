@@ -42,10 +42,11 @@ func (c cibRoutes) cib(r *http.Request) (any, error) {
 	if err := c.mayWrite(&cmd, req); err != nil {
 		return nil, err
 	}
-	cmd.Origin, cmd.Now = c.dc.node, time.Now().Unix()
+	cmd.Origin, cmd.Now = c.dc.origin(r), time.Now().Unix()
 	_, cmd.UTCOffset = time.Now().Zone()
 	var out api.CIBReply
-	v, err := c.dc.change(r, req, &out, func(ctx context.Context, request string) (any, error) { return c.write(ctx, cmd, request) },
+	v, err := c.dc.forUser(req.User).change(r, req, &out,
+		func(ctx context.Context, request string) (any, error) { return c.write(ctx, cmd, request) },
 		func(version string) any { return &api.CIBReply{Version: version} })
 	if err != nil {
 		return nil, err

@@ -85,7 +85,7 @@ func (f fileRoutes) apply(r *http.Request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		made.Origin, made.Now = f.dc.node, time.Now().Unix()
+		made.Origin, made.Now = f.dc.origin(r), time.Now().Unix()
 		_, made.UTCOffset = time.Now().Zone()
 		cmd, in.CIB = &made, &req
 	}

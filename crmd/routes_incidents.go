@@ -18,6 +18,7 @@ import (
 // incidentRoutes tell what has happened and why.
 type incidentRoutes struct {
 	dc       toDC
+	history  historyRoutes
 	archive  *archive.Archive
 	planner  *planner.Planner
 	timeline *timeline
@@ -63,7 +64,13 @@ func (i incidentRoutes) list(r *http.Request) (any, error) {
 	about := func(in *api.Incident) bool {
 		return len(subjects) == 0 || slices.ContainsFunc(subjects, func(x string) bool { return in.Subject == x || in.Node == x || slices.Contains(in.Resources, x) })
 	}
-	out := slices.DeleteFunc(sight.Incidents(i.archive.List()), func(in api.Incident) bool {
+	all := sight.Incidents(i.archive.List())
+	if kind == api.IncidentChange {
+		if all, err = i.history.mergeInto(r, all); err != nil {
+			return nil, err
+		}
+	}
+	out := slices.DeleteFunc(all, func(in api.Incident) bool {
 		return in.Started < since && in.Ended < since && in.Ended != 0 || kind != "" && in.Kind != kind || open && in.Ended != 0 || !about(&in)
 	})
 	return out, nil
@@ -73,6 +80,9 @@ func (i incidentRoutes) one(r *http.Request) (any, error) {
 	sight, err := i.dc.sight(r)
 	if err != nil {
 		return nil, err
+	}
+	if in, found := i.history.incident(r, r.URL.Query().Get("id")); found {
+		return in, nil
 	}
 	in, err := i.archive.Get(r.URL.Query().Get("id"))
 	if err == nil {

@@ -100,7 +100,7 @@ func (n nodeRoutes) remove(r *http.Request) (any, error) {
 		return nil, ipc.Errorf(api.CodeUsage, "%q is not the name of a node", name) // it would end the text in the XPath
 	}
 	// One command: a node that is configured, and of which nothing is known, would be fenced.
-	cmd := cib.Command{Op: cib.OpDelete, All: true, Client: "crmd", User: "hacluster", Origin: n.dc.node, Now: time.Now().Unix(),
+	cmd := cib.Command{Op: cib.OpDelete, All: true, Client: "crmd", User: "hacluster", Origin: n.dc.origin(r), Now: time.Now().Unix(),
 		XPath: fmt.Sprintf("/cib/configuration/nodes/node[@uname='%[1]s']|/cib/status/node_state[@uname='%[1]s']", n.spelled(name))}
 	return n.dc.change(r, nil, nil, func(ctx context.Context, request string) (any, error) {
 		_, err := n.write(ctx, cmd, request)

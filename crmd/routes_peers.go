@@ -34,6 +34,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	mux := http.NewServeMux()
 	d.neighbours.Handle(mux)
 	d.exchange.Handle(mux)
+	d.revisions.Handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 	"github.com/holdfast-ha/holdfast/crmd/fencer"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/crmd/internal/revstore"
 	"github.com/holdfast-ha/holdfast/crmd/metrics"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/neighbours"
@@ -135,8 +136,10 @@ func (d *Daemon) open(file *config) (err error) {
 		return err
 	}
 	d.certificates = certificates{node: d.node, dir: dirs.PKI(), keeper: d.identity, view: d.views.Load, client: d.peers.Client, log: d.log}
+	d.revisions = revstore.New(revstore.Config{Dir: dirs.State("crmd") + "/history", Private: d.privateParams, Log: d.log})
 	d.store, err = store.Open(store.Config{
 		Dir: dirs.State("crmd") + "/raft", Node: d.node, Cluster: file.Cluster.Name + " " + pki.Hash(d.identity.Identity().CA), Network: d.peers.RaftLayer(),
+		OnCommit:  d.recordCommit,
 		Heartbeat: raftHeartbeat(file), Patch: content.ApplyPatch, OnApply: d.raft.applied, OnStatus: func(store.Status) { d.raft.changed() }, Log: d.log})
 	if err != nil {
 		return err

@@ -18,9 +18,10 @@ import (
 //
 // Raft calls Apply, Restore and Snapshot from one goroutine. prime and reset run while raft is stopped.
 type machine struct {
-	patch   content.PatchFunc
-	onApply func(Applied)
-	poke    func()
+	patch    content.PatchFunc
+	onApply  func(Applied)
+	onCommit func(Commit)
+	poke     func()
 
 	current  atomic.Pointer[content.Content]
 	mark     atomic.Pointer[disk.Mark] // where the index of the last applied entry is stored; nil means nowhere
@@ -140,6 +141,9 @@ func (m *machine) apply(before *content.Content, entry *raft.Log, change content
 		request = nil
 	}
 	m.requests.Load().note(request, next)
+	if err == nil && m.onCommit != nil {
+		m.onCommit(Commit{Before: before, After: next, Request: string(request), At: entry.AppendedAt})
+	}
 	return next, err
 }
 

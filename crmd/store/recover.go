@@ -75,7 +75,7 @@ func (s *Store) Recover(ctx context.Context, epoch uint64) error {
 // recoverDisk writes a snapshot of the whole log, with the new epoch and with this node as the only server, and empties the
 // log. The snapshot is put in place by a rename. From then on, the log before it does not count.
 func (s *Store) recoverDisk(epoch uint64) error {
-	fsm := &recovery{machine: &machine{patch: s.cfg.Patch, poke: func() {}}, epoch: epoch}
+	fsm := &recovery{machine: &machine{patch: s.cfg.Patch, onCommit: s.cfg.OnCommit, poke: func() {}}, epoch: epoch}
 	fsm.requests.Store(newRequests())
 	fsm.current.Store(&content.Content{})
 	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.cfg.Node)) // only encodes names, and sends nothing

@@ -25,7 +25,7 @@ const MaxVoters = 7
 // DefaultHeartbeat is used when Config.Heartbeat is 0.
 const DefaultHeartbeat = 2 * time.Second
 
-// Config is what a store needs. OnApply and OnStatus may be nil.
+// Config is what a store needs. OnApply, OnCommit and OnStatus may be nil.
 type Config struct {
 	// Dir is the raft directory, such as /var/lib/holdfast/crmd/raft.
 	Dir string
@@ -45,6 +45,9 @@ type Config struct {
 	// OnApply is called for each change, in the order of the log, from one goroutine. It must not block, and must not call
 	// methods of Store that wait.
 	OnApply func(Applied)
+	// OnCommit is called for each entry that has changed the content, also when the log is replayed by Open and
+	// Recover. So it may see an entry more than once. It must not block.
+	OnCommit func(Commit)
 	// OnStatus is called, from one goroutine, when the status has changed. It must not block, and must not call methods of
 	// Store that wait.
 	OnStatus func(Status)
@@ -69,6 +72,15 @@ type Applied struct {
 	// the leader, a recovery or a reset. Readers that follow changes then have to start again.
 	Change  content.Change
 	Content *content.Content
+}
+
+// Commit is a log entry with the content before and after it.
+type Commit struct {
+	Before, After *content.Content
+	// Request is the name under which the change was submitted, "" if it had none.
+	Request string
+	// At is when the leader appended the entry.
+	At time.Time
 }
 
 // Store is a node's replica. All methods are safe for concurrent use.
@@ -117,7 +129,7 @@ func Open(cfg Config) (*Store, error) {
 		return nil, err
 	}
 	s.disk = d
-	s.fsm = &machine{patch: cfg.Patch, onApply: cfg.OnApply, poke: s.poke}
+	s.fsm = &machine{patch: cfg.Patch, onApply: cfg.OnApply, onCommit: cfg.OnCommit, poke: s.poke}
 	s.fsm.requests.Store(newRequests())
 	if err := s.fsm.prime(d); err != nil {
 		d.Close()

@@ -1,0 +1,50 @@
+package revision
+
+import "slices"
+
+// Link takes headers from old to new, and returns those up to a position in the log, newest first, with Gap and
+// Discarded set. live is the digest of the state at that position. behind reports that no revision leads to it.
+func Link(headers []Header, at Key, live string) (linked []Header, behind bool) {
+	linked = slices.DeleteFunc(slices.Clone(headers), func(h Header) bool { return h.Key.Compare(at) > 0 })
+	slices.Reverse(linked)
+	want, epoch, gap := live, at.Epoch, &behind
+	for i := range linked {
+		h := &linked[i]
+		if h.After != want {
+			// A later epoch that continues from an earlier revision has left this one out.
+			if h.Key.Epoch != epoch && (h.Before == want ||
+				slices.ContainsFunc(linked[i+1:], func(o Header) bool { return o.After == want || o.Before == want })) {
+				h.Revision.Discarded = true
+				continue
+			}
+			*gap = true
+		}
+		want, epoch, gap = h.Before, h.Key.Epoch, &h.Revision.Gap
+	}
+	return linked, behind
+}
+
+// Find returns the revision with an id. A discarded one counts only if no other has that id.
+func Find(linked []Header, id uint64) (found Header, ok bool) {
+	for _, h := range linked {
+		if h.Key.Index == id && (!ok || found.Revision.Discarded && !h.Revision.Discarded) {
+			found, ok = h, true
+		}
+	}
+	return found, ok
+}
+
+// NextToEvict returns the position of the revision that makes room in a full history, which is sorted from old to new.
+// Automatic changes may fill half of it, so that a busy agent cannot push out what people did.
+func NextToEvict(headers []Header) int {
+	first, automatic := 0, 0
+	for i, h := range slices.Backward(headers) {
+		if h.Revision.Automatic() {
+			first, automatic = i, automatic+1
+		}
+	}
+	if automatic > len(headers)/2 {
+		return first
+	}
+	return 0
+}
