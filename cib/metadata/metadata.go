@@ -67,6 +67,11 @@ func Parse(text string) (*Agent, error) {
 		for p := range params.Tags("parameter") {
 			a.Params = append(a.Params, param(p))
 		}
+		for p := range params.Tags("parameter") { // fence agents name the old parameter at the new one
+			if old := a.Param(p.Get("obsoletes")); old != nil && old.Name != p.Get("name") {
+				old.Deprecated, old.ReplacedBy = true, append(old.ReplacedBy, p.Get("name"))
+			}
+		}
 	}
 	if actions := root.Child("actions"); actions != nil {
 		for x := range actions.Tags("action") {

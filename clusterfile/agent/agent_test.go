@@ -47,7 +47,27 @@ func TestCheckParams_OldNamesSatisfyNewOnes(t *testing.T) {
 	if f := CheckParams(ref, a, map[string]string{"ip": "1"}); len(f) != 0 {
 		t.Errorf("new name: %+v", f)
 	}
-	if f := CheckParams(ref, a, map[string]string{"mode": "c"}); len(f) != 3 {
+	if f := CheckParams(ref, a, map[string]string{"mode": "c"}); len(f) != 2 { // ip is missing, not ipaddr too
+		t.Errorf("nothing: %+v", f)
+	}
+}
+
+// Fence agents name the old parameter at the new one, and some were renamed twice.
+func TestCheckParams_ObsoletedNamesSatisfyNewOnes(t *testing.T) {
+	a, err := metadata.Parse(`<resource-agent name="x"><parameters>
+		<parameter name="ip" required="1" obsoletes="ipaddr"/>
+		<parameter name="ipaddr" required="1" deprecated="1" obsoletes="host"/>
+		<parameter name="host" required="1" deprecated="1"/></parameters></resource-agent>`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ref := Ref{Class: "stonith", Type: "x"}
+	for _, name := range []string{"ip", "ipaddr", "host"} {
+		if f := CheckParams(ref, a, map[string]string{name: "1"}); len(f) != 0 {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+	if f := CheckParams(ref, a, nil); len(f) != 1 || !strings.HasSuffix(f[0].Message, "parameter ip") {
 		t.Errorf("nothing: %+v", f)
 	}
 }

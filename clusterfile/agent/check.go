@@ -96,26 +96,28 @@ func FilledIn(ref Ref, param string) bool {
 	return ref.Class == "stonith" && (slices.Contains([]string{"action", "port", "plug", "nodename", "nodeid"}, param) || ref.Type == "fence_sbd" && param == "devices")
 }
 
-// replacedBy reports whether p is the old name of a parameter that is set.
+// replacedBy reports whether p is the old name of a parameter that is set, or that is reported as missing itself.
 func replacedBy(a *metadata.Agent, p *metadata.Param, params map[string]string) bool {
 	for _, n := range p.ReplacedBy {
-		if _, ok := params[n]; ok {
+		if _, ok := params[n]; ok || a.Param(n) != nil && a.Param(n).Required {
 			return true
 		}
 	}
-	// Fence agents list old names as separate parameters, and do not say what replaces them.
+	// Some fence agents list old names as separate parameters, and do not say what replaces them.
 	return p.Deprecated && len(p.ReplacedBy) == 0
 }
 
-// givenInOldForm reports whether p is set under an old name.
+// givenInOldForm reports whether p is set under an old name. A parameter may have been renamed more than once.
 func givenInOldForm(a *metadata.Agent, p *metadata.Param, params map[string]string) bool {
-	for i := range a.Params {
-		old := &a.Params[i]
-		if _, given := params[old.Name]; given && slices.Contains(old.ReplacedBy, p.Name) {
-			return true
+	names := []string{p.Name}
+	for i := 0; i < len(names); i++ {
+		for _, old := range a.Params {
+			if slices.Contains(old.ReplacedBy, names[i]) && !slices.Contains(names, old.Name) {
+				names = append(names, old.Name)
+			}
 		}
 	}
-	return false
+	return slices.ContainsFunc(names, func(name string) bool { _, given := params[name]; return given })
 }
 
 // Secret returns the names of the parameters whose values are not shown to people.
