@@ -18,6 +18,10 @@ type Source struct {
 	Agents agent.Catalogue
 	// Secret reads the file for a parameter that is written as { file = "..." }. With nil, the value is the path.
 	Secret func(path string) (string, error)
+	// Live is the cluster's <configuration>, or nil. What agents object to is only advice where the cluster has it already.
+	Live *cibxml.Element
+	// Exported says that the file is a cluster's unedited export. All objections of agents are then only advice.
+	Exported bool
 }
 
 // Config is the part of the file that the CRM uses.
@@ -89,6 +93,9 @@ var opDefaults = slices.DeleteFunc(slices.Clone(option.Operation), func(o option
 	return o.Name == "interval" || o.Name == "role" || o.Name == "description" || o.Name == "interval-origin"
 })
 
+// OpDefaults returns the options of [op_defaults].
+func OpDefaults() option.Table { return opDefaults }
+
 // reader collects the configuration while it walks the file.
 type reader struct {
 	file      *clusterfile.File
@@ -136,6 +143,10 @@ func (r *reader) optionsIn(sub *clusterfile.Section, table option.Table, except 
 		if slices.Contains(except, name) {
 			continue
 		}
+		if name == Custom && sub.IsTable(name) {
+			list = append(list, r.custom(sub)...)
+			continue
+		}
 		o := table.Find(name)
 		if o == nil {
 			unknown(sub, name, "option", table.Suggest(name))
@@ -150,6 +161,19 @@ func (r *reader) optionsIn(sub *clusterfile.Section, table option.Table, except 
 			continue
 		}
 		list = append(list, build.Pair{Name: name, Value: text})
+	}
+	return list
+}
+
+// Custom is the key, in a table of options, for those that are not checked: they were set with --force.
+const Custom = "custom"
+
+func (r *reader) custom(s *clusterfile.Section) []build.Pair {
+	list := r.free(s, Custom)
+	for _, p := range list {
+		if p.Name != Custom && slices.Contains(s.Keys(), p.Name) {
+			s.Table(Custom).Problem(p.Name, "is set twice, with and without %s", Custom)
+		}
 	}
 	return list
 }

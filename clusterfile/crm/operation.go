@@ -16,6 +16,12 @@ import (
 // Actions are the operations that a resource may have when the agent's metadata is not available.
 var Actions = []string{"monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "notify", "reload", "reload-agent"}
 
+// IsAction reports whether a name is accepted as an operation of an agent whose metadata is not available. Agents may
+// advertise any action, so only likely typos are refused.
+func IsAction(name string) bool {
+	return slices.Contains(Actions, name) || name == "restart" || name != "" && option.Nearest(name, Actions) == ""
+}
+
 // operations reads op.NAME, sorted by name. Each one is a table or a list of tables.
 func (r *reader) operations(s *clusterfile.Section, ref agent.Ref, a *metadata.Agent) []build.Op {
 	if !s.Has("op") {
@@ -27,8 +33,10 @@ func (r *reader) operations(s *clusterfile.Section, ref agent.Ref, a *metadata.A
 	var ops []build.Op
 	for _, name := range names {
 		if known := knownActions(a); !slices.Contains(known, name) {
-			unknown(sub, name, "operation", option.Nearest(name, known))
-			continue
+			if !r.src.Exported && !hasOperation(r.liveResource(s.Str("id", ""), ref), name) && (a != nil || !IsAction(name)) {
+				unknown(sub, name, "operation", option.Nearest(name, known))
+				continue
+			}
 		}
 		var sections []*clusterfile.Section
 		if _, one := sub.Raw(name).(map[string]any); one {

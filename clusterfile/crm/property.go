@@ -24,7 +24,7 @@ func (r *reader) properties() *cibxml.Element {
 	s := r.root.Table("properties")
 	list := r.optionsIn(s, option.Cluster)
 	for _, p := range list {
-		if option.Cluster.Find(p.Name).Own {
+		if o := option.Cluster.Find(p.Name); o != nil && o.Own {
 			s.Problem(p.Name, "is set by the cluster itself")
 		}
 	}

@@ -1,6 +1,7 @@
 package crm
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,6 +42,9 @@ func (r *reader) resources() *cibxml.Element {
 // resource reads one [[resource]]. If it is a member of a group, it is added to the group, and only the first member
 // returns a result.
 func (r *reader) resource(s *clusterfile.Section) *cibxml.Element {
+	if slices.Contains(s.Keys(), "xml") {
+		return r.xmlMember(s)
+	}
 	p := build.Primitive{ID: s.Str("id", ""), Description: s.Str("description", "")}
 	r.identify(s, p.ID, kindResource)
 	ref, a := r.agent(s, p.ID)
@@ -102,7 +106,7 @@ func (r *reader) agent(s *clusterfile.Section, id string) (agent.Ref, *metadata.
 func (r *reader) describe(s *clusterfile.Section, ref agent.Ref) *metadata.Agent {
 	a, known := r.src.Agents.Describe(ref)
 	if known && a == nil {
-		s.Problem("agent", "%s", agent.Missing(r.src.Agents, ref))
+		r.objection(s, "agent", agent.Missing(r.src.Agents, ref), r.liveResource(s.Str("id", ""), ref) != nil)
 	}
 	return a
 }
@@ -121,11 +125,13 @@ func (r *reader) params(s *clusterfile.Section, id string, ref agent.Ref, a *met
 	}
 	if a != nil {
 		for _, f := range agent.CheckParams(ref, a, values) {
+			live := r.liveResource(id, ref)
+			inLive := live != nil && slices.Contains(agent.CheckParams(ref, a, liveParams(live)), f)
 			if f.Name == "" {
-				s.Problem("", "%s", f.Message)
+				r.objection(s, "", f.Message, inLive)
 				continue
 			}
-			sub.Problem(f.Name, "%s", f.Message)
+			r.objection(sub, f.Name, f.Message, inLive)
 		}
 	}
 	return build.Pairs(values)
@@ -186,7 +192,7 @@ func (r *reader) stonith(s *clusterfile.Section) *cibxml.Element {
 	if s.Has("driver") {
 		p.Meta = append(p.Meta, build.Pair{Name: "driver", Value: s.Word("driver", "legacy", "legacy", "native")})
 	}
-	if agent.Unfences(a) && build.Get(p.Meta, provides) == "" && build.Get(p.Params, provides) == "" {
+	if agent.Unfences(a) && !r.src.Exported && build.Get(p.Meta, provides) == "" && build.Get(p.Params, provides) == "" {
 		p.Meta = append(p.Meta, build.Pair{Name: provides, Value: "unfencing"})
 	}
 	p.Ops = r.operations(s, ref, a)

@@ -198,13 +198,7 @@ func (r *reader) xml(conf *cibxml.Element) {
 			s.Problem("text", "%v", err)
 			continue
 		}
-		e.Walk(func(x *cibxml.Element) bool {
-			if x.ID() != "" && build.Identified(x) && r.ids.Used(x.ID()) {
-				s.Problem("text", "the id %q of <%s> is that of something else too", x.ID(), x.Name)
-			}
-			return true
-		})
-		r.ids.Add(e)
+		r.claimIDs(s, "text", e)
 		section := cib.Section(cibxml.New("cib").Append(conf), name)
 		if section == nil {
 			section = cibxml.New(name)
@@ -212,6 +206,17 @@ func (r *reader) xml(conf *cibxml.Element) {
 		}
 		section.Append(r.from(s, e))
 	}
+}
+
+// claimIDs reserves the ids of an element that is written in XML.
+func (r *reader) claimIDs(s *clusterfile.Section, key string, e *cibxml.Element) {
+	e.Walk(func(x *cibxml.Element) bool {
+		if x.ID() != "" && build.Identified(x) && r.ids.Used(x.ID()) {
+			s.Problem(key, "the id %q of <%s> is that of something else too", x.ID(), x.Name)
+		}
+		return true
+	})
+	r.ids.Add(e)
 }
 
 func has(list []string, s string) bool {

@@ -43,7 +43,7 @@ func Sections(in Input) string {
 	})
 	x.options("properties", conf.Child("crm_config"), cib.OptionSet, option.Cluster)
 	x.options("resource_defaults", conf.Child("rsc_defaults"), "meta_attributes", option.Clone)
-	x.options("op_defaults", conf.Child("op_defaults"), "meta_attributes", option.Operation)
+	x.options("op_defaults", conf.Child("op_defaults"), "meta_attributes", crm.OpDefaults())
 	for e := range conf.Child("resources").Tags() { // in their order, by which the scheduler places them
 		if e.IsTag("primitive") && e.Get("class") == "stonith" {
 			x.try("resources", e, x.stonith)
@@ -100,12 +100,17 @@ func (x *exporter) try(section string, e *cibxml.Element, write func(*table, *ci
 }
 
 func (x *exporter) xml(section string, e *cibxml.Element) {
+	x.text.WriteString("\n[[xml]]\nsection = " + strconv.Quote(section) + "\ntext = " + quoteXML(e) + "\n")
+}
+
+// quoteXML writes an element as a multi-line TOML string.
+func quoteXML(e *cibxml.Element) string {
 	src := strings.TrimRight(e.String(), "\n")
 	quote := "'''"
 	if strings.Contains(src, quote) {
 		src, quote = strings.NewReplacer(`\`, `\\`, `"""`, `\"\"\"`).Replace(src), `"""`
 	}
-	x.text.WriteString("\n[[xml]]\nsection = " + strconv.Quote(section) + "\ntext = " + quote + "\n" + src + "\n" + quote + "\n")
+	return quote + "\n" + src + "\n" + quote
 }
 
 // options writes the set that a section of options stands for. Other sets become XML.
@@ -119,8 +124,6 @@ func (x *exporter) options(header string, section *cibxml.Element, tag string, k
 			o := known.Find(p.Name)
 			switch {
 			case o != nil && o.Own || header == "properties" && p.Name == "cluster-name": // the cluster sets it itself
-			case o == nil || o.Check(p.Value) != nil:
-				x.ok = false
 			default:
 				list = append(list, p)
 			}
@@ -132,8 +135,8 @@ func (x *exporter) options(header string, section *cibxml.Element, tag string, k
 		if len(list) > 0 {
 			t := &table{x: x}
 			t.header("[" + header + "]")
-			for _, p := range list {
-				t.scalar(p.Name, p.Value)
+			for _, p := range optionPairs(list, known) {
+				t.line(p.key, p.value)
 			}
 			x.text.WriteString(t.String())
 		}

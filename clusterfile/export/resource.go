@@ -1,7 +1,6 @@
 package export
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -19,9 +18,9 @@ func (x *exporter) stonith(t *table, e *cibxml.Element) {
 	t.text("agent", e.Get("type"))
 	t.optional("description", e, "description")
 	driver := ""
-	meta := x.set(e, "meta_attributes", option.Stonith)
+	meta := x.set(e, "meta_attributes", nil)
 	for i, a := range meta {
-		if a.Name == "driver" {
+		if a.Name == "driver" && (a.Value == "legacy" || a.Value == "native") {
 			driver = a.Value
 			meta = append(meta[:i:i], meta[i+1:]...)
 			break
@@ -31,7 +30,7 @@ func (x *exporter) stonith(t *table, e *cibxml.Element) {
 		t.text("driver", driver)
 	}
 	t.table("params", x.params(e))
-	t.table("meta", scalars(meta))
+	t.table("meta", optionPairs(meta, option.Stonith))
 	x.operations(t, e)
 	x.children(e, "instance_attributes", "meta_attributes", "operations")
 }
@@ -80,7 +79,7 @@ func (x *exporter) primitive(t *table, e *cibxml.Element, group string, clone *c
 		x.clone(t, clone, e.ID())
 	}
 	t.table("params", x.params(e))
-	t.table("meta", scalars(x.set(e, "meta_attributes", option.Resource)))
+	t.table("meta", optionPairs(x.set(e, "meta_attributes", nil), option.Resource))
 	t.table("utilization", scalars(x.numbers(e)))
 	x.operations(t, e)
 }
@@ -89,7 +88,7 @@ func (x *exporter) primitive(t *table, e *cibxml.Element, group string, clone *c
 func (x *exporter) group(t *table, e *cibxml.Element, clone *cibxml.Element) {
 	x.only(e, "id", "description")
 	x.children(e, "primitive", "meta_attributes")
-	meta := x.set(e, "meta_attributes", option.Resource)
+	meta := x.set(e, "meta_attributes", nil)
 	if len(meta) > 0 || clone != nil || e.Get("description") != "" {
 		t.header("[[group]]")
 		t.text("id", e.ID())
@@ -97,14 +96,39 @@ func (x *exporter) group(t *table, e *cibxml.Element, clone *cibxml.Element) {
 		if clone != nil {
 			x.clone(t, clone, e.ID())
 		}
-		t.table("meta", scalars(meta))
+		t.table("meta", optionPairs(meta, option.Resource))
 	}
 	members := 0
 	for p := range e.Tags("primitive") {
-		x.primitive(t, p, e.ID(), nil)
+		x.member(t, p, e.ID())
 		members++
 	}
 	x.ok = x.ok && members > 0
+}
+
+// member writes a resource of a group. If it has no notation, it alone becomes XML.
+func (x *exporter) member(t *table, e *cibxml.Element, group string) {
+	groupOK, own := x.ok, &table{x: x}
+	x.ok = true
+	if x.primitive(own, e, group, nil); x.ok {
+		t.b.WriteString(own.String())
+	} else {
+		t.header("[[resource]]")
+		t.text("group", group)
+		t.line("xml", quoteXML(e))
+	}
+	x.ok = groupOK
+}
+
+// optionPairs writes options. Those that the file would refuse go below the key custom.
+func optionPairs(list []cibxml.Attr, known option.Table) []pair {
+	pairs := scalars(list)
+	for i, a := range list {
+		if o := known.Find(a.Name); o == nil || o.Check(a.Value) != nil {
+			pairs[i].key = crm.Custom + "." + pairs[i].key
+		}
+	}
+	return pairs
 }
 
 func (x *exporter) clone(t *table, clone *cibxml.Element, of string) {
@@ -112,7 +136,7 @@ func (x *exporter) clone(t *table, clone *cibxml.Element, of string) {
 	if clone.ID() != of+"-clone" {
 		pairs = append(pairs, pair{"id", Quote(clone.ID())})
 	}
-	pairs = append(pairs, scalars(x.set(clone, "meta_attributes", option.Clone))...)
+	pairs = append(pairs, optionPairs(x.set(clone, "meta_attributes", nil), option.Clone)...)
 	if len(pairs) == 0 {
 		t.line("clone", "true")
 		return
@@ -190,7 +214,7 @@ func (x *exporter) operations(t *table, e *cibxml.Element) {
 			ms, err := value.Duration(op.Get("interval"))
 			key := name + "/" + itoa(int(ms))
 			recurring := err == nil && ms > 0
-			x.ok = x.ok && err == nil && !seen[key] && recurring == (name == "monitor") && slices.Contains(crm.Actions, name)
+			x.ok = x.ok && err == nil && !seen[key] && recurring == (name == "monitor") && crm.IsAction(name)
 			seen[key] = true
 			byName[name] = append(byName[name], x.operation(op))
 		}

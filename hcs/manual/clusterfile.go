@@ -208,6 +208,8 @@ var sections = []section{
 		{"clone", "true, or a table with meta attributes of the clone and, if you like, its id. The resource then runs on several nodes. With { promotable = true } some instances are promoted."},
 		{"params", "Parameters of the agent. { file = \"PATH\" } takes a secret from a file, which is read on the node where hcs apply runs."},
 		{"meta, utilization", "Meta attributes, and the capacity that the resource needs of a node."},
+		{"meta.custom.NAME", "A meta attribute that is not checked. The key custom does the same in clone, [properties] and the defaults."},
+		{"xml", "With group and no other key: a member of that group as a <primitive> in XML."},
 		{"op.NAME", "An operation as a table, or several as a list of tables: op.monitor = { interval = \"10s\", timeout = \"20s\" }."},
 	}},
 	{"[[database]]", "A replicated PostgreSQL with its addresses, as hcs database create makes it: the clone ID-clone, the addresses ID-ip and ID-read-ip, and their constraints.", [][2]string{
