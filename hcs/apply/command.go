@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"os"
@@ -207,7 +208,8 @@ func (p *Plan) write(ctx context.Context, s *session.Session) (version string, e
 // outdated says what to do when the plan was made for something that is not current any more.
 func (p *Plan) outdated(err error) error {
 	if session.Code(err) == api.CodeOld {
-		return session.Fail(api.CodeOld, "somebody else changed the configuration in the meantime, so nothing was applied. Check the plan again: hcs plan %s", p.want.path)
+		return session.Fail(api.CodeOld, "somebody else changed the configuration in the meantime, so nothing was applied. %s",
+			cmp.Or(p.retry, "Check the plan again: hcs plan "+p.want.path))
 	}
 	return err
 }

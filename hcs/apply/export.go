@@ -30,7 +30,9 @@ func painter(s *session.Session) render.Painter { return render.NewPainter(s) }
 
 // Config is "config".
 func Config(s *session.Session) *cobra.Command {
-	return verb.Default(verb.Noun("config", "Get the cluster's configuration as a cluster file", "", exportCommand(s)), "export")
+	return verb.Default(verb.Noun("config", "Export, back up and roll back the cluster's configuration", "",
+		exportCommand(s), historyCommand(s), revisionDiffCommand(s), viewCommand(s), rollbackCommand(s),
+		checkpointCommand(s), backupCommand(s), restoreCommand(s)), "export")
 }
 
 func exportCommand(s *session.Session) *cobra.Command {
@@ -43,6 +45,8 @@ the output does too; other secrets are in the output. Without FILE the text is p
 
 State that agents keep with crm_attribute, in properties or permanent node attributes, is left out, and hcs apply never changes it. The property set
 holdfast-agent-state lists its names; delete an entry there to make a name configuration again.
+
+The last line is a checksum. While it matches, hcs apply and hcs cluster init only warn about what agents object to.
 
 With --schema, the output is a CIB for a cluster with Pacemaker: pacemaker-3.9 for version 2.1.5 and later, pacemaker-4.0 for version 3.`,
 		Flags: func(f *pflag.FlagSet) {
@@ -121,8 +125,8 @@ func exported(ctx context.Context, s *session.Session) (string, error) {
 		}
 		conf, _ = export.WithNodes(conf, f)
 	}
-	text := export.File(file.Text, f, export.Input{Configuration: cib.AgentStateOf(conf).Strip(conf), Secret: secretFiles(file.Text)})
-	return text, verify(conf, text)
+	text := export.File(unseal(file.Text), f, export.Input{Configuration: withoutAgentState(conf), Secret: secretFiles(file.Text)})
+	return seal(text), verify(conf, text)
 }
 
 // Written is the cluster file of a CIB's configuration and the text of the membership's sections. Without that the nodes are the

@@ -1,4 +1,4 @@
-// Package apply holds the commands for the cluster file: plan, apply, diff and config export.
+// Package apply holds the commands for the cluster file: plan, apply, diff and config.
 package apply
 
 import (
@@ -41,16 +41,30 @@ func load(ctx context.Context, s *session.Session, path string, noAgents bool) (
 }
 
 func parse(ctx context.Context, s *session.Session, path, text string, noAgents bool) (*wanted, error) {
-	src := crm.Source{Agents: agents.New(ctx, s.Getenv), Secret: secret}
+	src := crm.Source{Agents: agents.New(ctx, s.Getenv), Secret: secret, Exported: isSealed(text)}
 	if noAgents {
 		src.Agents = agent.Unknown{}
 	}
 	f, c, err := crm.Load(path, []byte(text), src)
+	if err != nil && !noAgents && !src.Exported {
+		if doc, unread := s.Document(ctx); unread == nil {
+			src.Live = doc.Child("configuration")
+			f, c, err = crm.Load(path, []byte(text), src)
+		}
+	}
 	if err != nil {
-		return nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.", err)
+		hint := ""
+		src.Agents = agent.Unknown{}
+		if _, _, still := crm.Load(path, []byte(text), src); still == nil {
+			hint = skipHint
+		}
+		return nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.%s", err, hint)
 	}
 	return &wanted{path, text, f, c}, nil
 }
+
+// skipHint follows an error that only the agents of this machine have caused.
+const skipHint = " --no-agents skips the checks of agents."
 
 // secret reads a file that holds a secret.
 func secret(path string) (string, error) {
@@ -82,7 +96,7 @@ func before(text string) *crm.Config {
 	if text == "" {
 		return nil
 	}
-	_, c, err := crm.Load("the cluster's file", []byte(text), crm.Source{})
+	_, c, err := crm.Load("the cluster's file", []byte(text), crm.Source{Exported: true})
 	if err != nil {
 		return nil
 	}

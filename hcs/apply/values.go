@@ -20,12 +20,15 @@ func checkValues(ctx context.Context, s *session.Session, want *wanted, before, 
 	if err != nil {
 		return nil, err
 	}
+	if isSealed(want.text) {
+		refused, unsure = nil, append(refused, unsure...)
+	}
 	var problems clusterfile.Problems
 	for _, r := range refused {
 		problems = append(problems, want.problem(r))
 	}
 	if len(problems) > 0 {
-		return nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.", problems)
+		return nil, session.Fail(api.CodeConfig, "%v\nNothing was changed.%s", problems, skipHint)
 	}
 	var remarks []string
 	for _, r := range append(unsure, catalogue.Twins(before, after)...) {
