@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 )
@@ -27,41 +28,52 @@ const maxBundled = 100
 
 // Bundle is "incidents bundle".
 func Bundle(s *session.Session) *cobra.Command {
-	to, since := "", 24*time.Hour
+	to, since, noLogs := "", 24*time.Hour, false
 	return verb.New(verb.Verb{
 		Use: "bundle [ID]", Short: "Pack what support needs into a tar file", Min: 0, Max: 1,
-		Long: `The file has the incident, or all incidents of the last day, as JSON and as text. It also has the scheduler's input (for crm_simulate), the CIB, and
-this node's state, links, vitals, alarms and timeline. Passwords in the CIB are replaced.`,
+		Long: `The file has the incident, or all incidents of the last day, as JSON and as text. It also has the
+scheduler's input (for crm_simulate), the CIB, the cluster file, the configuration history, and this node's logs, state,
+links, vitals, alarms and timeline. Secrets are replaced. It also works while the daemons are down.`,
 		Examples: `  hcs incidents bundle --to /tmp/shop.tar.gz
   hcs incidents bundle 20241017-103838-n2-1`,
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&to, "to", "", "the `file` to write; holdfast-TIME.tar.gz here without it, - for the output")
+			f.BoolVar(&noLogs, "no-logs", false, "leave out the logs of the daemons")
 			verb.Span(f, &since, "since", "how far back to look")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			var picked []api.Incident
+			from := s.Now().Add(-since)
 			if len(args) == 1 {
 				in, err := Get(ctx, s, args[0])
 				if err != nil {
 					return err
 				}
 				picked = append(picked, *in)
+				if began := time.UnixMilli(in.Started).Add(-time.Hour); began.Before(from) {
+					from = began
+				}
 			} else {
-				list, err := List(ctx, s, Query{Since: s.Now().Add(-since)})
-				if err != nil {
+				list, err := List(ctx, s, Query{Since: from})
+				if session.NotRunning(err) || session.Code(err) == api.CodeTimeout {
+					s.Warn("the bundle has no incidents: %v", err)
+				} else if err != nil {
 					return err
 				}
 				picked = list[:min(len(list), maxBundled)]
 			}
-			return write(ctx, s, to, picked)
+			if noLogs {
+				from = time.Time{}
+			}
+			return write(ctx, s, to, picked, from)
 		},
 	})
 }
 
 // write makes the file. One that cannot be finished is removed.
-func write(ctx context.Context, s *session.Session, to string, list []api.Incident) (err error) {
+func write(ctx context.Context, s *session.Session, to string, list []api.Incident, logsSince time.Time) (err error) {
 	if to == "-" {
-		return pack(ctx, s, s.Out, list)
+		return pack(ctx, s, s.Out, list, logsSince)
 	}
 	if to == "" {
 		to = "holdfast-" + s.Now().UTC().Format("20060102-150405") + ".tar.gz"
@@ -80,14 +92,16 @@ func write(ctx context.Context, s *session.Session, to string, list []api.Incide
 		}
 		s.Say("%s holds %d incidents.", to, len(list))
 	}()
-	return pack(ctx, s, f, list)
+	return pack(ctx, s, f, list, logsSince)
 }
 
 // bundle is a tar file that is being written. The first error stays.
 type bundle struct {
-	tar *tar.Writer
-	now time.Time
-	err error
+	tar     *tar.Writer
+	now     time.Time
+	err     error
+	secrets outline.Secrets
+	values  []string // of the secrets that were found so far
 }
 
 func (b *bundle) add(name string, data []byte) {
@@ -105,7 +119,7 @@ func (b *bundle) json(name string, v any) {
 	if err != nil {
 		raw = []byte(err.Error())
 	}
-	b.add(name, append(raw, '\n'))
+	b.add(name, b.redactJSON(append(raw, '\n')))
 }
 
 // input adds what the scheduler was given, without passwords.
@@ -120,7 +134,7 @@ func (b *bundle) input(ctx context.Context, s *session.Session, id string, trans
 		b.add(name+".error", []byte(err.Error()+"\n"))
 		return
 	}
-	b.add(name+".xml", []byte(masked(doc).String()))
+	b.addCIB(name+".xml", doc)
 }
 
 // masked is a CIB in which the values of secret parameters are replaced.
@@ -145,9 +159,10 @@ func told(s *session.Session, in *api.Incident) []byte {
 }
 
 // pack writes the files. What cannot be had is said in its place, because a bundle is made when something is broken.
-func pack(ctx context.Context, s *session.Session, w io.Writer, list []api.Incident) error {
+func pack(ctx context.Context, s *session.Session, w io.Writer, list []api.Incident, logsSince time.Time) error {
 	z := gzip.NewWriter(w)
 	b := &bundle{tar: tar.NewWriter(z), now: s.Now()}
+	b.addConfiguration(ctx, s)
 	for _, head := range list {
 		in, err := Get(ctx, s, head.ID)
 		if err != nil {
@@ -155,19 +170,16 @@ func pack(ctx context.Context, s *session.Session, w io.Writer, list []api.Incid
 			continue
 		}
 		b.json("incidents/"+in.ID+".json", in)
-		b.add("incidents/"+in.ID+".txt", told(s, in))
+		b.addText("incidents/"+in.ID+".txt", told(s, in))
 		for _, d := range in.Decision {
 			b.input(ctx, s, in.ID, d.Transition)
 		}
 	}
-	doc, err := s.Document(ctx)
-	if err != nil {
-		b.add("cib.error", []byte(err.Error()+"\n"))
-	} else {
-		b.add("cib.xml", []byte(masked(doc).String()))
+	if !logsSince.IsZero() {
+		b.addLogs(ctx, s, logsSince)
 	}
 	for name, path := range map[string]string{"status": api.PathCRMStatus, "vitals": api.PathVitals, "alarms": api.PathAlarms, "throttle": api.PathThrottle,
-		"timeline": api.PathTimeline, "supervision": api.PathSupervise} {
+		"timeline": api.PathTimeline, "supervision": api.PathSupervise, "history": api.PathHistory} {
 		var v json.RawMessage
 		if err := get(ctx, s, path, &v); err != nil {
 			b.add(name+".error", []byte(err.Error()+"\n"))

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,12 +68,16 @@ func (c *call) here(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	if packed, err := c.output(ctx, "/hcs", "incidents", "bundle", "--to", "-"); err != nil { // it is masked
+	if packed, err := c.output(ctx, "/hcs", "incidents", "bundle", "--no-logs", "--to", "-"); err != nil { // it is masked
 		fmt.Fprintf(missing, "incidents.tar.gz: %v\n", err)
 	} else if err := os.WriteFile(filepath.Join(dir, "incidents.tar.gz"), []byte(packed), 0o600); err != nil {
 		return err
 	}
 	files := append([]string{c.env.Dirs.CorosyncConf()}, c.logs...)
+	nodeLog := filepath.Join(c.env.Dirs.Var, "node.log") // without systemd
+	if _, err := os.Stat(nodeLog); err == nil && !c.noLogs && !slices.Contains(files, nodeLog) {
+		files = append(files, nodeLog)
+	}
 	for _, path := range files {
 		if err := c.file(dir, path); err != nil {
 			fmt.Fprintln(missing, err)
