@@ -226,13 +226,25 @@ has changed the configuration since FILE was written, nothing is replaced and th
 			if err != nil {
 				return err
 			}
-			if from, now := cib.MadeFrom(text, doc), cib.VersionOf(live); !force && original == "" && outdated(doc, from, live) {
+			from, now := cib.MadeFrom(text, doc), cib.VersionOf(live)
+			receipt := receiptFor(s, args[0], doc, from)
+			stale, agentsWrote := outdated(doc, from, live), false
+			if last, pushedBefore := receipt.load(); stale && pushedBefore {
+				from, stale, agentsWrote = last, !last.SameConfiguration(now), true // perhaps before that push
+			}
+			if stale && onlyAgentStateChanged(ctx, s, from, live) {
+				stale, agentsWrote = false, true
+			}
+			if stale && !force && original == "" {
 				return session.Fail(api.CodeOld, `somebody else changed the configuration since %s was made from it: that was version %v, now it is %v. Nothing was replaced.
 Make your change again in a new file (hcs cib query FILE), or lose theirs with --force.`, args[0], from, now)
 			}
 			conf, err := pushed(live.Child("configuration"), doc, args[0], original, section)
 			if err != nil {
 				return err
+			}
+			if agentsWrote {
+				conf = cib.WithAgentState(conf, live.Child("configuration"))
 			}
 			changes := outline.Diff(live.Child("configuration"), conf)
 			if len(changes) > 0 && !s.JSON {
@@ -243,7 +255,11 @@ Make your change again in a new file (hcs cib query FILE), or lose theirs with -
 					return err
 				}
 			}
-			return s.Replace(ctx, "Replaced the configuration.", live, conf)
+			version, err := s.ReplaceAt(ctx, "Replaced the configuration.", live, conf)
+			if whole := original == "" && section == ""; version != "" && (!stale || whole) {
+				receipt.save(version)
+			}
+			return err
 		},
 	})
 }
@@ -290,12 +306,14 @@ func pushed(now, doc *cibxml.Element, path, original, section string) (*cibxml.E
 	return merge.Undo(now, conf, was), nil
 }
 
+// lastWritten is the attribute in which a cluster notes the time of its last change.
+const lastWritten = "cib-last-written"
+
 // outdated reports whether the cluster's configuration has changed since a file was made from it. A file that no cluster has
 // written, or whose version was raised by hand, is what its author wants, as it is for cibadmin --replace.
 func outdated(doc *cibxml.Element, from cib.Version, live *cibxml.Element) bool {
-	const written = "cib-last-written"
 	now := cib.VersionOf(live)
-	if doc.Get(written) == "" || now.SameConfiguration(from) && doc.Get(written) == live.Get(written) {
+	if doc.Get(lastWritten) == "" || now.SameConfiguration(from) && doc.Get(lastWritten) == live.Get(lastWritten) {
 		return false
 	}
 	from.NumUpdates, now.NumUpdates = 0, 0

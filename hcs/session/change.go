@@ -31,17 +31,23 @@ func (s *Session) Change(ctx context.Context, said string, change func(conf *cib
 // Replace puts another configuration in the place of the one in live, and goes on as Change does. It is an error when
 // somebody else has changed the configuration since live was read.
 func (s *Session) Replace(ctx context.Context, said string, live, conf *cibxml.Element) error {
+	_, err := s.ReplaceAt(ctx, said, live, conf)
+	return err
+}
+
+// ReplaceAt is Replace, and returns the new version of the CIB. That is "" only if nothing was written.
+func (s *Session) ReplaceAt(ctx context.Context, said string, live, conf *cibxml.Element) (version string, err error) {
 	_, partial, err := s.View(ctx)
 	if err != nil {
-		return err
+		return "", err
 	}
 	e, err := s.editOnce(ctx, live, partial, func(*cibxml.Element) (*cibxml.Element, error) { return conf, nil })
 	if Code(err) == api.CodeOld {
-		return Fail(api.CodeOld, "somebody else changed the configuration in the meantime; nothing was replaced")
+		return "", Fail(api.CodeOld, "somebody else changed the configuration in the meantime; nothing was replaced")
 	} else if err != nil {
-		return err
+		return "", err
 	}
-	return s.tell(ctx, said, e)
+	return e.Version, s.tell(ctx, said, e)
 }
 
 // tell says what was done, and waits when that is asked for.
