@@ -1,6 +1,7 @@
 package constraint
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -60,10 +61,14 @@ func withID(words []string) (maker, error) {
 	if len(rest) > 0 && !strings.Contains(rest[0], "=") {
 		score, rest = rest[0], rest[1:]
 	}
-	o, err := options(rest, "resource-discovery")
+	o, err := options(rest, "resource-discovery", "score")
 	if err != nil {
 		return nil, err
 	}
+	if o["score"] != "" && len(rest) < len(words[3:]) {
+		return nil, session.Fail(api.CodeUsage, "the score is given twice: %s and score=%s", score, o["score"])
+	}
+	score = cmp.Or(o["score"], score)
 	return func(conf *cibxml.Element, ids *build.IDs) ([]*cibxml.Element, error) {
 		if conf.Child("constraints").Find("rsc_location", words[0]) == nil { // else it is replaced
 			if err := freeID(conf, words[0]); err != nil {

@@ -8,11 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/hcs/internal/inspect"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 )
 
-// Words adds to hcs what users of pcs type: hidden commands for the table, and three options. -f is --cib; --full asks
+// Words adds to hcs what users of pcs type: status xml, cluster verify, hidden commands for the table, and three
+// options. -f is --cib; --full asks
 // for what is always shown here, and --debug for what pcs does behind the scenes.
 func Words(s *session.Session, root *cobra.Command) {
 	root.TraverseChildren = true // -f before the command is another one than behind it
@@ -21,6 +23,9 @@ func Words(s *session.Session, root *cobra.Command) {
 	root.PersistentFlags().Bool("full", false, "show everything")
 	root.PersistentFlags().Bool("debug", false, "accepted; there is nothing more to tell")
 	root.PersistentFlags().Lookup("full").Hidden, root.PersistentFlags().Lookup("debug").Hidden = true, true
+	acceptRedundant(root)
+	below(root, "status").AddCommand(inspect.StatusXML(s))
+	below(root, "cluster").AddCommand(inspect.Verify(s))
 	for _, w := range Table {
 		names := strings.Fields(w.Pcs)
 		at := root

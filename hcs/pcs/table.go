@@ -11,18 +11,16 @@ type Word struct {
 }
 
 const (
-	joining = "A machine joins with a token, not with a password: run hcs cluster token on a node, then hcs cluster join on the machine."
-	file    = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply brings a changed one into effect on every node."
-	byHand  = "An agent is run by hand with: crm_resource --force-start, --force-stop, --force-promote, --force-demote or --force-check -r RESOURCE."
-	remote  = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
-	boot    = "systemd decides what starts with the machine: systemctl enable holdfast, or disable, on each node."
-	arbiter = "The server is a service of systemd on its machine, holdfast-qdevice: systemctl start, stop, enable or disable it."
-	noPcsd  = "hcs needs no daemon of its own: the nodes of a cluster know each other."
-	bundles = "A bundle is written in XML: hcs cib create --section resources, or [[xml]] in the cluster file."
-	balance = "hcs simulate shows where resources would go, hcs resource move moves one. With resource-stickiness=0 resources go to the node with the best score."
-	undo    = "hcs config export FILE keeps the configuration, hcs apply FILE brings it back; hcs incidents tells what was changed when."
-	format  = "--json prints it for programs; without it hcs prints the notation of the cluster file, which hcs apply reads"
-	noBooth = "Booth has its own command, booth. To tie a resource to a ticket: hcs constraint ticket."
+	joining      = "A machine joins with a token, not with a password: run hcs cluster token on a node, then hcs cluster join on the machine."
+	file         = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply brings a changed one into effect on every node."
+	remote       = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
+	boot         = "systemd decides what starts with the machine: systemctl enable holdfast, or disable, on each node."
+	arbiter      = "The server is a service of systemd on its machine, holdfast-qdevice: systemctl start, stop, enable or disable it."
+	noPcsd       = "hcs needs no daemon of its own: the nodes of a cluster know each other."
+	bundles      = "A bundle is written in XML: hcs cib create --section resources, or [[xml]] in the cluster file."
+	format       = "--json prints it for programs; without it hcs prints the notation of the cluster file, which hcs apply reads"
+	oneRecipient = "an alert has each recipient once; for other options create a second alert"
+	noBooth      = "Booth has its own command, booth. To tie a resource to a ticket: hcs constraint ticket."
 )
 
 // Table are the commands of pcs that have another place, or none.
@@ -50,7 +48,6 @@ var Table = []Word{
 	{"cluster edit", "", "hcs cib query FILE writes the configuration to a file, hcs cib push FILE loads the changed file."},
 	{"cluster standby", "node standby", ""},
 	{"cluster unstandby", "node unstandby", ""},
-	{"cluster verify", "", "hcs status shows what is wrong now, hcs doctor finds settings that will cause trouble later, and crm_verify -L checks the XML."},
 	{"cluster report", "incidents bundle", ""},
 	{"cluster node add", "", joining},
 	{"cluster node delete", "node remove", ""},
@@ -74,9 +71,6 @@ var Table = []Word{
 	{"pcsd", "", noPcsd},
 	{"booth", "", noBooth},
 	{"dr", "", "hcs --json status on the other site says how it is."},
-	{"config backup", "", undo},
-	{"config restore", "", undo},
-	{"config checkpoint", "", undo},
 	{"status status", "status", ""},
 	{"status nodes", "node list", ""},
 	{"status resources", "resource status", ""},
@@ -84,12 +78,10 @@ var Table = []Word{
 	{"status corosync", "cluster status", ""},
 	{"status quorum", "quorum status", ""},
 	{"status qdevice", "", "hcs quorum device status shows this node's connection, hcs qdevice status what a server on this machine serves."},
-	{"status xml", "", "hcs --json status is for programs; crm_mon -1 -r --output-as=xml prints what pcs did."},
 	{"status groups", "resource group list", ""},
 	{"status pcsd", "", noPcsd},
 	{"status booth", "", noBooth},
 	{"resource bundle", "", bundles},
-	{"resource relocate", "", balance},
 	{"resource master", "resource promotable", ""},
 	{"resource move-with-constraint", "resource move --keep", ""},
 	{"resource failcount show", "resource failcount", ""},
@@ -117,23 +109,25 @@ var Table = []Word{
 	{"resource op defaults show", "resource op defaults", ""},
 	{"resource op defaults update", "resource op defaults", ""},
 	{"resource safe-disable", "resource disable --safe", ""},
-	{"resource standards", "", "hcs resource list shows all agents with their standards and providers."},
-	{"resource providers", "", "hcs resource list shows all agents with their standards and providers."},
-	{"resource debug-start", "", byHand},
-	{"resource debug-stop", "", byHand},
-	{"resource debug-promote", "", byHand},
-	{"resource debug-demote", "", byHand},
-	{"resource debug-monitor", "", byHand},
 }
 
 // options are those of pcs that have another place, by the command that they are given to.
 var options = map[string]string{
-	"hcs cluster start --all":             "this starts the node that it is run on; run it on every node, or let systemd do it: systemctl enable holdfast",
-	"hcs cluster start --wait":            "it waits for the daemons anyway; --limit says how long",
-	"hcs cluster destroy --all":           "this cleans the machine that it is run on; run it on every node",
-	"hcs stonith config --output-format":  format,
-	"hcs resource config --output-format": format,
-	"hcs resource config --groups":        "hcs resource group list shows them",
+	"hcs cluster start --all":                        "this starts the node that it is run on; run it on every node, or let systemd do it: systemctl enable holdfast",
+	"hcs cluster start --wait":                       "it waits for the daemons anyway; --limit says how long",
+	"hcs cluster destroy --all":                      "this cleans the machine that it is run on; run it on every node",
+	"hcs stonith config --output-format":             format,
+	"hcs resource config --output-format":            format,
+	"hcs resource config --hide-inactive":            "hcs resource status --hide-inactive shows the active resources",
+	"hcs acl role unassign --autodelete":             "remove a user or group that has no role left with hcs acl user delete or hcs acl group delete",
+	"hcs stonith update-scsi-devices --skip-offline": "a node that is offline registers with the disks when it joins",
+	"hcs config export --corosync_conf":              "hcs cluster import FILE reads a corosync.conf",
+	"hcs status --corosync_conf":                     "hcs cluster import FILE reads a corosync.conf",
+	"hcs node list --corosync_conf":                  "hcs cluster import FILE reads a corosync.conf",
+	"hcs alert recipient add --force":                oneRecipient,
+	"hcs alert recipient update --force":             oneRecipient,
+	"hcs config restore --local":                     "the nodes share one configuration, so a restore on any node reaches all",
+	"hcs resource config --groups":                   "hcs resource group list shows them",
 }
 
 // Option says what there is instead of an option that a command does not have, "" when nothing is known.

@@ -86,6 +86,7 @@ func createFlags(s *session.Session, f *pflag.FlagSet, o *createOptions) {
 	f.BoolVar(&o.clone, "clone", false, "the same as the word clone")
 	f.BoolVar(&o.master, "master", false, "the same as the word master")
 	f.Lookup("clone").Hidden, f.Lookup("master").Hidden = true, true
+	verb.Accept(f, "future") // meta after clone always belongs to the clone
 	verb.Wait(s, f)
 }
 

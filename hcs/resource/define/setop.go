@@ -115,3 +115,30 @@ func twice(e *cibxml.Element) string {
 }
 
 func written(op *cibxml.Element) string { return cmp.Or(op.Get("interval"), "none") }
+
+// keptAttributes says which attributes of operations an update leaves in place. pcs replaces the whole operation, and
+// guides rely on that to remove a timeout.
+func keptAttributes(e *cibxml.Element, ops []build.Op) (notes []string) {
+	for _, op := range ops {
+		old, _ := meant(e, op) // setOp reports the error
+		if old == nil {
+			continue
+		}
+		attrs := slices.Clone(old.Attrs)
+		for _, p := range edit.Pairs(old, "instance_attributes") {
+			attrs = append(attrs, cibxml.Attr(p))
+		}
+		var kept, removals []string
+		for _, a := range attrs {
+			given := slices.ContainsFunc(slices.Concat(op.Attrs, op.Params), func(p build.Pair) bool { return p.Name == a.Name })
+			if !given && !slices.Contains([]string{"id", "name", "interval"}, a.Name) {
+				kept, removals = append(kept, a.Name+"="+a.Value), append(removals, a.Name+"=")
+			}
+		}
+		if len(kept) > 0 {
+			notes = append(notes, fmt.Sprintf("op %s of %s keeps %s; to remove that, add: %s",
+				op.Name, e.ID(), strings.Join(kept, " "), strings.Join(removals, " ")))
+		}
+	}
+	return notes
+}

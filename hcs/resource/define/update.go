@@ -26,7 +26,8 @@ func Update(s *session.Session, stonith bool) *cobra.Command {
 		Use:   "update ID [NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...] [utilization NAME=VALUE...]",
 		Short: "Change parameters, operations and meta attributes of a resource", Min: 2, Max: -1, Complete: complete.First(complete.Resources(s)),
 		Long: `An empty value (NAME=) removes a setting. For a group only meta attributes can be changed, and for a clone, where the word meta can be left out. An operation is selected by its name and
-its role, if there are several of them also by its interval; what is not there yet is added. Parameters are checked as in hcs resource create.`,
+its role, if there are several of them also by its interval; what is not there yet is added. Its other
+attributes stay, unlike with pcs. Parameters are checked as in hcs resource create.`,
 		Examples: `  hcs resource update vip ip=10.0.0.101 meta resource-stickiness=200
   hcs resource update vip op monitor interval=10s timeout=30s`,
 		Flags: func(f *pflag.FlagSet) {
@@ -122,6 +123,7 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 		return err
 	}
 	catalogue := agents.New(ctx, s.Getenv)
+	var kept []string
 	change := func(conf *cibxml.Element) (*cibxml.Element, error) {
 		e, err := edit.Resource(conf, args[0])
 		if err != nil {
@@ -131,6 +133,7 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 		if err != nil {
 			return nil, err
 		}
+		kept = keptAttributes(e, u.ops)
 		if validate && e.Get("class") == "stonith" {
 			if err := askAgent(ctx, s, e.Get("type"), edit.Pairs(changed, "instance_attributes")); err != nil && !force {
 				return nil, err
@@ -145,6 +148,11 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 		return next, nil
 	}
 	e, err := s.Change(ctx, "Changed "+args[0]+".", s.Verified(ctx, force, s.Timely(ctx, force, s.Effective(change))))
+	if e != nil {
+		for _, note := range kept {
+			s.Warn("%s", note)
+		}
+	}
 	if len(u.params) > 0 {
 		warnOfTwins(s, catalogue, e)
 	}

@@ -20,27 +20,33 @@ import (
 
 // Disable is "resource disable".
 func Disable(s *session.Session) *cobra.Command {
-	var simulate, safe bool
+	var simulate, safe, mayMove, brief, force bool
 	return verb.New(verb.Verb{
 		Use: "disable ID...", Short: "Stop resources and keep them stopped", Min: 1, Max: -1, Complete: complete.Each(complete.Resources(s)),
 		Long: "A node that is lost or a restart of the cluster does not start them again; hcs resource enable does.",
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&simulate, "simulate", false, "only say what would happen")
 			f.BoolVar(&safe, "safe", false, "refuse when other resources would stop, move or be demoted")
+			f.BoolVar(&mayMove, "no-strict", false, "like --safe, but other resources may move or restart")
+			f.BoolVar(&brief, "brief", false, "with --simulate: only list the affected resources")
+			f.BoolVar(&force, "force", false, "skip the check of --safe")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, ids []string) error {
 			change := s.Effective(each(ids, func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 				return edit.Restrain(conf, id, build.Pair{Name: "target-role", Value: "Stopped"})
 			}))
-			if !simulate && !safe {
+			if !simulate && (force || !safe && !mayMove) {
 				_, err := s.Change(ctx, "Disabled "+strings.Join(ids, ", ")+".", change)
 				return err
 			}
-			effects, others, err := foresee(ctx, s, ids, change)
+			effects, others, err := foresee(ctx, s, ids, mayMove, change)
 			switch {
 			case err != nil:
 				return err
+			case simulate && brief && !s.JSON:
+				listAffected(s, effects)
+				return nil
 			case simulate:
 				return tell(s, effects)
 			case len(others) > 0:
@@ -53,7 +59,9 @@ func Disable(s *session.Session) *cobra.Command {
 }
 
 // foresee asks the scheduler what a change would do, and which of that harms other resources than those named.
-func foresee(ctx context.Context, s *session.Session, names []string, change func(*cibxml.Element) (*cibxml.Element, error)) (all []session.Effect, others []string, err error) {
+func foresee(
+	ctx context.Context, s *session.Session, names []string, mayMove bool, change func(*cibxml.Element) (*cibxml.Element, error),
+) (all []session.Effect, others []string, err error) {
 	doc, err := s.Document(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -77,11 +85,25 @@ func foresee(ctx context.Context, s *session.Session, names []string, change fun
 		}
 		all = append(all, e)
 		id, _, _ := strings.Cut(e.Resource, ":")
-		if e.Verb != "Start" && e.Verb != "Promote" && !slices.Contains(meant, id) {
+		harms := e.Verb == "Stop" || e.Verb == "Demote" || !mayMove && e.Verb != "Start" && e.Verb != "Promote"
+		if harms && !slices.Contains(meant, id) {
 			others = append(others, show.Effect(e))
 		}
 	}
 	return all, others, nil
+}
+
+func listAffected(s *session.Session, effects []session.Effect) {
+	var ids []string
+	for _, e := range effects {
+		if id, _, _ := strings.Cut(e.Resource, ":"); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		s.Say("%s", id)
+	}
 }
 
 func tell(s *session.Session, effects []session.Effect) error {

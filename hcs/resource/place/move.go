@@ -22,17 +22,18 @@ const moveLimit = 5 * time.Minute
 
 // Move is "resource move".
 func Move(s *session.Session) *cobra.Command {
-	var promoted, keep bool
+	var promoted, keep, strict bool
 	var lifetime time.Duration
 	return verb.New(verb.Verb{
 		Use: "move ID [NODE]", Short: "Move a resource to another node", Min: 1, Max: 2, Complete: complete.Each(complete.Resources(s), complete.Nodes(s)), Named: []string{"lifetime"},
 		Long: `The command makes a constraint that moves the resource. After the move it removes the constraint again. The constraint stays with --keep, and when
 the resource would go back at once without it. Without NODE the resource moves to the best other node. A move that the cluster would not carry out is
-refused, unless it is with --keep or --promoted.`,
+refused, unless it is with --keep or --promoted. Of a promotable clone, the promoted instance is moved.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&promoted, "promoted", false, "move the promoted instance")
 			verb.Older(f, "promoted", "master")
 			f.BoolVar(&keep, "keep", false, "leave the constraint in place; hcs resource clear removes it")
+			f.BoolVar(&strict, "strict", false, "refuse if other resources would be affected")
 			verb.Span(f, &lifetime, "lifetime", "with --keep: how long the constraint is in effect, such as 30m or 2h")
 			verb.Wait(s, f)
 		},
@@ -40,7 +41,7 @@ refused, unless it is with --keep or --promoted.`,
 			if lifetime > 0 && !keep {
 				return session.Fail(api.CodeUsage, "without --keep the constraint is removed after the move, and has no lifetime")
 			}
-			w := wish{resource: args[0], promoted: promoted, lifetime: lifetime}
+			w := wish{resource: args[0], promoted: promoted, strict: strict, lifetime: lifetime}
 			if len(args) == 2 {
 				w.node = args[1]
 			}
@@ -85,6 +86,9 @@ func move(ctx context.Context, s *session.Session, w wish, keep bool) error {
 		}
 	}
 	if err := possible(s, doc, st, w, keep); err != nil {
+		return err
+	}
+	if err := checkStrict(s, doc, w); err != nil {
 		return err
 	}
 	e := w.constraint(s.Now())

@@ -19,6 +19,7 @@ import (
 type wish struct {
 	resource, node string
 	ban, promoted  bool
+	strict         bool // no other resource may be affected
 	lifetime       time.Duration
 }
 
@@ -73,8 +74,11 @@ func checked(conf *cibxml.Element, st *state.Cluster, w *wish) error {
 	if p := edit.Parent(conf, w.resource); p != nil && (p.Name == "clone" || p.Name == "master" || p.Name == "bundle") {
 		return session.Fail(api.CodeUsage, "%s is part of the %s %s: move or ban that one", w.resource, p.Name, p.ID())
 	}
+	if r := st.Find(w.resource); r != nil && r.Promotable && !w.ban {
+		w.promoted = true // no other instance can move
+	}
 	if (e.Name == "clone" || e.Name == "master") && !w.ban && !w.promoted {
-		return session.Fail(api.CodeUsage, "%s runs on several nodes; with --promoted its promoted instance is moved, and ban keeps it off a node", w.resource)
+		return session.Fail(api.CodeUsage, "cannot move %s: it is a clone without a promoted instance; hcs resource ban keeps it off a node", w.resource)
 	}
 	if w.node = edit.NodeName(conf, w.node); w.node != "" && st.Node(w.node) == nil {
 		if _, err := edit.Node(conf, w.node); err != nil {
@@ -108,7 +112,11 @@ func current(st *state.Cluster, w wish) (string, error) {
 	if r == nil {
 		return "", session.Fail(api.CodeNoSuchObject, "%s does not run anywhere; say which node", w.resource)
 	}
-	switch nodes := where(r, w.promoted); len(nodes) {
+	nodes := where(r, w.promoted)
+	if promoted := where(r, true); len(promoted) == 1 {
+		nodes = promoted
+	}
+	switch len(nodes) {
 	case 1:
 		return nodes[0], nil
 	case 0:

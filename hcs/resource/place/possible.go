@@ -2,10 +2,12 @@ package place
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/hcs/show"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 )
 
@@ -47,4 +49,26 @@ func obstacle(st *state.Cluster, w wish) string {
 		return ": the state of the node is " + n.State
 	}
 	return ""
+}
+
+// checkStrict refuses a strict move that would affect other resources.
+func checkStrict(s *session.Session, doc *cibxml.Element, w wish) error {
+	if !w.strict {
+		return nil
+	}
+	conf := doc.Child("configuration")
+	now, after := s.Foresee(doc), s.Foresee(doc.WithChild(conf, w.add(conf, s.Now())))
+	if now == nil || after == nil {
+		return session.Fail(api.CodeError, "cannot predict what would happen; nothing was changed")
+	}
+	var others []string
+	for _, e := range after.Effects {
+		if id, _, _ := strings.Cut(e.Resource, ":"); !slices.Contains(now.Effects, e) && !touches(doc, w.resource, id) {
+			others = append(others, show.Effect(e))
+		}
+	}
+	if len(others) > 0 {
+		return session.Fail(api.CodeUnsafe, "other resources would be affected; nothing was changed:\n%s", strings.Join(others, "\n"))
+	}
+	return nil
 }

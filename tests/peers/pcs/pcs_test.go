@@ -50,6 +50,10 @@ var stories = map[string][]string{
 		"resource op defaults set create id=d2 meta timeout=90s rule op monitor and resource ocf::", "resource defaults set remove d1", "node standby n1", "node maintenance n2", "node unstandby n1", "node unmaintenance --all",
 		"property set stonith-enabled=false no-quorum-policy=stop", "property unset stonith-enabled", "resource update a fake=2 op monitor interval=11s meta priority=1",
 	},
+	"guides": {
+		"stonith create apc fence_apc_snmp ipaddr=apc.example.com login=apc passwd=apc pcmk_host_map=n1:1", "constraint --all",
+		"resource defaults config --all --no-expire-check",
+	},
 	"clones": {
 		"resource clone b meta interleave=true", "resource clone g gc clone-max=2", "resource unclone gc", "resource disable b-clone", "resource enable b", "resource unclone b", "resource unclone s-clone", "resource promotable s", "resource delete s-clone",
 	},
