@@ -21,7 +21,7 @@ options:
 	-s	Links of this node.
 	-n	Other nodes that are reachable, with their links.
 	-b	With -s: short.
-	-R	Read the cluster file again, on every member.
+	-R	Read the cluster file again, on every member. Fails if corosync.conf has settings that are not in effect.
 	-L	Reopen log files; the log goes to standard error here, so there are none.
 	-k	Make a member leave.
 	-a	Addresses of a node.
@@ -196,6 +196,8 @@ func cfgReload(ctx context.Context, env *cli.Env) int {
 	fmt.Fprintln(env.Stdout, "Reloading corosync.conf...")
 	err := call(ctx, env, http.MethodPost, api.PathReload+"?all=1", nil, nil)
 	switch {
+	case err == nil && reportUnapplied(ctx, env):
+		return csInvalidParam
 	case err == nil:
 		fmt.Fprintln(env.Stdout, "Done")
 		return 0
