@@ -133,13 +133,7 @@ func manage(t *testing.T, tool string, steps []step) {
 	if _, err := exec.LookPath(tool); err != nil {
 		t.Skipf("%s is not installed", tool)
 	}
-	c := holdfast.Start(t, holdfast.Options{Options: lab.Options{Nodes: 2}})
-	if err := c.PowerOnAll(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.WaitIdle(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	c := startCluster(t)
 	for _, s := range steps {
 		if !everything && !s.quick {
 			continue
@@ -170,4 +164,16 @@ func take(ctx context.Context, n *lab.Node, s step) error {
 		return fmt.Errorf("%s: exit status %d after %v, want %d and %q:\n%s", s.line, r.Code, time.Since(began), s.code, s.want, out)
 	}
 	return nil
+}
+
+// startCluster forms a cluster of two nodes.
+func startCluster(t *testing.T) *holdfast.Cluster {
+	c := holdfast.Start(t, holdfast.Options{Options: lab.Options{Nodes: 2}})
+	if err := c.PowerOnAll(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.WaitIdle(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return c
 }

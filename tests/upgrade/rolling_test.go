@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 
@@ -121,11 +122,28 @@ func testMixedVersions(t *testing.T, baseline string) {
 				w.join(victim)
 				w.runs("vip", "site", "j1", "j2", "all")
 			}
+			w.checkHistory(baseline)
 			if list := fmt.Sprint(w.fences()); list != "[n2 n1 n1 n2]" {
 				t.Errorf("fenced were %s", list)
 			}
 			w.Once()
 		})
+	}
+}
+
+// checkHistory checks that the upgraded node n2 has recorded the last changes of both versions, and can undo its own.
+func (w *world) checkHistory(baseline string) {
+	w.T.Helper()
+	n1, n2 := w.Node("n1"), w.Node("n2")
+	for i, dc := range []*lab.Node{n1, n2} {
+		w.lead(dc)
+		w.sh(n1, fmt.Sprintf("hcs property set batch-limit=%d", 10+i))
+		w.sh(n2, "hcs property set migration-limit=7; hcs config rollback --yes")
+		want := fmt.Sprintf(`(?s)root on or through n1\n.*batch-limit[^\n]*%d\n.*root on n2\n\$ hcs property set migration-limit=7\n`+
+			`.*root on n2\n\$ hcs config rollback --yes\n.*- migration-limit`, 10+i)
+		if got := w.sh(n2, "hcs config history --limit 3"); !regexp.MustCompile(want).MatchString(got) {
+			w.T.Errorf("with %s as the DC and %s on n1, the history ends with\n%s", dc.Name, baseline, got)
+		}
 	}
 }
 
