@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/internal/revision"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
@@ -83,4 +84,12 @@ func loginUser(pid int) string {
 func clusterRequest(node, purpose string) string {
 	return revision.RequestName(rand.Text(), revision.Origin{
 		Author: api.Author{User: "hacluster", Node: node, Cluster: true}, Args: strings.Fields("crmd: " + purpose)})
+}
+
+// onBehalfOf stamps a write that crmd composes with the author of the request that asked for it.
+func onBehalfOf(request string, cmd cib.Command) cib.Command {
+	if o, ok := revision.ParseOrigin(request); ok && !o.Cluster && len(o.Args) > 0 {
+		cmd.User, cmd.Client, cmd.Origin = o.User, o.Args[0], o.Node
+	}
+	return cmd
 }

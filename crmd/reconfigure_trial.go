@@ -92,8 +92,9 @@ func (r *reconfiguration) takeBackOnce(ctx context.Context, t *content.Trial, wh
 	}
 	conf = cib.WithAgentState(conf, live)
 	base := cib.VersionOf(now.Doc)
-	_, err := r.commit(ctx, cib.Command{Op: cib.OpReplace, Section: "configuration", Input: conf, Base: &base,
-		Client: "crmd", User: "hacluster", Origin: r.node, Now: time.Now().Unix()}, back, request)
+	cmd := cib.Command{Op: cib.OpReplace, Section: "configuration", Input: conf, Base: &base,
+		Client: "crmd", User: "hacluster", Origin: r.node, Now: time.Now().Unix()}
+	_, err := r.commit(ctx, onBehalfOf(request, cmd), back, request)
 	return err
 }
 

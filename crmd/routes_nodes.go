@@ -103,7 +103,7 @@ func (n nodeRoutes) remove(r *http.Request) (any, error) {
 	cmd := cib.Command{Op: cib.OpDelete, All: true, Client: "crmd", User: "hacluster", Origin: n.dc.origin(r), Now: time.Now().Unix(),
 		XPath: fmt.Sprintf("/cib/configuration/nodes/node[@uname='%[1]s']|/cib/status/node_state[@uname='%[1]s']", n.spelled(name))}
 	return n.dc.change(r, nil, nil, func(ctx context.Context, request string) (any, error) {
-		_, err := n.write(ctx, cmd, request)
+		_, err := n.write(ctx, onBehalfOf(request, cmd), request)
 		return nil, err
 	}, nothing)
 }

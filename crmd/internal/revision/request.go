@@ -35,8 +35,8 @@ func RequestName(id string, o Origin) string {
 	return id + "." + base64.RawURLEncoding.EncodeToString(raw)
 }
 
-// parseOrigin reads what RequestName has appended. ok is false for the name of an older version.
-func parseOrigin(name string) (o Origin, ok bool) {
+// ParseOrigin reads what RequestName has appended. ok is false for the name of an older version.
+func ParseOrigin(name string) (o Origin, ok bool) {
 	_, encoded, _ := strings.Cut(name, ".")
 	raw, err := base64.RawURLEncoding.DecodeString(encoded)
 	return o, err == nil && json.Unmarshal(raw, &o) == nil

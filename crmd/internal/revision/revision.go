@@ -73,13 +73,13 @@ func (c Commit) IsRecorded() bool {
 	case c.Before.Doc.Child("configuration").Equal(c.After.Doc.Child("configuration")):
 		return false
 	}
-	o, known := parseOrigin(c.Request)
+	o, known := ParseOrigin(c.Request)
 	return known && !o.Automatic() || !c.Before.Configuration().Equal(c.After.Configuration())
 }
 
 // Origin returns who made a commit. Without an origin in the request, the CIB's update-* attributes tell a part of it.
 func (c Commit) Origin() Origin {
-	if o, ok := parseOrigin(c.Request); ok {
+	if o, ok := ParseOrigin(c.Request); ok {
 		return o
 	}
 	doc := c.After.Doc
