@@ -73,6 +73,7 @@ func TestHistory_RecordsEveryToolAndRollsBack(t *testing.T) {
 			`^0\n\$ hcs property set`, 0},
 		{1, asNobody + "hcs config rollback --yes", "Permission denied", 4},
 
+		{1, "corosync-cmapctl -s logging.debug str on", `\[logging\] of the cluster file`, 1},
 		{1, "sed -i 's/^totem {/&\\n    token: 30000/' /etc/corosync/corosync.conf; hcs acl disable; " +
 			"corosync-cfgtool -R",
 			`totem.token is 1000, not 30000`, 7},

@@ -233,6 +233,11 @@ func (t *cmapTool) clear() int {
 }
 
 func (t *cmapTool) put(e api.CmapEntry) int {
+	if strings.HasPrefix(e.Key, "logging.") { // Corosync applies these at once; here they would only be stored
+		fmt.Fprintf(t.env.Stderr, "Failed to set key %s. Error CS_ERR_ACCESS\n", e.Key)
+		fmt.Fprintln(t.env.Stderr, "Set level in the section [logging] of the cluster file, and run hcs apply.")
+		return 1
+	}
 	err := call(t.ctx, t.env, http.MethodPut, api.PathCmap, e, nil)
 	switch {
 	case err == nil:
