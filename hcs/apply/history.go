@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -172,8 +173,8 @@ type revisionDiff struct {
 
 func revisionDiffCommand(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "diff REVISION [REVISION]", Short: "Show what a revision changed, or how two revisions differ", Min: 1,
-		Max: 2,
+		Use: "diff REVISION [REVISION]", Short: "Show what a revision changed, or how two revisions differ",
+		Min: 1, Max: 2,
 		Long: "A revision is a number from hcs config history, or live for the configuration in force. Secrets " +
 			"are hidden.",
 		Examples: "  hcs config diff 42\n  hcs config diff 42 live",
@@ -195,8 +196,8 @@ func revisionDiffCommand(s *session.Session) *cobra.Command {
 			if !single {
 				old, now = withoutAgentState(old), withoutAgentState(now)
 			}
-			secrets := outline.Secrets{Private: append(from.private,
-				to.private...)}.WithFile(from.file).WithFile(to.file)
+			secrets := outline.Secrets{Private: slices.Concat(from.private, to.private)}
+			secrets = secrets.WithFile(from.file).WithFile(to.file)
 			d := revisionDiff{append([]outline.Change{}, secrets.Diff(old, now)...),
 				append([]outline.SettingChange{}, outline.FileDiff(from.file, to.file)...)}
 			if s.JSON {

@@ -227,7 +227,7 @@ has changed the configuration since FILE was written, nothing is replaced and th
 				return err
 			}
 			from, now := cib.MadeFrom(text, doc), cib.VersionOf(live)
-			receipt := receiptFor(s, args[0], doc, from)
+			receipt := receiptFor(s, args[0], doc)
 			stale, agentsWrote := outdated(doc, from, live), false
 			if last, pushedBefore := receipt.load(); stale && pushedBefore {
 				from, stale, agentsWrote = last, !last.SameConfiguration(now), true // perhaps before that push

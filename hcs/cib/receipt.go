@@ -22,7 +22,7 @@ type receipt struct {
 }
 
 // receiptFor returns the receipt for a file. It is void once the file is fetched from the cluster again.
-func receiptFor(s *session.Session, file string, doc *cibxml.Element, from cib.Version) receipt {
+func receiptFor(s *session.Session, file string, doc *cibxml.Element) receipt {
 	dir := s.Dirs.Run
 	if own := s.Getenv("XDG_RUNTIME_DIR"); os.Geteuid() != 0 && own != "" {
 		dir = own
@@ -31,7 +31,7 @@ func receiptFor(s *session.Session, file string, doc *cibxml.Element, from cib.V
 	if err != nil {
 		return receipt{}
 	}
-	key := sha256.Sum256(fmt.Appendln(nil, abs, s.CIBFile, from, doc.Get(lastWritten)))
+	key := sha256.Sum256(fmt.Appendln(nil, abs, s.CIBFile, doc.Get(lastWritten)))
 	return receipt{filepath.Join(dir, fmt.Sprintf("hcs-pushed-%d", os.Geteuid()), fmt.Sprintf("%x", key[:12]))}
 }
 

@@ -23,6 +23,7 @@ func TestOptions_OfPcsAreTakenOrAnswered(t *testing.T) {
 		"resource show": "hide-inactive", "resource debug-start": "full", "cluster verify": "full",
 		"stonith sbd status": "request-timeout", "stonith update-scsi-devices": "skip-offline",
 		"acl role unassign": "autodelete", "alert recipient add": "force", "config restore": "local",
+		"constraint list": "output-format",
 	} {
 		cmd, rest, err := root.Find(strings.Fields(words))
 		if err != nil || len(rest) > 0 {

@@ -78,6 +78,8 @@ var Table = []Word{
 	{"status corosync", "cluster status", ""},
 	{"status quorum", "quorum status", ""},
 	{"status qdevice", "", "hcs quorum device status shows this node's connection, hcs qdevice status what a server on this machine serves."},
+	{"status wait", "", "crm_resource --wait waits until the cluster is idle; commands of hcs that change something have --wait."},
+	{"property defaults", "property list --defaults", ""},
 	{"status groups", "resource group list", ""},
 	{"status pcsd", "", noPcsd},
 	{"status booth", "", noBooth},
@@ -131,4 +133,9 @@ var options = map[string]string{
 }
 
 // Option says what there is instead of an option that a command does not have, "" when nothing is known.
-func Option(command, option string) string { return options[command+" "+option] }
+func Option(command, option string) string {
+	if answer := options[command+" "+option]; answer != "" || option != "--output-format" {
+		return answer
+	}
+	return "--json prints it for programs; hcs config export prints the configuration as a file that hcs apply reads"
+}

@@ -113,10 +113,10 @@ func checkDebug(ctx context.Context, s *session.Session, name, action string, fo
 		}
 	})
 	if len(others) > 0 {
-		return "",
-			session.Fail(api.CodeUnsafe, "cannot %s %s here: it is already %s on %s, and a second copy can destroy "+
+		return "", session.Fail(api.CodeUnsafe,
+			"cannot %s %s here: it is already %s on %s, and a second copy can destroy "+
 				"its data. Run hcs resource disable %s first, or add --force",
-				action, e.ID(), strings.TrimSuffix(action, "e")+"ed", strings.Join(others, ", "), e.ID())
+			action, e.ID(), strings.TrimSuffix(action, "e")+"ed", strings.Join(others, ", "), e.ID())
 	}
 	return e.ID(), nil
 }

@@ -188,6 +188,8 @@ func told(s *session.Session, m Moved, e *session.Edited) error {
 		return s.PrintJSON(m)
 	}
 	switch {
+	case e != nil && len(m.To) == 0 && e.Before.Equal(e.After):
+		s.Say("Nothing to change: the constraint %s is already in place.", m.Constraint)
 	case e != nil && len(m.To) == 0:
 		s.Say("Asked for %s to move. The constraint %s stays until: hcs resource clear %s", m.Resource, m.Constraint, m.Resource)
 	case m.Constraint != "":
