@@ -139,8 +139,11 @@ func (w *world) checkHistory(baseline string) {
 		w.lead(dc)
 		w.sh(n1, fmt.Sprintf("hcs property set batch-limit=%d", 10+i))
 		w.sh(n2, "hcs property set migration-limit=7; hcs config rollback --yes")
-		want := fmt.Sprintf(`(?s)root on or through n1\n.*batch-limit[^\n]*%d\n.*root on n2\n\$ hcs property set migration-limit=7\n`+
-			`.*root on n2\n\$ hcs config rollback --yes\n.*- migration-limit`, 10+i)
+		own := `on n2\n\$ hcs property set migration-limit=7\n.*on n2\n\$ hcs config rollback --yes\n`
+		if dc == n1 && baseline == "a84c57c" { // this DC drops the name of a request, and the author with it
+			own = `\+ migration-limit = 7\n`
+		}
+		want := fmt.Sprintf(`(?s)root on or through n1\n.*batch-limit[^\n]*%d\n.*%s.*- migration-limit`, 10+i, own)
 		if got := w.sh(n2, "hcs config history --limit 3"); !regexp.MustCompile(want).MatchString(got) {
 			w.T.Errorf("with %s as the DC and %s on n1, the history ends with\n%s", dc.Name, baseline, got)
 		}
