@@ -108,6 +108,9 @@ func (b *bundle) redactJSON(raw []byte) []byte {
 	})
 }
 
+// journalDir exists where journald runs.
+const journalDir = "/run/systemd/journal"
+
 // addLogs adds the daemons' logs: the journal under systemd, and node.log without it.
 func (b *bundle) addLogs(ctx context.Context, s *session.Session, since time.Time) {
 	found := false
@@ -119,9 +122,17 @@ func (b *bundle) addLogs(ctx context.Context, s *session.Session, since time.Tim
 			b.addError("logs/"+name, err)
 		}
 	}
-	if text, err := readJournal(ctx, since); err == nil {
+	text, err := readJournal(ctx, since)
+	_, noJournal := os.Stat(journalDir)
+	switch {
+	case err == nil:
 		b.addText("logs/journal.log", text)
-	} else if !found {
+	case found:
+	case errors.Is(noJournal, fs.ErrNotExist):
+		const none = "this machine has no journal and no node.log: the daemons log to their standard error"
+		s.Warn("the bundle has no logs, because %s", none)
+		b.add("logs/none.txt", []byte(none+"\n"))
+	default:
 		b.addError("logs/journal", err)
 	}
 }
