@@ -54,6 +54,8 @@ crmd      GET    /v1/incidents            judged
 crmd      GET    /v1/incident             judged
 crmd      GET    /v1/supervise            judged
 crmd      GET    /v1/planinput            judged
+crmd      GET    /v1/history              judged
+crmd      GET    /v1/revision             judged
 crmd      POST   /v1/transfer             administrator
 crmd      GET    /v1/file                 reader
 crmd      PUT    /v1/file                 administrator

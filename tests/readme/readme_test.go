@@ -33,7 +33,7 @@ type run struct {
 
 var runs = []run{
 	{"three nodes", 3, "", nil, nil, []string{"README.md", "docs/timeouts.md", "docs/monitoring.md", "docs/throttle.md", "docs/fencing.md", "docs/compatibility.md",
-		"docs/security.md", "docs/upgrade.md", "docs/recovery.md"}},
+		"docs/security.md", "docs/upgrade.md", "docs/history.md", "docs/recovery.md"}},
 	{"two nodes", 2, "/usr/lib/ocf/resource.d/heartbeat/anything", map[string]string{
 		"testdata/corosync.conf": "/etc/corosync/corosync.conf", "testdata/cib.xml": "/var/lib/pacemaker/cib/cib.xml",
 	}, []string{
