@@ -33,7 +33,7 @@ type run struct {
 
 var runs = []run{
 	{"three nodes", 3, "", nil, nil, []string{"README.md", "docs/timeouts.md", "docs/monitoring.md", "docs/throttle.md", "docs/fencing.md", "docs/compatibility.md",
-		"docs/security.md", "docs/upgrade.md", "docs/recovery.md"}},
+		"docs/security.md", "docs/upgrade.md", "docs/history.md", "docs/recovery.md"}},
 	{"everyday work", 3, "", nil, nil, []string{"README.md", "docs/agents.md", "docs/resources.md",
 		"docs/troubleshooting.md", "docs/operations.md"}},
 	{"two nodes", 2, "/usr/lib/ocf/resource.d/heartbeat/anything", map[string]string{
