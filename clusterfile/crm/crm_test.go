@@ -140,7 +140,7 @@ func TestRead_ThrottleFieldByField(t *testing.T) {
 	if d := cmp.Diff(want, c.Watch.Throttle); d != "" {
 		t.Error(d)
 	}
-	want.NodeActionLimit = 3
+	want.NodeActionLimit, want.OwnActionLimit = 3, true
 	if d := cmp.Diff(map[string]throttle.Config{"n2": want}, c.Watch.NodeThrottle); d != "" {
 		t.Error(d)
 	}
