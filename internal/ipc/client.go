@@ -47,6 +47,8 @@ const maxReply = 512 << 20
 type Client struct {
 	who  string // name of the daemon, for errors
 	http *http.Client
+	// readRetries is how often a GET is retried when the daemon exits before it answers.
+	readRetries int
 }
 
 // NewClient makes a client for the socket. It connects when it is first used.
@@ -95,8 +97,12 @@ func (c *Client) Call(ctx context.Context, method, path string, in, out any) err
 }
 
 func (c *Client) do(ctx context.Context, method, path string, in any) (*http.Response, error) {
-	for {
+	for retries := c.readRetries; ; {
 		resp, err := c.send(ctx, method, path, in)
+		if method == http.MethodGet && retries > 0 && isConnectionLost(err) {
+			retries--
+			continue
+		}
 		simpler, ok := forOlder(in, err)
 		if !ok {
 			return resp, err

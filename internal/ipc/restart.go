@@ -3,6 +3,7 @@ package ipc
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -26,7 +27,12 @@ func NewCRMClient(dirs paths.Dirs, waits time.Duration) *Client {
 	c := NewImpatientClient(dirs.Socket("crmd"), waits)
 	transport := c.http.Transport.(*impatient).Transport
 	transport.DialContext = awaitRestart(transport, dirs)
+	c.readRetries = 3 // a killed crmd accepts connections until the kernel has closed its socket
 	return c
+}
+
+func isConnectionLost(err error) bool {
+	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.EOF)
 }
 
 func awaitRestart(t *http.Transport, dirs paths.Dirs) func(context.Context, string, string) (net.Conn, error) {
