@@ -3,7 +3,10 @@ GO      ?= go
 PREFIX  ?= /usr
 SBINDIR ?= $(PREFIX)/sbin
 OCFDIR  ?= $(PREFIX)/lib/ocf
-DAEMONDIR ?= $(PREFIX)/lib/pacemaker
+# Where pcs and crmsh look for Pacemaker's daemons.
+DAEMONDIR ?= $(PREFIX)/$(if $(wildcard /etc/redhat-release),libexec,lib)/pacemaker
+LIBEXECDIR ?= $(PREFIX)/libexec/holdfast
+FIREWALLDDIR ?= $(PREFIX)/lib/firewalld/services
 LIBDIR  ?= $(PREFIX)/lib/holdfast
 UNITDIR ?= /lib/systemd/system
 MANDIR  ?= $(PREFIX)/share/man
@@ -62,7 +65,8 @@ install: install-node install-commands ## install both parts below, into DESTDIR
 
 # What is installed where is listed in hcs/setup.
 SETUP = $(HCS) node setup --overwrite --root "$(DESTDIR)/" \
-	--dirs "sbin=$(SBINDIR),lib=$(LIBDIR),ocf=$(OCFDIR),daemon=$(DAEMONDIR),unit=$(UNITDIR),share=$(PREFIX)/share,man=$(MANDIR),doc=$(DOCDIR)"
+	--dirs "sbin=$(SBINDIR),lib=$(LIBDIR),ocf=$(OCFDIR),daemon=$(DAEMONDIR),unit=$(UNITDIR),share=$(PREFIX)/share,man=$(MANDIR),doc=$(DOCDIR)" \
+	--dirs "libexec=$(LIBEXECDIR),firewalld=$(FIREWALLDDIR)"
 
 install-node: build ## what a node needs: daemons, hcs, agents, units, man pages
 	$(SETUP) --bin-dir "$(BIN)"
@@ -70,7 +74,8 @@ install-node: build ## what a node needs: daemons, hcs, agents, units, man pages
 install-commands: build ## the drop-in commands under the names of Pacemaker's and Corosync's
 	$(SETUP) --commands=only
 
-packages: build ## deb and rpm for amd64 and arm64, below dist/
+packages: build ## deb and rpm for amd64 and arm64 below dist/, as an apt and a dnf repository
+	@FORMATS="$(FORMATS)" tests/deps.sh packages
 	GO="$(GO)" conf/packages/build.sh $(VERSION)
 
 $(STATICCHECK):

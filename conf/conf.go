@@ -5,5 +5,5 @@ import "embed"
 
 // Files are those files, named as in this folder.
 //
-//go:embed systemd/*.service man *.toml prometheus/*.yml grafana/*.json
+//go:embed systemd firewalld man *.toml prometheus/*.yml grafana/*.json
 var Files embed.FS

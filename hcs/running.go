@@ -12,7 +12,8 @@ import (
 // onlyRunning are the commands that do something to the running cluster, to its nodes or to this machine, and know no other place. Who
 // tries a change in a file first must not fence a node with it.
 var onlyRunning = []string{
-	"cluster start", "cluster stop", "cluster join", "cluster destroy", "cluster renew", "cluster authkey",
+	"cluster start", "cluster stop", "cluster enable", "cluster disable",
+	"cluster join", "cluster destroy", "cluster renew", "cluster authkey",
 	"stonith fence", "stonith confirm", "stonith history cleanup",
 	"stonith sbd enable", "stonith sbd disable", "stonith sbd device setup", "stonith sbd device message", "stonith sbd watchdog test",
 	"quorum expected-votes", "quorum votes", "quorum unblock", "database reinit", "database failover", "node give-up",

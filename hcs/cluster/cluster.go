@@ -20,8 +20,9 @@ import (
 
 // Command is "cluster".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Noun("cluster", "Make or join a cluster, start and stop this node", "",
-		initCommand(s), importCommand(s), join(s), token(s), start(s), stop(s), status(s), authkey(s), renew(s), adopt.Command(s), adopt.Return(s), destroy(s))
+	return verb.Noun("cluster", "Make or join a cluster, start and stop nodes", "",
+		initCommand(s), importCommand(s), join(s), token(s), start(s), stop(s), enableCommand(s), disableCommand(s),
+		status(s), authkey(s), renew(s), adopt.Command(s), adopt.Return(s), destroy(s), unitCommand(s))
 }
 
 // hostname is this machine's name without its domain, which is its node name unless something else is said.

@@ -28,9 +28,14 @@ import (
 // initOptions are the options of init.
 type initOptions struct {
 	file, node string
-	noStart    bool
 	noAgents   bool
-	limit      time.Duration
+	startOptions
+}
+
+// startOptions are the options that init and join share.
+type startOptions struct {
+	noStart, enable bool
+	limit           time.Duration
 }
 
 func initCommand(s *session.Session) *cobra.Command {
@@ -48,7 +53,7 @@ Nodes need IP addresses. Host names are not allowed, because DNS may fail when t
 			f.StringVarP(&o.file, "file", "f", "", "take everything from this cluster `file`")
 			f.StringVar(&o.node, "node", "", "the `name` of this machine among the nodes; its host name unless given")
 			apply.AgentFlag(f, &o.noAgents)
-			startFlags(f, &o.noStart, &o.limit)
+			startFlags(f, &o.startOptions)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if (o.file == "") == (len(args) == 0) {
@@ -59,10 +64,21 @@ Nodes need IP addresses. Host names are not allowed, because DNS may fail when t
 	})
 }
 
-func startFlags(f *pflag.FlagSet, noStart *bool, limit *time.Duration) {
-	f.BoolVar(noStart, "no-start", false, "only write the files; hcs cluster start starts the stack")
-	*limit = startLimit
-	verb.Span(f, limit, "limit", "how long to wait for the stack")
+func startFlags(f *pflag.FlagSet, o *startOptions) {
+	f.BoolVar(&o.enable, "enable", false, "also start the stack at every boot, as hcs cluster enable does")
+	f.BoolVar(&o.noStart, "no-start", false, "only write the files; hcs cluster start starts the stack")
+	o.limit = startLimit
+	verb.Span(f, &o.limit, "limit", "how long to wait for the stack")
+}
+
+// check finds what would keep a new node from starting as the options say, before anything is written.
+func (o startOptions) check(s *session.Session, node string, links []netip.Addr) error {
+	if o.enable {
+		if err := requireSystemd(s); err != nil {
+			return err
+		}
+	}
+	return checkOwnAddresses(s, node, links, !o.noStart)
 }
 
 func initialize(ctx context.Context, s *session.Session, args []string, o initOptions) error {
@@ -78,8 +94,12 @@ func initialize(ctx context.Context, s *session.Session, args []string, o initOp
 			return err
 		}
 	}
-	node, err := thisNode(path, text, o.node)
+	self, err := thisNode(path, text, o.node)
 	if err != nil {
+		return err
+	}
+	node := self.Name
+	if err := o.check(s, node, self.Links); err != nil {
 		return err
 	}
 	m, err := admission.Create(node, text)
@@ -90,20 +110,24 @@ func initialize(ctx context.Context, s *session.Session, args []string, o initOp
 		return err
 	}
 	s.Say("Made the cluster %s with this machine as node %s.", clusterName(text), node)
+	made := Made{Node: node, Cluster: clusterName(text), Enabled: configureBoot(ctx, s, o.enable)}
 	if o.noStart {
 		s.Say("Start it with: hcs cluster start")
-		return done(s, Made{Node: node, Cluster: clusterName(text)})
+		return done(s, made)
 	}
 	if err := startStack(ctx, s, o.limit); err != nil {
 		return err
 	}
+	if err := awaitNodeUnit(ctx, s); err != nil {
+		return err
+	}
 	if o.file == "" {
-		return next(ctx, s, node, text)
+		return next(ctx, s, made, text)
 	}
 	if err := contents(ctx, s, path, text, o); err != nil {
 		return session.Fail(session.Code(err), "the cluster runs, but the resources of %s are not in effect: %v\nTry again with: hcs apply %s", path, err, path)
 	}
-	return next(ctx, s, node, text)
+	return next(ctx, s, made, text)
 }
 
 // Made is what init and join print with --json.
@@ -111,6 +135,8 @@ type Made struct {
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`
 	Started bool   `json:"started"`
+	// Enabled tells that the node starts at boot.
+	Enabled bool `json:"enabled"`
 	// Join is the command with which other machines join, "" when it was not asked for.
 	Join string `json:"join,omitempty"`
 }
@@ -180,10 +206,10 @@ func written(name string, nodes []string) (string, error) {
 }
 
 // thisNode finds out which node of the file this machine is.
-func thisNode(path, text, node string) (string, error) {
+func thisNode(path, text, node string) (*clusterfile.Node, error) {
 	f, err := clusterfile.Parse(path, []byte(text))
 	if err != nil {
-		return "", session.Fail(api.CodeConfig, "%v\nNothing was written.", err)
+		return nil, session.Fail(api.CodeConfig, "%v\nNothing was written.", err)
 	}
 	names := make([]string, len(f.Nodes))
 	for i, n := range f.Nodes {
@@ -191,16 +217,16 @@ func thisNode(path, text, node string) (string, error) {
 	}
 	if node == "" {
 		if node, err = hostname(); err != nil {
-			return "", err
+			return nil, err
 		}
 		if len(names) == 1 && !slices.Contains(names, node) {
-			return names[0], nil // there is no other machine that it could be
+			return f.Node(names[0]), nil // there is no other machine that it could be
 		}
 	}
 	if !slices.Contains(names, node) {
-		return "", session.Fail(api.CodeUsage, "which node is this machine? %s is none of %s; choose one with --node NAME", node, strings.Join(names, ", "))
+		return nil, session.Fail(api.CodeUsage, "which node is this machine? %s is none of %s; choose one with --node NAME", node, strings.Join(names, ", "))
 	}
-	return node, nil
+	return f.Node(node), nil
 }
 
 func clusterName(text string) string {

@@ -27,8 +27,7 @@ const joinLimit = time.Minute
 
 func join(s *session.Session) *cobra.Command {
 	var r admission.Request
-	var noStart bool
-	var limit time.Duration
+	var o startOptions
 	return verb.New(verb.Verb{
 		Use: "join ADDRESS[:PORT]", Short: "Make this machine a node of a cluster", Min: 1, Max: 1,
 		Long: `ADDRESS is the address of any node of the cluster. The token comes from hcs cluster token on that node. It works once, and expires. --ca-hash makes sure that
@@ -39,14 +38,14 @@ the right cluster answers.`,
 			f.StringVar(&r.CAHash, "ca-hash", "", "the `hash` of the cluster's CA certificate, printed with the token")
 			f.StringVar(&r.Node, "node", "", "the node `name` of this machine; its host name unless given")
 			f.StringSliceVar(&r.Links, "link", nil, "this machine's `address` on each link, in the order of the links; the one that reaches ADDRESS unless given")
-			startFlags(f, &noStart, &limit)
+			startFlags(f, &o)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if r.Token == "" || r.CAHash == "" {
 				return session.Fail(api.CodeUsage, "--token and --ca-hash are needed; a node of the cluster prints the whole command: hcs cluster token")
 			}
 			r.Addr = withPort(args[0])
-			return joinCluster(ctx, s, r, noStart, limit)
+			return joinCluster(ctx, s, r, o)
 		},
 	})
 }
@@ -59,7 +58,7 @@ func withPort(addr string) string {
 	return addr
 }
 
-func joinCluster(ctx context.Context, s *session.Session, r admission.Request, noStart bool, limit time.Duration) (err error) {
+func joinCluster(ctx context.Context, s *session.Session, r admission.Request, o startOptions) (err error) {
 	if configured(s) {
 		return session.Fail(api.CodeExists, "%s exists: this machine belongs to a cluster already. hcs cluster destroy takes it out.", s.Dirs.ClusterFile())
 	}
@@ -75,6 +74,9 @@ func joinCluster(ctx context.Context, s *session.Session, r admission.Request, n
 		}
 		r.Links = []string{own}
 	}
+	if err := o.check(s, r.Node, parseAddresses(r.Links)); err != nil {
+		return err
+	}
 	jctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
 	m, err := admission.Join(jctx, r)
@@ -86,11 +88,15 @@ func joinCluster(ctx context.Context, s *session.Session, r admission.Request, n
 	}
 	made := Made{Cluster: clusterName(m.File.Text), Node: r.Node}
 	s.Say("This machine is node %s of the cluster %s.", r.Node, made.Cluster)
-	if noStart {
+	made.Enabled = configureBoot(ctx, s, o.enable)
+	if o.noStart {
 		s.Say("Start it with: hcs cluster start")
 		return done(s, made)
 	}
-	if err := startStack(ctx, s, limit); err != nil {
+	if err := startStack(ctx, s, o.limit); err != nil {
+		return err
+	}
+	if err := awaitNodeUnit(ctx, s); err != nil {
 		return err
 	}
 	made.Started = true
@@ -110,9 +116,9 @@ func ownAddress(addr string) (string, error) {
 }
 
 // next prints what to do after init.
-func next(ctx context.Context, s *session.Session, node, text string) error {
-	made := Made{Cluster: clusterName(text), Node: node, Started: true}
-	command, err := joinCommand(ctx, s, text, node, tokenTTL)
+func next(ctx context.Context, s *session.Session, made Made, text string) error {
+	made.Started = true
+	command, err := joinCommand(ctx, s, text, made.Node, tokenTTL)
 	if err != nil {
 		s.Say("It runs. To let other machines join: hcs cluster token (%v)", err)
 		return done(s, made)

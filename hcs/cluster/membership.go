@@ -26,13 +26,12 @@ const (
 )
 
 // awaitJoin waits until a node that has just started could take over from the running ones, so that a script can stop
-// the next one at once. It also warns about nodes that will be fenced unless they are started.
-func awaitJoin(ctx context.Context, s *session.Session) {
+// the next one at once. It returns false if the time is over.
+func awaitJoin(ctx context.Context, s *session.Session) bool {
 	began := time.Now()
-	var st *api.CRMStatus
-	done := session.Until(ctx, joinWait, func() bool {
-		var err error
-		if st, err = crmStatus(ctx, s); err != nil {
+	return session.Until(ctx, joinWait, func() bool {
+		st, err := crmStatus(ctx, s)
+		if err != nil {
 			return true
 		}
 		if !st.View.Quorum.Quorate || len(st.View.Members) < 2 {
@@ -41,11 +40,20 @@ func awaitJoin(ctx context.Context, s *session.Session) {
 		joined := st.DC != "" && (slices.Contains(st.Voters, st.Node) || len(st.Voters) >= raftVoters)
 		return joined || len(st.View.Members) < len(st.View.Nodes) && time.Since(began) > partialWait
 	})
-	if !done {
-		s.Warn("this node has not joined within %s: do not stop another node yet; see hcs status", joinWait)
+}
+
+// notJoinedWarning follows an awaitJoin that has timed out.
+var notJoinedWarning = fmt.Sprintf("this node has not joined within %s: do not stop another node yet; see hcs status",
+	joinWait)
+
+// warnOfUnseenNodes names the nodes that will be fenced unless they are started.
+func warnOfUnseenNodes(ctx context.Context, s *session.Session) {
+	st, err := crmStatus(ctx, s)
+	if err != nil {
+		return
 	}
 	doc, err := s.Document(ctx)
-	if st == nil || err != nil {
+	if err != nil {
 		return
 	}
 	if unseen := unseenNodes(&st.View, doc); len(unseen) > 0 && startupFencing(doc) != "" {
@@ -79,38 +87,49 @@ func startupFencing(doc *cibxml.Element) string {
 		"is fenced (property dc-deadtime)", wait)
 }
 
-// warnOfStop tells what stopping this node, or all of them, does to the others. It returns an error if the
-// administrator declines. Without a terminal nobody is asked, so that scripts and the shutdown of the machine go on.
-func warnOfStop(ctx context.Context, s *session.Session, v *api.View, all bool) error {
-	if all {
-		// With wait_for_all there is no quorum, and so no fencing, before all nodes are back.
-		doc, err := s.Document(ctx)
-		waitsForAll := slices.Contains(v.Quorum.Flags, "WaitForAll")
-		if err == nil && len(v.Nodes) > 1 && !waitsForAll && startupFencing(doc) != "" {
-			s.Warn("start all nodes together later: %s", startupFencing(doc))
-		}
+// warnOfStartupFencing tells how a cluster that is about to stop has to be started.
+func warnOfStartupFencing(ctx context.Context, s *session.Session, v *api.View) {
+	// With wait_for_all there is no quorum, and so no fencing, before all nodes are back.
+	doc, err := s.Document(ctx)
+	waitsForAll := slices.Contains(v.Quorum.Flags, "WaitForAll")
+	if err == nil && len(v.Nodes) > 1 && !waitsForAll && startupFencing(doc) != "" {
+		s.Warn("start all nodes together later: %s", startupFencing(doc))
+	}
+}
+
+// warnOfQuorumLoss tells what stopping these nodes does to the others. It returns an error if the administrator
+// declines. Without a terminal nobody is asked, so that scripts go on.
+func warnOfQuorumLoss(s *session.Session, v *api.View, leaving []string) error {
+	if !costsQuorum(v, leaving) {
 		return nil
 	}
-	if !costsQuorum(v) {
-		return nil
+	who := strings.Join(leaving, ", ")
+	if self := v.Member(v.Local); self != nil && self.Name == who {
+		who = "this node"
 	}
-	s.Warn("without this node the cluster loses quorum (now %s), and the other nodes stop their resources "+
-		"unless no-quorum-policy says otherwise", v.Quorum.Reason)
+	s.Warn("without %s the cluster loses quorum (now %s), and the other nodes stop their resources "+
+		"unless no-quorum-policy says otherwise", who, v.Quorum.Reason)
 	if !s.AnswerFrom {
 		return nil
 	}
-	return s.Confirm("Stop this node anyway?")
+	return s.Confirm("Stop " + who + " anyway?")
 }
 
-// costsQuorum reports whether the other members lose quorum when this node leaves.
-func costsQuorum(v *api.View) bool {
-	self := v.Member(v.Local)
-	if self == nil || !v.Quorum.Quorate || len(v.Members) < 2 {
+// costsQuorum reports whether the other members lose quorum when these nodes leave.
+func costsQuorum(v *api.View, leaving []string) bool {
+	left, staying := v.Quorum.Votes, 0
+	for _, m := range v.Members {
+		if slices.Contains(leaving, m.Name) {
+			left -= m.Votes
+		} else {
+			staying++
+		}
+	}
+	if !v.Quorum.Quorate || staying == 0 || staying == len(v.Members) {
 		return false
 	}
-	left := v.Quorum.Votes - self.Votes
 	if slices.Contains(v.Quorum.Flags, "AutoTieBreaker") && 2*left == v.Quorum.Expected {
-		return v.Members[0].ID == v.Local // by default, the half with the lowest node id goes on
+		return slices.Contains(leaving, v.Members[0].Name) // by default, the half with the lowest node id goes on
 	}
 	return left < v.Quorum.Needed
 }

@@ -18,45 +18,40 @@ import (
 // startLimit is how long the stack may take to answer.
 const startLimit = 60 * time.Second
 
-// unit is the systemd unit that stands for the whole node. It stays active when a daemon has left the cluster by itself,
-// and starting it then starts nothing: the daemons' units are started beside it.
-const unit = "holdfast.service"
-
-// daemonUnits are the units of the daemons.
-var daemonUnits = []string{"holdfast-crmd.service", "holdfast-fenced.service", "holdfast-corosyncd.service"}
-
-// bySystemd reports whether systemd runs the daemons: it is process 1 and has our unit.
-func bySystemd(s *session.Session) bool {
-	return setup.BySystemd(s) && exec.Command("systemctl", "cat", unit).Run() == nil
-}
-
-func systemctl(ctx context.Context, args ...string) error {
-	out, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput()
-	if err != nil {
-		return session.Fail(api.CodeError, "systemctl %s: %v\n%s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
-	}
-	return nil
-}
-
 // startStack starts the daemons and waits until they answer.
 func startStack(ctx context.Context, s *session.Session, limit time.Duration) error {
 	if missing := setup.Missing(s); missing != "" {
 		s.Warn("%s", missing)
 	}
-	launched := false
 	if bySystemd(s) {
-		if err := systemctl(ctx, append([]string{"start", "--no-block", unit}, daemonUnits...)...); err != nil {
+		// An earlier failure must neither count against the start limit nor be mistaken for a new one.
+		if failed := findUnits(ctx, allUnits, unitFailed); len(failed) > 0 {
+			if err := systemctl(ctx, append([]string{"reset-failed"}, failed...)...); err != nil {
+				return err
+			}
+		}
+		if err := systemctl(ctx, append([]string{"start", "--no-block"}, allUnits...)...); err != nil {
 			return err
 		}
-		launched = true
+		return awaitDaemons(ctx, s, limit, func() error { return checkDaemonUnits(ctx) })
 	}
-	var last, launchErr error
-	ok := session.Until(ctx, limit, func() bool {
+	launched := false
+	return awaitDaemons(ctx, s, limit, func() error {
 		// A supervisor that is still shutting down holds the lock, and a new one would exit at once.
-		if !launched && supervisorPID(s) == 0 {
-			if launched, launchErr = true, background(s); launchErr != nil {
-				return true
-			}
+		if launched || supervisorPID(s) != 0 {
+			return nil
+		}
+		launched = true
+		return background(s)
+	})
+}
+
+// awaitDaemons polls until corosyncd and crmd answer. It calls step before each poll, and gives up if that fails.
+func awaitDaemons(ctx context.Context, s *session.Session, limit time.Duration, step func() error) error {
+	var last, stepErr error
+	ok := session.Until(ctx, limit, func() bool {
+		if stepErr = step(); stepErr != nil {
+			return true
 		}
 		if _, last = corosyncStatus(ctx, s); last == nil {
 			_, last = crmStatus(ctx, s)
@@ -66,7 +61,28 @@ func startStack(ctx context.Context, s *session.Session, limit time.Duration) er
 	if !ok {
 		return session.Fail(api.CodeTimeout, "the stack does not answer after %s: %v\nSee its log: %s", limit, last, logHint(s))
 	}
-	return launchErr
+	return stepErr
+}
+
+// checkDaemonUnits fails if systemd has given up on a daemon.
+func checkDaemonUnits(ctx context.Context) error {
+	if failed := findUnits(ctx, daemonUnits, unitFailed); len(failed) > 0 {
+		return session.Fail(api.CodeError, "cannot start %s; see: journalctl -u 'holdfast*'", strings.Join(failed, ", "))
+	}
+	return nil
+}
+
+// awaitNodeUnit waits until holdfast.service has finished starting, so that systemctl agrees with hcs.
+func awaitNodeUnit(ctx context.Context, s *session.Session) error {
+	if !bySystemd(s) {
+		return nil
+	}
+	// While its job waits for the daemons, the unit still counts as inactive.
+	session.Until(ctx, startLimit, func() bool { return !hasJob(ctx, nodeUnit) })
+	if isUnitIn(ctx, nodeUnit, unitFailed) {
+		return session.Fail(api.CodeError, "cannot start %s; see: %s", nodeUnit, logHint(s))
+	}
+	return nil
 }
 
 func logHint(s *session.Session) string {

@@ -32,7 +32,7 @@ type NodeState struct {
 func status(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "status", Short: "Show whether the stack runs on this node and who is in the cluster", Min: 0, Max: 0,
-		Long: "hcs status shows the resources too.",
+		Long: "The exit status is 102 unless all three daemons run on this node. hcs status shows the resources too.",
 		Run: func(ctx context.Context, _ []string) error {
 			if err := admitted(ctx, s); err != nil {
 				return err
@@ -49,9 +49,15 @@ func status(s *session.Session) *cobra.Command {
 				st.CRM = c
 			}
 			if s.JSON {
-				return s.PrintJSON(st)
+				if err := s.PrintJSON(st); err != nil {
+					return err
+				}
+			} else {
+				st.write(s)
 			}
-			st.write(s)
+			if stopped := slices.DeleteFunc(slices.Clone(daemons), func(d string) bool { return st.Running[d] }); len(stopped) > 0 {
+				return session.Fail(api.CodeNotConnected, "not running on this node: %s", strings.Join(stopped, ", "))
+			}
 			return nil
 		},
 	})
@@ -120,8 +126,13 @@ resources stay. Run hcs node remove on another node to take this node out of the
 				return err
 			}
 			if len(running(ctx, s)) > 0 {
-				if err := stopNode(ctx, s, false, stopLimit); err != nil {
+				if err := stopThisNode(ctx, s, stopLimit); err != nil {
 					return err
+				}
+			}
+			if configured(s) && bySystemd(s) {
+				if err := systemctl(ctx, "stop", controlSocket, controlService); err != nil {
+					s.Warn("%v", err)
 				}
 			}
 			removed, err := wipe(s.Dirs)

@@ -39,7 +39,7 @@ func Command(s *session.Session) *cobra.Command {
 	var c *cobra.Command
 	c = verb.New(verb.Verb{
 		Use: "setup", Short: "Install on this machine what a node needs", Min: 0, Max: 0,
-		Long: `After go install this completes the installation. It copies the programs to /usr/sbin, and installs the systemd units, the agents ocf:holdfast:*, the man pages
+		Long: `After go install this completes the installation. It copies the programs to /usr/sbin and /usr/libexec/holdfast, and installs the systemd units, the agents ocf:holdfast:*, the man pages
 and the completion of command lines. Where they are missing, it makes the group haclient, whose members may administer the cluster, and the user hacluster. It
 starts and enables nothing.
 
@@ -68,6 +68,8 @@ type Done struct {
 	Replaced  []string `json:"replaced"`
 	// Accounts are the group and the user that were made.
 	Accounts []string `json:"accounts"`
+	// Removed are links that the packages of Corosync, Pacemaker and sbd had left in systemd's configuration.
+	Removed []string `json:"removed,omitempty"`
 }
 
 func setUp(ctx context.Context, s *session.Session, o options, hcs *cobra.Command) error {
@@ -101,7 +103,15 @@ func setUp(ctx context.Context, s *session.Session, o options, hcs *cobra.Comman
 			done.Installed = append(done.Installed, c.at)
 		}
 	}
-	if len(changes) == 0 {
+	if o.commands != "" {
+		if done.Removed, err = removeStaleLinks(root); err != nil {
+			return failed(err)
+		}
+		for _, link := range done.Removed {
+			s.Say("removed   %s", link)
+		}
+	}
+	if len(changes) == 0 && len(done.Removed) == 0 {
 		s.Say("Everything is in place already.")
 	}
 	if root == "/" && o.commands != onlyCommands {

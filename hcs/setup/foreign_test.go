@@ -2,9 +2,11 @@ package setup_test
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -107,5 +109,32 @@ func TestSetup_ChangesNothingIfAFileCannotBeWritten(t *testing.T) {
 		if !strings.HasPrefix(is, "d") && path != "/usr/share/man" {
 			t.Errorf("%s is there", path)
 		}
+	}
+}
+
+// Packages that are removed without being purged leave the links that enabled their units.
+func TestSetup_RemovesStaleLinksOfTheAliases(t *testing.T) {
+	root := t.TempDir()
+	config := filepath.Join(root, "etc/systemd/system")
+	put(t, root, map[string]string{"lib/systemd/system/storage.service": "", "lib/systemd/system/disk@.service": ""})
+	kept := []string{"pacemaker.service.requires/disk@1.service", "pacemaker.service.requires/storage.service"}
+	stale := []string{"corosync.service.requires/sbd.service", "multi-user.target.wants/corosync.service",
+		"pacemaker.service.requires/sbd.service", "multi-user.target.wants/pacemaker.service"}
+	for _, link := range slices.Concat(kept, stale) {
+		link = filepath.Join(config, link)
+		err := errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink("/lib/systemd/system/"+filepath.Base(link), link))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if done := succeed(t, "--root", root); len(done.Removed) > 0 {
+		t.Errorf("without the aliases it removed %q", done.Removed)
+	}
+	if done := succeed(t, "--root", root, "--commands=only"); len(done.Removed) != len(stale) {
+		t.Errorf("it removed %q", done.Removed)
+	}
+	left, _ := fs.Glob(os.DirFS(config), "*/*")
+	if want := append([]string{"multi-user.target.wants/holdfast.service"}, kept...); !slices.Equal(left, want) {
+		t.Errorf("the links are %q, want %q", left, want)
 	}
 }

@@ -23,15 +23,23 @@ import (
 // programs are all programs of Holdfast.
 var programs = []string{"corosyncd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-offline", "holdfast-tools"}
 
+// daemons are the programs that live in a directory of their own, with links in sbin. The SELinux policy of RHEL and
+// SUSE labels /usr/sbin/fenced as cman's daemon, and would confine ours to cman's port.
+var daemons = []string{"corosyncd", "crmd", "fenced"}
+
 // usual are the directories of a node. The Makefile has a variable for each.
 var usual = map[string]string{
 	"sbin": "/usr/sbin", "lib": "/usr/lib/holdfast", "ocf": "/usr/lib/ocf", "daemon": "/usr/lib/pacemaker", "unit": "/lib/systemd/system",
 	"share": "/usr/share", "man": "/usr/share/man", "doc": "/usr/share/doc/holdfast",
+	"libexec": "/usr/libexec/holdfast", "firewalld": "/usr/lib/firewalld/services",
 }
 
 // directories are the usual ones, but for those that are given.
 func directories(given map[string]string) (map[string]string, error) {
 	dirs := maps.Clone(usual)
+	if isThere("/etc/redhat-release") {
+		dirs["daemon"] = "/usr/libexec/pacemaker" // where pcs looks on RHEL and Fedora
+	}
 	for name, dir := range given {
 		if usual[name] == "" || !filepath.IsAbs(dir) {
 			return nil, session.Fail(api.CodeUsage, "--dirs %s=%s: it takes an absolute path for each of %s", name, dir, strings.Join(slices.Sorted(maps.Keys(usual)), ", "))
@@ -68,10 +76,21 @@ func (f *file) mode() os.FileMode {
 func ofNode(dirs map[string]string, bin string, root *cobra.Command) ([]file, error) {
 	var list []file
 	for _, name := range programs {
-		list = append(list, file{path: filepath.Join(dirs["sbin"], name), program: filepath.Join(bin, name)})
+		at := filepath.Join(dirs["sbin"], name)
+		if slices.Contains(daemons, name) {
+			link := at
+			at = filepath.Join(dirs["libexec"], name)
+			if link != at {
+				list = append(list, file{path: link, link: at})
+			}
+		}
+		list = append(list, file{path: at, program: filepath.Join(bin, name)})
 	}
 	list = append(list, commands(filepath.Join(dirs["lib"], "sbin"), dirs["sbin"])...)
 	list = append(list, links(agents.Names(), filepath.Join(dirs["ocf"], "resource.d/holdfast"), filepath.Join(dirs["sbin"], "holdfast-agents"))...)
+	// The socket opens only on a cluster node. systemctl mask keeps it closed.
+	list = append(list, file{path: filepath.Join(dirs["unit"], "sockets.target.wants", controlSocket),
+		link: "../" + controlSocket})
 	texts, err := carried(dirs)
 	if err != nil {
 		return nil, err
@@ -79,6 +98,9 @@ func ofNode(dirs map[string]string, bin string, root *cobra.Command) ([]file, er
 	completion, err := completions(dirs["share"], root)
 	return slices.Concat(list, texts, completion), err
 }
+
+// controlSocket is the unit through which other nodes start and stop this one.
+const controlSocket = "holdfast-control.socket"
 
 // unitNames are the units that scripts, pcs and crmsh ask systemd about, start and stop. Both stand for the whole node: its heartbeat
 // must not be stopped while resources run.
@@ -121,7 +143,10 @@ func carried(dirs map[string]string) ([]file, error) {
 		switch path.Dir(name) {
 		case "systemd":
 			dir = dirs["unit"]
-			text = bytes.ReplaceAll(text, []byte("="+usual["sbin"]+"/"), []byte("="+dirs["sbin"]+"/"))
+			text = []byte(strings.NewReplacer(usual["sbin"]+"/", dirs["sbin"]+"/",
+				usual["libexec"]+"/", dirs["libexec"]+"/").Replace(string(text)))
+		case "firewalld":
+			dir = dirs["firewalld"]
 		case "man":
 			dir = filepath.Join(dirs["man"], "man"+strings.TrimPrefix(path.Ext(name), "."))
 		}

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -11,7 +10,7 @@ import (
 // Missing says what this machine lacks to be a node, and how to mend that; "" if it lacks nothing.
 func Missing(s *session.Session) string {
 	var list []string
-	if BySystemd(s) && !hasUnit() {
+	if BySystemd(s) && !isUnitInstalled("/", "holdfast.service") {
 		list = append(list, "the systemd units, without which the node does not start with the machine")
 	}
 	ocf := s.Getenv("OCF_ROOT")
@@ -30,13 +29,4 @@ func Missing(s *session.Session) string {
 // BySystemd reports whether systemd runs this machine.
 func BySystemd(s *session.Session) bool {
 	return s.Getenv("HOLDFAST_NO_SYSTEMD") == "" && isThere("/run/systemd/system")
-}
-
-func hasUnit() bool {
-	for _, dir := range []string{"/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"} {
-		if _, err := os.Lstat(filepath.Join(dir, "systemd/system/holdfast.service")); err == nil {
-			return true
-		}
-	}
-	return false
 }

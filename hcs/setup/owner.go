@@ -23,14 +23,14 @@ func ours(at string, f *file) bool {
 	if err != nil {
 		return false
 	}
-	if f.link != "" {
+	if f.link != "" && !info.Mode().IsRegular() {
 		to, err := os.Readlink(at)
 		return err == nil && (filepath.Base(to) == filepath.Base(f.link) || slices.Contains(programs, filepath.Base(to)))
 	}
 	if !info.Mode().IsRegular() {
 		return false
 	}
-	if f.program != "" {
+	if f.program != "" || f.link != "" { // earlier versions had the daemons where their links are now
 		built, err := buildinfo.ReadFile(at)
 		return err == nil && built.Main.Path == module
 	}
@@ -59,7 +59,9 @@ func packagesOf(root string, paths []string) map[string]string {
 			owners[path], owners[elsewhere(path)] = owner, owner
 		}
 	}
-	if _, err := exec.LookPath("rpm"); err == nil {
+	// Without a database, rpm would create one.
+	hasDatabase := isThere(filepath.Join(root, "var/lib/rpm")) || isThere(filepath.Join(root, "usr/lib/sysimage/rpm"))
+	if _, err := exec.LookPath("rpm"); err == nil && hasDatabase {
 		for _, path := range paths {
 			if out, err := exec.Command("rpm", "--root", root, "-qf", "--qf", `%{NAME}\n`, path).Output(); err == nil {
 				owners[path], _, _ = strings.Cut(string(out), "\n")

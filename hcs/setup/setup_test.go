@@ -1,6 +1,7 @@
 package setup_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"io/fs"
 	"os"
@@ -138,7 +139,9 @@ func TestSetup_MakesANode(t *testing.T) {
 		"/usr/lib/ocf/resource.d/holdfast/vip":           "/usr/sbin/holdfast-agents",
 		"/usr/lib/holdfast/sbin/crm_attribute":           "/usr/sbin/holdfast-tools",
 		"/usr/lib/holdfast/sbin/crm_diff":                "/usr/sbin/holdfast-offline",
-		"/lib/systemd/system/holdfast-crmd.service":      "\nExecStart=/usr/sbin/crmd\n",
+		"/lib/systemd/system/holdfast-crmd.service":      "\nExecStart=/usr/libexec/holdfast/crmd\n",
+		"/usr/sbin/fenced":                               "/usr/libexec/holdfast/fenced",
+		"/usr/lib/firewalld/services/holdfast.xml":       `port="5405"`,
 		"/lib/systemd/system/holdfast.service":           "\nWantedBy=multi-user.target\n",
 		"/usr/share/man/man8/hcs-node.8":                 "hcs node setup",
 		"/usr/share/man/man5/cluster.toml.5":             "[cluster]",
@@ -158,7 +161,7 @@ func TestSetup_MakesANode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if e.Name() != "internal" && !strings.HasPrefix(got["/usr/sbin/"+e.Name()], "-rwxr-xr-x ") {
+		if e.Name() != "internal" && !strings.HasPrefix(cmp.Or(got["/usr/libexec/holdfast/"+e.Name()], got["/usr/sbin/"+e.Name()]), "-rwxr-xr-x ") {
 			t.Errorf("the program %s is not installed", e.Name())
 		}
 	}
@@ -189,11 +192,11 @@ func TestSetup_UnitsNameTheProgramsWhereTheyAre(t *testing.T) {
 	makeInstall(t, "install-node", root, "PREFIX=/usr/local", "UNITDIR=/etc/systemd/system")
 	for path, text := range tree(t, filepath.Join(root, "etc/systemd/system")) {
 		for line := range strings.Lines(text) {
-			_, program, ok := strings.Cut(line, "Exec")
-			if _, program, _ = strings.Cut(program, "="); !ok || strings.HasPrefix(program, "/bin/true") {
+			key, program, _ := strings.Cut(line, "=")
+			if program = strings.TrimPrefix(program, "-"); !strings.HasPrefix(key, "Exec") {
 				continue
 			}
-			if _, err := os.Stat(filepath.Join(root, strings.Fields(program)[0])); err != nil || !strings.HasPrefix(program, "/usr/local/sbin/") {
+			if _, err := os.Stat(filepath.Join(root, strings.Fields(program)[0])); err != nil || !strings.HasPrefix(program, "/usr/local/") {
 				t.Errorf("%s: %s %v", path, line, err)
 			}
 		}
@@ -210,13 +213,14 @@ func TestSetup_ChangesOnlyWhatIsNotRight(t *testing.T) {
 		t.Errorf("the second time: exit code %d, %s%s", code, out, errs)
 	}
 	want := tree(t, root)
-	// An earlier version of Holdfast, and a file that got lost.
+	// An earlier version of Holdfast, which had the daemons in /usr/sbin, and a file that got lost.
 	unit, program, link := filepath.Join(root, "lib/systemd/system/holdfast.service"), filepath.Join(root, "usr/sbin/crmd"), filepath.Join(root, "usr/lib/ocf/resource.d/holdfast/vip")
 	old, err := os.ReadFile(filepath.Join(programs, "hcs"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, err := range []error{os.WriteFile(unit, []byte("[Unit]\nDescription=Holdfast\n"), 0o644), os.WriteFile(program, old, 0o755), os.Remove(link)} {
+	for _, err := range []error{os.WriteFile(unit, []byte("[Unit]\nDescription=Holdfast\n"), 0o644),
+		os.Remove(program), os.WriteFile(program, old, 0o755), os.Remove(link)} {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -49,11 +49,16 @@ func Listen(addr string, self Credentials, links *Links, log *slog.Logger, proto
 		return nil, fmt.Errorf("listen for peers: %w", err)
 	}
 	links.addListener(tcp.(*net.TCPListener))
+	return NewListener(tcp, self, links, log, protos...), nil
+}
+
+// NewListener is Listen for a TCP socket that is open already, such as one that systemd has passed.
+func NewListener(tcp net.Listener, self Credentials, links *Links, log *slog.Logger, protos ...string) *Listener {
 	l := &Listener{tcp: tcp, self: self, links: links, names: protos, log: log, protos: make(map[string]*protoListener)}
 	for _, p := range protos {
 		l.protos[p] = &protoListener{addr: tcp.Addr(), conns: make(chan net.Conn), closed: make(chan struct{})}
 	}
-	return l, nil
+	return l
 }
 
 // unacknowledged is for how long a node's kernel may leave data unacknowledged. Without it, a DC would send for a quarter of an hour to a

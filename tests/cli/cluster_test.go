@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/room"
@@ -144,7 +145,8 @@ func TestCluster_FromNothingToThreeNodesAndBack(t *testing.T) {
 	hcs(t, n1, "cluster", "stop", "--all", "--yes")
 	until(t, "everything has stopped", func() bool {
 		for _, n := range c.Nodes() {
-			if out := hcs(t, n, "cluster", "status"); strings.Contains(out, " runs") {
+			if r, err := n.Run(t.Context(), "hcs", "cluster", "status"); err != nil || r.Code != api.CodeNotConnected ||
+				strings.Contains(r.Stdout, " runs") {
 				return false
 			}
 		}

@@ -133,7 +133,10 @@ func installed() []machine.File {
 	for _, name := range cluster {
 		files = append(files, machine.File{Path: "/usr/sbin/" + name, From: filepath.Join(kit.bin, name)})
 	}
-	units, _ := filepath.Glob(root + "/conf/systemd/*.service") // the pattern is valid
+	for _, name := range []string{"corosyncd", "crmd", "fenced"} {
+		files = append(files, machine.File{Path: "/usr/libexec/holdfast/" + name, Link: "/usr/sbin/" + name})
+	}
+	units, _ := filepath.Glob(root + "/conf/systemd/*") // the pattern is valid
 	for _, path := range units {
 		files = append(files, machine.File{Path: "/usr/lib/systemd/system/" + filepath.Base(path), From: path})
 	}

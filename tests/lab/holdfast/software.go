@@ -19,23 +19,17 @@ func Main(work func() int) {
 	lab.Main(work, func() error { return room.Build(buildDir, "./cmd/...") })
 }
 
-// Software is Holdfast as `make install` lays it out.
+// Software is Holdfast under the paths that `make install` gives it.
 func Software() (*lab.Layer, error) {
 	layer := &lab.Layer{}
 	programs, err := built(buildDir)
 	for _, p := range programs {
 		layer.File("/usr/sbin/"+filepath.Base(p), p)
 	}
-	return layer, errors.Join(err, names(layer, "/usr/sbin/", "/usr/lib/pacemaker/"))
-}
-
-// Beside adds Holdfast to a layer as the package holdfast lays it out, which leaves the names of Pacemaker's commands alone.
-func Beside(layer *lab.Layer) error {
-	programs, err := built(buildDir)
-	for _, p := range programs {
-		layer.File("/usr/sbin/"+filepath.Base(p), p)
+	for _, daemon := range []string{"corosyncd", "crmd", "fenced"} {
+		layer.Link("/usr/libexec/holdfast/"+daemon, "/usr/sbin/"+daemon)
 	}
-	return errors.Join(err, names(layer, "/usr/lib/holdfast/sbin/", "/usr/lib/holdfast/daemons/"))
+	return layer, errors.Join(err, names(layer, "/usr/sbin/", "/usr/lib/pacemaker/"))
 }
 
 // built lists the programs in a directory below the repository's root.
