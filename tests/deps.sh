@@ -1,5 +1,5 @@
 #!/bin/sh
-# deps.sh [demo|test|lab|all|bench|adopt|vm] - install what a target of the Makefile needs and this machine lacks.
+# deps.sh [demo|test|lab|all|bench|vm|packages] - install what a target of the Makefile needs and this machine lacks.
 #
 #   demo   Go
 #   test   also PostgreSQL, without a database of its own, and the tools that the lab's nodes use
@@ -7,8 +7,8 @@
 #          unpacked in .tools/peer
 #   all    also the peers and tools that any test of `make test-all` runs: Pacemaker, pcs, crmsh, sbd, ipmi_sim, ...
 #   bench  the peers to measure; with BENCH=databases, Patroni, etcd and HAProxy
-#   adopt  Corosync's quorum device and sbd, unpacked in .tools/extra
 #   vm     qemu, what the virtual machines run, and Debian's kernel and a Debian with systemd in .tools/vm
+#   packages  the tools that write repository metadata, for the package FORMATS in the environment
 #
 # Only root can install packages, with apt-get. Their services are neither started nor enabled. For other users the
 # missing packages are listed, and the tests that need them are skipped.
@@ -41,6 +41,11 @@ if [ "$need_go" ]; then
 	have unzip || have python3 || packages="$packages unzip"
 fi
 
+if [ "$what" = packages ]; then
+	case ${FORMATS:-deb} in *deb*) need apt-ftparchive apt-utils ;; esac
+	case ${FORMATS:-rpm} in *rpm*) need createrepo_c createrepo-c ;; esac
+	what=demo
+fi
 if [ "$what" != demo ]; then
 	need ip iproute2
 	need ps procps
@@ -78,6 +83,10 @@ if [ "$what" = all ]; then
 	need ha_cluster_exporter prometheus-hacluster-exporter
 	need stress-ng stress-ng
 	need systemctl systemd
+	need /lib/systemd/system/dbus.service dbus
+	need apt-ftparchive apt-utils
+	need ansible-playbook ansible-core
+	need /usr/lib/python3/dist-packages/apt python3-apt
 	need man man-db
 	need groff groff-base
 	need bzip2 bzip2
@@ -206,20 +215,6 @@ if [ "$unpacked" ] && ! { have corosync && have pacemakerd && have crm_simulate;
 		;;
 	*) echo "Pacemaker 2.1.5 cannot be had here: tests that compare with it skip themselves" ;;
 	esac
-fi
-
-if [ "$what" = adopt ] && ! [ -e .tools/extra ] && have apt-get; then
-	# shellcheck disable=SC2046 # a list of names
-	[ "$(id -u)" != 0 ] || install $(libraries corosync-qdevice libnss3-tools sbd)
-	echo "fetching corosync-qdevice, libnss3-tools and sbd to .tools/extra"
-	rm -rf .tools/extra.new
-	mkdir -p .tools/extra.new
-	if (cd .tools/extra.new && apt-get download -qq corosync-qdevice libnss3-tools sbd 2>/dev/null && for p in *.deb; do dpkg -x "$p" . || exit 1; done); then
-		rm -rf .tools/extra.new/*.deb .tools/extra.new/etc .tools/extra.new/usr/share
-		mv .tools/extra.new .tools/extra
-	else
-		echo "that has failed: the test with a quorum device and sbd skips itself" >&2
-	fi
 fi
 
 if [ "$what" = vm ] && ! [ -e .tools/vm/kernel ]; then

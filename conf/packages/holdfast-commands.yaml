@@ -17,6 +17,9 @@ description: |
 contents:
   - {type: tree, src: "@STAGE@/", dst: /}
   - {src: LICENSE, dst: /usr/share/doc/holdfast-commands/copyright}
+scripts:
+  postinstall: conf/packages/commands-postinstall.sh
+  postremove: conf/packages/commands-postremove.sh
 # crmsh reads the schemas that these bring.
 overrides:
   deb:

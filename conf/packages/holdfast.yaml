@@ -18,16 +18,20 @@ description: |
 contents:
   - {type: tree, src: "@STAGE@/", dst: /}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright}
+  - {src: conf/firewalld/holdfast.xml, dst: /usr/lib/firewalld/services/holdfast.xml}
   - {type: dir, dst: /etc/holdfast, file_info: {mode: 0755}}
   - {type: dir, dst: /var/lib/holdfast, file_info: {mode: 0755}}
 scripts:
   postinstall: conf/packages/postinstall.sh
   preremove: conf/packages/preremove.sh
   postremove: conf/packages/postremove.sh
+# holdfast-commands conflicts with Pacemaker. If it were recommended, installing this package would remove Pacemaker.
 overrides:
   deb:
     depends: [iproute2, procps]
-    recommends: [holdfast-commands, resource-agents, fence-agents]
+    recommends: [resource-agents, fence-agents]
+    suggests: [holdfast-commands]
   rpm:
     depends: [iproute, procps-ng]
-    recommends: [holdfast-commands, resource-agents, fence-agents-all]
+    recommends: [resource-agents, fence-agents-all]
+    suggests: [holdfast-commands]

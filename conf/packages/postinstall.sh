@@ -13,5 +13,7 @@ configure-?* | [2-9]-*)
 	for unit in corosyncd fenced crmd qdevice; do
 		systemctl try-restart holdfast-$unit.service
 	done
+	# It starts only on a cluster node, and not if it is masked.
+	systemctl start holdfast-control.socket 2>/dev/null || true
 	;;
 esac

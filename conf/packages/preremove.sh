@@ -10,4 +10,5 @@ if systemctl is-active --quiet holdfast-corosyncd.service; then
 		exit 1
 	}
 fi
+systemctl stop holdfast-control.socket holdfast-control.service 2>/dev/null || true
 systemctl disable --now holdfast.service holdfast-sbd.service holdfast-qdevice.service 2>/dev/null || true
