@@ -63,6 +63,31 @@ func TestUnit_StopDoesNotWaitForTheClusterAtShutdown(t *testing.T) {
 	wantAnswer(t, "stop", c.Stop(ctx, "web"), answerOK)
 }
 
+func TestUnit_PacemakersDropInIsReplaced(t *testing.T) {
+	f, c := startFake(t, map[string]*fakeUnit{
+		"adopted.service": {active: "active"}, "unprobed.service": {active: "active"}, "manual.service": {active: "active"},
+	})
+	ctx := within(t, time.Minute)
+	for _, unit := range []string{"adopted.service", "unprobed.service"} {
+		path := c.pacemakerDropIn(unit)
+		if err := errors.Join(os.Mkdir(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 {
+		wantAnswer(t, "monitor", c.Monitor(ctx, "adopted"), answerOK)
+		wantAnswer(t, "monitor", c.Monitor(ctx, "manual"), answerOK)
+	}
+	if n := f.reloads.Load(); n != 1 {
+		t.Errorf("%d reloads for one new drop-in", n)
+	}
+	wantAnswer(t, "stop", c.Stop(ctx, "unprobed"), answerOK)
+	left, _ := filepath.Glob(filepath.Join(c.o.DropIns, "*", "*"))
+	if len(left) != 1 || left[0] != c.dropIn("adopted.service") {
+		t.Errorf("drop-ins: %q", left)
+	}
+}
+
 func TestUnit_Failures(t *testing.T) {
 	_, c := startFake(t, map[string]*fakeUnit{"bad.service": {active: "inactive", fails: true}, "stuck.service": {active: "activating"}})
 	ctx := within(t, 10*time.Second)
