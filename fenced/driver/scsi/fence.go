@@ -26,7 +26,10 @@ func (a *action) unfence(ctx context.Context, u *unit, key scsipr.Key) (warning 
 	}
 	// More registrations than paths are those of an earlier incarnation: an iSCSI initiator has other ports after a
 	// boot. They cannot be told apart from ours by their key, so that all of them go and ours are made again.
-	if n := after.Count(key); n > len(u.paths)+len(u.broken) && before.Count(key) > 0 {
+	// A node that has used another key since its boot is changing keys, and the new one may still be the old key of a
+	// live node: fence_scsi derives keys from positions in corosync.conf. That registration must stay.
+	changingKeys := a.own != 0 && a.own != key
+	if n := after.Count(key); n > len(u.paths)+len(u.broken) && before.Count(key) > 0 && !changingKeys {
 		if err := u.send(ctx, scsipr.Out{Action: scsipr.Preempt, Type: reservations[a.v.Str("reservation")], Own: key, Other: key}); err != nil {
 			return "", err
 		}
