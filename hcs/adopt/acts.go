@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -95,6 +96,13 @@ func (k *keeper) leave(ctx context.Context) error {
 	if k.part.Way == Back { // its guard lets a node live that has left in order
 		return errors.Join(k.from.leave(ctx), unguard(ctx, false))
 	}
+	if isPacemakerSyncedWithSBD() { // pacemakerd does not exit before sbd has seen its shutdown
+		if err := k.from.leave(ctx); err != nil {
+			return err
+		}
+		return unguard(ctx, true)
+	}
+	// Otherwise sbd would take a shutdown with running resources for a failure, and reset the node.
 	return errors.Join(unguard(ctx, true), k.from.leave(ctx))
 }
 
@@ -186,13 +194,8 @@ func (k *keeper) settle(ctx context.Context, now, before stack) error {
 		}
 	}
 	if before != nil {
-		if was.Enabled || enabled(ctx, before) { // never both
-			if err := systemctl(ctx, append([]string{"disable"}, before.units()...)...); err != nil {
-				return err
-			}
-			if err := systemctl(ctx, append([]string{"enable"}, now.units()...)...); err != nil {
-				return err
-			}
+		if err := transferStartAtBoot(ctx, before, now, was.Enabled || enabled(ctx, before)); err != nil {
+			return err
 		}
 		if err := before.forget(ctx); err != nil {
 			return err
@@ -201,7 +204,26 @@ func (k *keeper) settle(ctx context.Context, now, before stack) error {
 	return gone(k.folder.path(savedFile)) // the attributes may change from now on
 }
 
-// enabled reports whether a stack starts with the machine.
+// transferStartAtBoot disables every unit of the old stack before it enables the new one, so that a boot never starts
+// both. Corosync alone counts too: it would take the port of the heartbeats.
+func transferStartAtBoot(ctx context.Context, before, now stack, enable bool) error {
+	if slices.ContainsFunc(before.units(), func(unit string) bool { return isUnitEnabled(ctx, unit) }) {
+		if err := systemctl(ctx, append([]string{"disable"}, before.units()...)...); err != nil {
+			return err
+		}
+	}
+	if !enable {
+		return nil
+	}
+	return systemctl(ctx, append([]string{"enable"}, now.units()...)...)
+}
+
+// enabled reports whether a stack starts resources at boot. Its last unit decides, which pulls in the others.
 func enabled(ctx context.Context, x stack) bool {
-	return exec.CommandContext(ctx, "systemctl", "is-enabled", "--quiet", x.units()[0]).Run() == nil
+	units := x.units()
+	return isUnitEnabled(ctx, units[len(units)-1])
+}
+
+func isUnitEnabled(ctx context.Context, unit string) bool {
+	return exec.CommandContext(ctx, "systemctl", "is-enabled", "--quiet", unit).Run() == nil
 }

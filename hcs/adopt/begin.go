@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/upgrade"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/corosyncconf"
@@ -154,7 +155,7 @@ func giveBack(ctx context.Context, s *session.Session, r reach) error {
 	if err != nil {
 		return session.Fail(api.CodeConfig, "%v", err)
 	}
-	if err := sameNodes(ctx, s, file); err != nil {
+	if err := sameNodes(ctx, s, file, doc); err != nil {
 		return err
 	}
 	base := &Part{Began: s.Now(), Way: Back, Cluster: file.Cluster.Name, Addresses: addresses(file), Port: file.Cluster.FencedPort, Guarded: guarded(doc), Places: places(doc, s.Now()), Maintenance: cib.Option(cib.Section(doc, "crm_config"), "maintenance-mode")}
@@ -200,8 +201,8 @@ func memberName(ctx context.Context, s *session.Session) (string, error) {
 	return st.Node, err
 }
 
-// sameNodes makes sure that corosync.conf describes the present nodes.
-func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File) error {
+// sameNodes makes sure that corosync.conf describes the present nodes, and gives them their present SCSI keys.
+func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File, doc *cibxml.Element) error {
 	path := s.Dirs.CorosyncConf()
 	text := readFile(path)
 	if len(text) == 0 || corosyncconf.Ours(text) {
@@ -225,6 +226,10 @@ func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File) 
 	}
 	if len(was.Nodes) != len(file.Nodes) {
 		return session.Fail(api.CodeConfig, "%s has nodes that have been removed since; correct that file on every node first", path)
+	}
+	if found := survey.CheckSCSIKeys(doc, in.Options); len(found) > 0 {
+		return session.Fail(api.CodeUnsafe, "%s: %s. Nothing was changed; %s", found[0].Subject, found[0].Text,
+			found[0].Advice)
 	}
 	return nil
 }

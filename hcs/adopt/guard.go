@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
@@ -22,8 +25,8 @@ import (
 	"github.com/holdfast-ha/holdfast/sbd/sbdhost"
 )
 
-// Both stacks have sbd with the same settings, disks and watchdog, and only one of the two can have the watchdog. So the old one ends in order before its
-// stack does, and the new one starts with the other stack. A message that was written for this node in between counts.
+// Both stacks have sbd with the same settings, disks and watchdog, and only one of the two can have the watchdog. So the old one ends in order with its
+// resource manager, and the new one starts with the other stack. A message that was written for this node in between counts.
 const (
 	ourGuard = "holdfast-sbd.service"
 	guardPid = "/run/sbd.pid"
@@ -46,6 +49,33 @@ func guardable(ctx context.Context, s *session.Session, node string) error {
 	return nil
 }
 
+// isPacemakerSyncedWithSBD reports whether the running pacemakerd waits for sbd at its start and shutdown. That depends
+// on its environment, which the settings file may no longer match, and on a default that is set when it is built.
+func isPacemakerSyncedWithSBD() bool {
+	processes, _ := procfs.AllProcs() // without them there is no pacemakerd to wait for
+	for _, p := range processes {
+		if name, _ := p.Comm(); name != "pacemakerd" {
+			continue
+		}
+		environment, _ := p.Environ()
+		features, _ := exec.Command(fmt.Sprintf("/proc/%d/exe", p.PID), "--features").Output()
+		return isSyncConfigured(environment, string(features))
+	}
+	return false
+}
+
+// isSyncConfigured interprets the environment of pacemakerd and the output of "pacemakerd --features".
+func isSyncConfigured(environment []string, features string) bool {
+	for _, variable := range environment {
+		if text, found := strings.CutPrefix(variable, "SBD_SYNC_RESOURCE_STARTUP="); found {
+			if on, err := value.Bool(text); err == nil {
+				return on
+			}
+		}
+	}
+	return slices.Contains(strings.Fields(features), "default-sbd-sync")
+}
+
 // guardEnd bounds the orderly end of sbd.
 const guardEnd = 20 * time.Second
 
@@ -59,6 +89,11 @@ func unguard(ctx context.Context, mark bool) error {
 		if !session.Until(ctx, guardEnd, func() bool { return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }) {
 			return fmt.Errorf("sbd does not end (process %d)", pid)
 		}
+		// systemd removes the pid file when it has noticed the exit.
+		session.Until(ctx, guardEnd, func() bool {
+			state, _ := exec.CommandContext(ctx, "systemctl", "is-active", "sbd.service").Output()
+			return !slices.Contains([]string{"active", "deactivating"}, strings.TrimSpace(string(state)))
+		})
 	}
 	if !mark || err != nil {
 		return gone(guardPid)

@@ -114,6 +114,14 @@ func (p pacemaker) end(ctx context.Context) error {
 }
 
 func (p pacemaker) start(ctx context.Context) error {
+	switch returned, err := returnDropIns(runtimeUnits); {
+	case err != nil:
+		return err
+	case returned:
+		if err := systemctl(ctx, "daemon-reload"); err != nil {
+			return err
+		}
+	}
 	if err := systemctl(ctx, append([]string{"start"}, p.units()...)...); err != nil {
 		return err
 	}

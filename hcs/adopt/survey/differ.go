@@ -94,7 +94,8 @@ func (s *surveyor) byHand() {
 	s.do("software", "on every node install the package holdfast; it can stand beside Pacemaker. Keep resource-agents and fence-agents", "Holdfast has to be installed before the day")
 	if s.File != nil {
 		c := s.File.Cluster
-		s.do("firewall", "let the nodes reach each other there", "Holdfast uses %d UDP and TCP, %d TCP and %d TCP", c.Port, c.CRMPort, c.FencedPort)
+		s.do("firewall", "let the nodes reach each other there", "Holdfast uses %d UDP and TCP, %d TCP and %d TCP, and 5429 TCP to start a stopped node",
+			c.Port, c.CRMPort, c.FencedPort)
 	}
 	for _, r := range s.model.All {
 		if strings.HasPrefix(r.XML.Get("type"), "booth") && firstInstance(r) {

@@ -84,6 +84,7 @@ func Look(f Facts) *Report {
 	s.resources()
 	carried := len(s.out.Refused) == 0 // else its plans say nothing
 	s.options()
+	s.out.Refused = append(s.out.Refused, CheckSCSIKeys(f.CIB, f.Conf)...)
 	if f.Running {
 		s.present()
 	}
