@@ -12,7 +12,7 @@ SIMFUZZ  ?= 2000
 SEED     ?= 1
 RUNS     ?= 50
 
-.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt upgrade vm
+.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm
 
 lab: deps ## only the tests with real clusters
 	$(SUITE) lab -race ./tests/lab/... ./tests/demo ./tests/bench
@@ -77,9 +77,14 @@ peers: ## the drop-in commands beside Pacemaker's own, and under pcs and crmsh, 
 	HOLDFAST_PEERS=all $(SUITE) peers -race -timeout 30m ./tests/peers/... ./tests/clients
 
 adopt: RUNS = 20
-adopt: deps ## clusters of two and three nodes change from Pacemaker to Holdfast and back RUNS times under a client, and with a fault in each step
-	@tests/deps.sh adopt
+adopt: ## clusters of two and three nodes change from Pacemaker to Holdfast and back RUNS times under a client, and with a fault in each step
+	@tests/deps.sh all
 	HOLDFAST_ADOPT=1 HOLDFAST_RUNS=$(RUNS) $(SUITE) -v adopt -race -timeout 12h ./tests/adopt
+
+systemd: RUNS = 5
+systemd: ## hosts with the real systemd and the deb: Ansible, rolling upgrade from 0de2ac97, restarts and reboots under a client; a cluster of pcs with sbd is adopted and returned RUNS times, with reboots
+	@tests/deps.sh all
+	HOLDFAST_SYSTEMD=1 HOLDFAST_RUNS=$(RUNS) $(SUITE) -v systemd -race -p 1 -timeout 2h -run 'TestHosts_|ClusterOfPCS' ./tests/systemd ./tests/adopt
 
 upgrade: deps ## clusters of commits a84c57c and 0de2ac97 are upgraded, stopped and node by node, and work with both versions
 	HOLDFAST_UPGRADE=1 $(SUITE) -v upgrade -race -timeout 60m ./tests/upgrade

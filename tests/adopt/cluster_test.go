@@ -2,6 +2,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,55 +25,15 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab/pacemaker"
 )
 
-func TestMain(m *testing.M) { holdfast.Main(m.Run) }
+func TestMain(m *testing.M) { holdfast.MainWithPackages(m.Run) }
 
-// systemctl takes the place of systemd's command for the units of both stacks.
-const systemctl = `#!/bin/sh
-exec 2>>/var/log/systemctl
-set -x
-verb= units=
-for w; do
-	case $w in
-	-*) ;;
-	*) if [ "$verb" ]; then units="$units ${w%.service}"; else verb=$w; fi ;;
-	esac
-done
-runs() { pidof "$1" >/dev/null; }
-end() { ! runs "$1" || kill $(pidof "$1"); }
-guard() { # the last guard, sbd, of either stack
-	pid=$(cat /run/sbd.pid 2>/dev/null)
-	if [ $1 = stop ]; then [ -z "$pid" ] || kill $pid; while [ "$pid" ] && [ -e /proc/$pid ]; do sleep 0.1; done; return; fi
-	[ "$pid" ] && [ -e /proc/$pid ] && return
-	(set -a; . /etc/default/sbd; exec $2 $SBD_OPTS -p /run/sbd.pid watch) </dev/null >>/var/log/sbd 2>&1 || exit 1
-}
-ended() { while runs "$1"; do sleep 0.1; done; }
-for u in $units; do
-	case $verb-$u in
-	start-corosync)
-		runs corosync && continue
-		! [ -e /etc/lab-enabled/sbd ] || guard start /usr/sbin/sbd
-		setsid corosync -f </dev/null >/dev/null 2>&1 &
-		for i in $(seq 300); do corosync-cpgtool >/dev/null 2>&1 && continue 2; sleep 0.1; done
-		exit 1 ;;
-	start-corosync-qdevice) runs corosync-qdevice || setsid corosync-qdevice -f </dev/null >/dev/null 2>&1 & ;;
-	start-pacemaker) runs pacemakerd || setsid pacemakerd -f </dev/null >/dev/null 2>&1 & ;;
-	stop-pacemaker) end pacemakerd; ended pacemakerd ;;
-	stop-corosync) end corosync; ended corosync; ! [ -e /etc/lab-enabled/sbd ] || guard stop ;;
-	stop-corosync-qdevice) end corosync-qdevice; ended corosync-qdevice ;;
-	start-holdfast) hcs cluster start ;;
-	enable-holdfast-sbd) : >/etc/lab-enabled/$u; guard start /usr/lib/holdfast/sbin/sbd ;; # systemd starts it with the daemons
-	enable-*) : >/etc/lab-enabled/$u ;;
-	disable-*) rm -f /etc/lab-enabled/$u ;;
-	is-enabled-*) [ -e /etc/lab-enabled/$u ] || exit 1 ;;
-	*) exit 1 ;;
-	esac
-done
+// prepareHost installs Holdfast beside Pacemaker, and gives Pacemaker the files that the lab has written for it.
+const prepareHost = holdfast.InstallScript + `chown -R hacluster:haclient /var/lib/pacemaker
+export SYSTEMCTL_SKIP_SYSV=1
 `
 
-// boot starts what is enabled, as systemd does.
-const boot = `if ! [ -e /etc/lab-enabled ]; then mkdir /etc/lab-enabled; touch /etc/lab-enabled/corosync /etc/lab-enabled/pacemaker; fi
-: >/run/lab-halted
-for u in corosync corosync-qdevice pacemaker holdfast; do ! [ -e /etc/lab-enabled/$u ] || systemctl start $u; done`
+// startPacemaker is how the stack first starts unless a test has another way.
+const startPacemaker = "systemctl enable --now corosync pacemaker"
 
 // cib has a service behind an address, a file system, a promotable resource, a clone and a fence device. NODES and ADDRESS are filled in.
 const cib = `<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration>
@@ -127,7 +88,9 @@ type cluster struct {
 
 // extra is what a cluster has besides.
 type extra struct {
-	before string           // runs on each node before its stack starts
+	before string           // runs on each node at its first boot
+	start  string           // follows it, in place of startPacemaker
+	setUp  func(x *cluster) // runs when the nodes have booted
 	layer  func(*lab.Layer) // more software
 	conf   func(x *cluster) // changes the nodes' files before they are switched on
 	ready  func(x *cluster) // runs when Pacemaker has a DC, before anything is waited for
@@ -142,23 +105,29 @@ func start(t *testing.T, nodes int, with ...extra) *cluster {
 	if len(with) > 0 {
 		more = with[0]
 	}
+	if why := holdfast.PackagesMissing(); why != "" {
+		t.Skip(why)
+	}
+	if _, err := os.Stat("/lib/systemd/system/pacemaker.service"); err != nil {
+		t.Skip("Pacemaker is not installed")
+	}
 	x := &cluster{T: t}
 	var names []string
 	for i := range nodes {
 		names = append(names, fmt.Sprintf("n%d", i+1))
 	}
-	x.Cluster = pacemaker.Start(t, pacemaker.Options{Options: lab.Options{Nodes: nodes}, Token: 3000, Before: more.before + boot, CIB: firstCIB(strings.Join(names, " ")),
+	x.Cluster = pacemaker.Start(t, pacemaker.Options{Options: lab.Options{Nodes: nodes, Systemd: true}, Token: 3000,
 		Beside: func(l *lab.Layer) error {
-			l.Text("/usr/local/sbin/systemctl", systemctl, 0o755).Link("/usr/local/sbin/ssh", "/usr/sbin/fence_lab").Text("/srv/data/.keep", "", 0o644)
+			l.Link("/usr/local/sbin/ssh", "/usr/sbin/fence_lab").Text("/srv/data/.keep", "", 0o644)
 			note(l, "IPaddr2", "Filesystem", "anything", "pgsql")
 			if more.layer != nil {
 				more.layer(l)
 			}
-			return holdfast.Beside(l)
+			return holdfast.AddRepository(l)
 		}})
 	t.Cleanup(func() {
 		for _, n := range x.Nodes() {
-			for _, path := range []string{"/var/lib/holdfast/adopt/log", "/var/lib/holdfast/node.log", "/var/log/systemctl", "/var/log/sbd", noted} {
+			for _, path := range []string{"/var/lib/holdfast/adopt/log", noted} {
 				if log, err := n.ReadFile(path); t.Failed() && err == nil {
 					t.Logf("%s of %s:\n%s", path, n.Name, log)
 				}
@@ -182,6 +151,10 @@ func start(t *testing.T, nodes int, with ...extra) *cluster {
 	}
 	if more.conf != nil {
 		more.conf(x)
+	}
+	x.must(holdfast.BootHosts(t.Context(), x.Cluster.Cluster, prepareHost+more.before+cmp.Or(more.start, startPacemaker)))
+	if more.setUp != nil {
+		more.setUp(x)
 	}
 	x.must(x.PowerOnAll(t.Context()))
 	if more.ready != nil {
@@ -350,11 +323,14 @@ func (c *client) write(ctx context.Context) error {
 func (c *client) run(ctx context.Context, do ...func(context.Context) error) {
 	for turn := 0; ctx.Err() == nil && len(do) > 0; turn++ {
 		began := time.Now()
+		c.mu.Lock()
+		ignored := c.paused
+		c.mu.Unlock()
 		err := do[turn%len(do)](ctx)
 		c.mu.Lock()
 		c.asked++
 		c.worst = max(c.worst, time.Since(began))
-		if err != nil && ctx.Err() == nil && !c.paused {
+		if err != nil && ctx.Err() == nil && !c.paused && !ignored {
 			c.failed = append(c.failed, began.Format("15:04:05.000 ")+err.Error())
 		}
 		c.mu.Unlock()
@@ -367,6 +343,16 @@ func (c *client) pause() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.paused = true
+}
+
+// resume counts failures again, once the client has seen the file that the service has after a move.
+func (c *client) resume(x *cluster) {
+	x.Helper()
+	asked := c.count()
+	x.until("the client has written again", func(context.Context) (bool, error) { return c.count() > asked+2, nil })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.paused = false
 }
 
 func (c *client) count() int {

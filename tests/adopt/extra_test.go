@@ -13,12 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/blockdev"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
-	"github.com/holdfast-ha/holdfast/tests/lab/room"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
-
-// extraPrograms are corosync-qdevice, the tools of NSS and sbd, unpacked by `tests/deps.sh adopt`.
-const extraPrograms = ".tools/extra"
 
 // guardSettings are the same for both stacks. A node of the lab has no watchdog and no realtime priority.
 const guardSettings = "SBD_DEVICE=/dev/sbd-disk\nSBD_WATCHDOG_DEV=/dev/null\nSBD_OPTS=-R\n"
@@ -49,13 +45,10 @@ func TestThereAndBack_WithSbdAQuorumDeviceAndATicket(t *testing.T) {
 	if !everything {
 		t.Skip("part of make adopt")
 	}
-	root, err := room.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
-	programs := filepath.Join(root, extraPrograms)
-	if _, err := os.Stat(filepath.Join(programs, "usr/sbin/corosync-qdevice")); err != nil {
-		t.Skipf("%v; tests/deps.sh adopt fetches it", err)
+	for _, program := range []string{"/usr/sbin/corosync-qdevice", "/usr/sbin/sbd"} {
+		if _, err := os.Stat(program); err != nil {
+			t.Skip(err)
+		}
 	}
 	disk := blockdev.New(t, 1<<20, 0)
 	var stat unix.Stat_t
@@ -66,9 +59,9 @@ func TestThereAndBack_WithSbdAQuorumDeviceAndATicket(t *testing.T) {
 		before: fmt.Sprintf(`mknod /dev/sbd-disk b %d %d
 [ $(hostname) != n1 ] || [ -e /root/disk ] || { /usr/sbin/sbd -d /dev/sbd-disk -2 0 create; touch /root/disk; }
 until /usr/sbin/sbd -d /dev/sbd-disk dump; do sleep 0.1; done
-if ! [ -e /etc/lab-enabled ]; then mkdir /etc/lab-enabled; touch /etc/lab-enabled/corosync /etc/lab-enabled/pacemaker /etc/lab-enabled/corosync-qdevice /etc/lab-enabled/sbd; fi
+systemctl enable sbd corosync-qdevice
 `, unix.Major(stat.Rdev), unix.Minor(stat.Rdev)),
-		layer: func(l *lab.Layer) { l.Tree(programs).Text("/etc/default/sbd", guardSettings, 0o644) },
+		layer: func(l *lab.Layer) { l.Text("/etc/default/sbd", guardSettings, 0o644) },
 		cib: func(text string) string {
 			return strings.Replace(text, "<constraints/>", `<constraints><rsc_ticket id="site-paris" rsc="web" ticket="paris" loss-policy="stop"/></constraints>`, 1)
 		},

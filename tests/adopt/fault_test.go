@@ -29,7 +29,7 @@ type way struct {
 }
 
 var (
-	there = way{"there", []string{"hcs", "--yes", "cluster", "adopt"}, "/usr/sbin/crmd"}
+	there = way{"there", []string{"hcs", "--yes", "cluster", "adopt"}, "/usr/libexec/holdfast/crmd"}
 	back  = way{"back", []string{"hcs", "--yes", "cluster", "return"}, "/usr/sbin/pacemakerd"}
 )
 
@@ -58,10 +58,10 @@ const fullDisk = "its disk is full"
 // spoil keeps the new stack from starting on a node; mend ends that, and the other faults that are not a loss.
 func (x *cluster) spoil(node string) {
 	x.Helper()
-	x.exec(node, "sh", "-c", `mkdir -p /root/kept; mv "$0" /root/kept/; printf '#!/bin/sh\nexit 1\n' >/root/broken; chmod 755 /root/broken; mv /root/broken "$0"`, x.way.daemon)
+	x.exec(node, "sh", "-c", `mkdir -p /root/kept; ln -s "$0" /root/kept/; mv "$0" "$0.kept"; printf '#!/bin/sh\nexit 1\n' >/root/broken; chmod 755 /root/broken; mv /root/broken "$0"`, x.way.daemon)
 }
 
-const mend = "rm -f /var/lib/holdfast/full; for f in /root/kept/*; do ! [ -e $f ] || mv $f /usr/sbin/; done"
+const mend = "rm -f /var/lib/holdfast/full; for f in $(readlink /root/kept/*); do mv $f.kept $f; done; rm -rf /root/kept"
 
 // Whatever happens to whichever node in whichever stage: one stack is in charge afterwards and never both, a lost node is fenced, and the same command
 // completes the change. Package course has the same in virtual time, with every node and at every moment.

@@ -27,6 +27,9 @@ type Options struct {
 	Links int // number of networks between them, 1..8; 0 means 1
 	// Command is the node's stack, which process 1 of the node starts. Without one, nothing runs on the node.
 	Command []string
+	// Systemd makes the machine's real systemd process 1 of each node, in place of Command. No unit is enabled at the
+	// first boot, which also empties /etc/systemd/system.
+	Systemd bool
 	Env     []string // more environment of Command and of what Exec runs, NAME=VALUE
 	// Software is a directory tree that is laid over the machine's /usr, /etc, /var and so on in each node. Use Layer to
 	// make it. The fence agent and the journal agent are added to it.

@@ -48,6 +48,11 @@ func Start(t testing.TB, o Options) *Cluster {
 	if why := room.Missing(); why != "" {
 		t.Skipf("no lab on this machine: %s", why)
 	}
+	if o.Systemd {
+		if why := SystemdMissing(); why != "" {
+			t.Skip(why)
+		}
+	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
 	}
@@ -71,6 +76,7 @@ func Start(t testing.TB, o Options) *Cluster {
 func (c *Cluster) Describe(w io.Writer) {
 	for _, n := range c.nodes {
 		fmt.Fprintf(w, "---- console of %s (powered: %v)\n%s\n", n.Name, n.Powered(), tail(n.console(), 8<<10))
+		fmt.Fprint(w, n.readJournal())
 	}
 	for _, e := range c.Power.Events() {
 		fmt.Fprintf(w, "power: %s %s %s %s -> %s\n", e.Asked.Format("15:04:05.000"), e.Verb, e.Target, e.By, e.Answer)

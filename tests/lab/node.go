@@ -85,6 +85,13 @@ func (c *Cluster) newNode(id int, o Options) (*Node, error) {
 		Binds:   []room.Bind{{From: state, To: stateDir}},
 		Command: o.Command, Env: environment(n.Name, o.Env),
 	}
+	if o.Systemd {
+		parent, err := room.Cgroup()
+		if err != nil {
+			return nil, err
+		}
+		n.machine.Cgroup = filepath.Join(parent, fmt.Sprintf("c%d-%s", c.index, n.Name))
+	}
 	if o.Volume != nil {
 		if err := n.attach(*o.Volume); err != nil {
 			return nil, err
@@ -177,6 +184,11 @@ func (n *Node) PowerOn(ctx context.Context) error {
 }
 
 func (n *Node) boot(ctx context.Context) (*life, error) {
+	if dir := n.machine.Cgroup; dir != "" {
+		if err := errors.Join(room.RemoveCgroup(dir), os.Mkdir(dir, 0o755)); err != nil {
+			return nil, err
+		}
+	}
 	ordersR, ordersW, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -296,5 +308,8 @@ func (n *Node) remove() error {
 		errs = append(errs, unix.Unmount(at, unix.MNT_DETACH))
 	}
 	n.mounted = nil
+	if n.machine.Cgroup != "" {
+		errs = append(errs, room.RemoveCgroup(n.machine.Cgroup))
+	}
 	return errors.Join(errs...)
 }

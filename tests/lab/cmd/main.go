@@ -1,15 +1,18 @@
 // Command lab is the lab for people: it runs a Holdfast cluster in namespaces of this machine and does to it
 // what it is told, a command a line.
 //
-//	go run ./tests/lab/cmd [-bare | -pacemaker] [-links N] NODES
+//	go run ./tests/lab/cmd [-bare | -systemd | -pacemaker] [-links N] NODES
 //
-// With -bare there are only machines with Holdfast installed, on which a person makes the cluster; with -pacemaker
-// it is a cluster of real Corosync and Pacemaker. A line such as `n1# hcs status` runs a command on a node. Everything ends with the program. `help` lists the commands.
+// With -bare there are only machines with Holdfast installed, on which a person makes the cluster; with -systemd
+// they run the real systemd and have the deb; with -pacemaker it is a cluster of real Corosync and Pacemaker.
+// A line such as `n1# hcs status` runs a command on a node. Everything ends with the program. `help` lists the commands.
 package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -28,6 +31,7 @@ func main() {
 	links := flag.Int("links", 1, "networks between the nodes")
 	bare := flag.Bool("bare", false, "machines without a cluster")
 	peer := flag.Bool("pacemaker", false, "a cluster of Corosync and Pacemaker, to compare with")
+	systemd := flag.Bool("systemd", false, "machines with systemd and the deb, without a cluster")
 	nodes := 3
 	flag.Parse()
 	if flag.NArg() > 0 {
@@ -36,11 +40,13 @@ func main() {
 			os.Exit(64)
 		}
 	}
-	holdfast.Main(func() int {
+	work := func() int {
 		k := kind{formed, "are members of one cluster"}
 		switch {
 		case *bare:
 			k = kind{machines, "are machines with Holdfast installed, and no cluster yet"}
+		case *systemd:
+			k = kind{bootHosts, "are machines with systemd and the package holdfast, and no cluster yet"}
 		case *peer:
 			k = kind{peers, "are members of one Pacemaker cluster"}
 		}
@@ -49,7 +55,11 @@ func main() {
 			return 1
 		}
 		return 0
-	})
+	}
+	if *systemd {
+		holdfast.MainWithPackages(work)
+	}
+	holdfast.Main(work)
 }
 
 // kind is what the machines are made into, and how that is described.
@@ -123,6 +133,22 @@ func machines(ctx context.Context, o lab.Options) (*lab.Cluster, error) {
 		return nil, err
 	}
 	return c, c.PowerOnAll(ctx)
+}
+
+// bootHosts makes machines that run systemd, and installs the deb on them.
+func bootHosts(ctx context.Context, o lab.Options) (*lab.Cluster, error) {
+	if why := cmp.Or(lab.SystemdMissing(), holdfast.PackagesMissing()); why != "" {
+		return nil, errors.New(why)
+	}
+	o.Systemd, o.Software = true, (&lab.Layer{}).Link("/usr/local/sbin/ssh", "/usr/sbin/fence_lab")
+	if err := holdfast.AddRepository(o.Software); err != nil {
+		return nil, err
+	}
+	c, err := lab.New(o)
+	if err != nil {
+		return nil, err
+	}
+	return c, holdfast.BootHosts(ctx, c, holdfast.InstallScript)
 }
 
 // peers makes a cluster of Corosync and Pacemaker, with which Holdfast is compared.

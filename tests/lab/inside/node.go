@@ -51,13 +51,23 @@ func bootNode(orders *bufio.Reader, ready *os.File) error {
 		return err
 	}
 	defer console.Close()
+	if n.Cgroup != "" {
+		if err := enterCgroup(n.Cgroup); err != nil {
+			return err
+		}
+	}
 	if err := buildRoot(n); err != nil {
 		return fmt.Errorf("build the root of %s: %w", n.Name, err)
 	}
 	if err := os.WriteFile("/run/lab-boot", fmt.Appendln(nil, n.Boot), 0o644); err != nil {
 		return err
 	}
-	if err := watchSysrq(); err != nil {
+	if n.Cgroup != "" {
+		err = prepareSystemd(n)
+	} else {
+		err = watchSysrq()
+	}
+	if err != nil {
 		return err
 	}
 	if err := loopbackUp(); err != nil {
@@ -75,6 +85,10 @@ func bootNode(orders *bufio.Reader, ready *os.File) error {
 		if err := unix.Dup2(int(f.Fd()), fd); err != nil {
 			return err
 		}
+	}
+	if n.Cgroup != "" {
+		fmt.Fprintln(ready, "ok")
+		return execSystemd(n)
 	}
 	if len(n.Command) > 0 {
 		if _, err := start(n.Command[0], n.Command[1:], n.Env); err != nil {

@@ -9,12 +9,18 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/holdfast-ha/holdfast/tests/lab/journal"
 )
 
-// shellMain takes the place of ssh: "-- USER@NODE COMMAND..." runs a command on another node, with this standard input.
+// shellMain takes the place of ssh: "[OPTION]... [USER@]NODE COMMAND..." runs a command on another node, with this
+// standard input.
 func shellMain(args []string) int {
 	for len(args) > 0 && strings.HasPrefix(args[0], "-") {
+		if args[0] == "-o" && len(args) > 1 {
+			args = args[1:]
+		}
 		args = args[1:]
 	}
 	if len(args) < 2 {
@@ -32,9 +38,12 @@ func shellMain(args []string) int {
 }
 
 func remote(node, command string) (answer journal.ShellAnswer, err error) {
-	in, err := io.ReadAll(os.Stdin)
-	if err != nil {
-		return answer, err
+	var in []byte
+	// Ansible gives ssh a terminal that never ends when it has nothing to send.
+	if _, notTerminal := unix.IoctlGetTermios(0, unix.TCGETS); notTerminal != nil {
+		if in, err = io.ReadAll(os.Stdin); err != nil {
+			return answer, err
+		}
 	}
 	conn, err := net.Dial("unix", filepath.Join(shared, "shell.sock"))
 	if err != nil {

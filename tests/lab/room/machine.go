@@ -16,7 +16,12 @@ type Machine struct {
 	// Command starts the node's stack. Without it, the node has only its process 1.
 	Command []string
 	Env     []string
+	// Cgroup is the directory of the node's cgroup. If it is set, process 1 becomes systemd and Command is unused.
+	Cgroup string
 }
+
+// Systemd is the path of the real systemd.
+const Systemd = "/lib/systemd/systemd"
 
 // Bind makes a directory of the room visible in the node.
 type Bind struct{ From, To string }

@@ -19,8 +19,8 @@ var scratch struct {
 	lock *os.File
 }
 
-// Scratch returns a directory on a real disk, for measurements that have to include the real time for writing. It is the
-// only thing that the kernel does not remove. The process outside removes it when the room has ended. If that process was
+// Scratch returns a directory on a real disk, for measurements that have to include the real time for writing. The
+// kernel does not remove it. The process outside removes it when the room has ended. If that process was
 // killed, the next one does it.
 func Scratch() (string, error) {
 	scratch.Lock()
@@ -56,8 +56,9 @@ func lockDir(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// sweep removes scratch directories whose process has ended.
+// sweep removes scratch directories and cgroups whose process has ended.
 func sweep() {
+	sweepCgroups()
 	dirs, err := filepath.Glob(scratchPattern)
 	if err != nil {
 		return
