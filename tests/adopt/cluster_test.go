@@ -352,7 +352,7 @@ func (c *client) resume(x *cluster) {
 	x.until("the client has written again", func(context.Context) (bool, error) { return c.count() > asked+2, nil })
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.paused = false
+	c.paused, c.worst = false, 0
 }
 
 func (c *client) count() int {

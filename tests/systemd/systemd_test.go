@@ -236,7 +236,10 @@ func checkAliases(x *cluster) {
 		x.sh(node, `hcs cluster disable; SYSTEMCTL_SKIP_SYSV=1 systemctl enable pacemaker sbd
 DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends holdfast-commands
 ! test -e /lib/systemd/system/sbd.service`)
+		x.wantUnits(node, "active")
 		x.want(node, "systemctl is-enabled holdfast", 0, "enabled")
+		x.want(node, "systemctl disable corosync pacemaker && systemctl is-enabled holdfast", 1, "disabled")
+		x.want(node, "systemctl enable corosync pacemaker && systemctl is-enabled holdfast", 0, "enabled")
 		x.checkUnitName(node, "pacemaker")
 		x.sh(node, "systemctl restart corosync pacemaker")
 		x.wantUnits(node, "active")
