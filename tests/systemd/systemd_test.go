@@ -31,6 +31,11 @@ func TestHosts_PackagesUnitsAndRemoteControl(t *testing.T) {
 	x.step("aliases after sbd's removal", checkAliases)
 	x.step("stop and start all", checkStopAndStartAll)
 	x.step("failures show in holdfast.service", checkFailures)
+	x.step("removal from a running node", func(x *cluster) {
+		x.wantUnits("n1", "active")
+		x.sh("n1", "dpkg --purge holdfast")
+		x.want("n1", "pidof corosyncd crmd fenced || ss -Hltn | grep 5429", 1, "")
+	})
 }
 
 // The life of a cluster that was installed with the baseline's package, while a client keeps requesting.
@@ -38,9 +43,11 @@ func TestHosts_RollingUpgradeRestartAndReboots(t *testing.T) {
 	if !isLongRun {
 		t.Skip("part of make systemd")
 	}
+	const installBoth = "dpkg --install " + holdfast.Repository + "/*.deb"
 	x := bootHosts(t)
 	x.step("Ansible forms the cluster", func(x *cluster) {
-		x.formWithAnsible("-e holdfast_repository=file:/srv/baseline")
+		x.formWithAnsible("-e holdfast_repository=file:/srv/baseline",
+			`-e '{"holdfast_packages": ["holdfast", "holdfast-commands"]}'`)
 	})
 	x.startClient()
 	x.step("a partial run forms no second cluster", func(x *cluster) {
@@ -50,13 +57,14 @@ func TestHosts_RollingUpgradeRestartAndReboots(t *testing.T) {
 		x.sh("n3", "mv /root/cluster.toml /etc/holdfast/")
 	})
 	x.step("upgrade of a running node", func(x *cluster) {
-		x.underLoad(0, func() { x.sh("n3", holdfast.InstallScript) })
+		x.underLoad(0, func() { x.sh("n3", installBoth) })
 		x.want("n3", "systemctl is-active holdfast-control.socket", 0, "")
 	})
 	x.step("rolling upgrade", func(x *cluster) {
 		x.underLoad(3, func() { x.play("upgrade.yml") })
 		for _, node := range x.Names() {
 			x.want(node, "readlink /proc/$(pidof crmd)/exe", 0, "/usr/libexec/holdfast/crmd\n")
+			x.want(node, "dpkg --status holdfast-commands", 0, "Status: install ok installed")
 		}
 		if x.play("upgrade.yml") || x.play("site.yml") {
 			x.Error("a run after the upgrade has changed something")
@@ -70,7 +78,7 @@ func TestHosts_RollingUpgradeRestartAndReboots(t *testing.T) {
 	x.step("reinstallation on running nodes", func(x *cluster) {
 		x.underLoad(0, func() {
 			for _, node := range x.Names() {
-				x.sh(node, holdfast.InstallScript)
+				x.sh(node, installBoth)
 				x.waitHealthy()
 			}
 		})
@@ -79,11 +87,6 @@ func TestHosts_RollingUpgradeRestartAndReboots(t *testing.T) {
 		x.step("reboot of "+node, func(x *cluster) { x.underLoad(1, func() { x.reboot(node) }) })
 	}
 	x.step("stop and start all", checkStopAndStartAll)
-	x.step("removal", func(x *cluster) {
-		x.sh("n3", "dpkg --purge holdfast")
-		x.want("n3", "pidof corosyncd crmd fenced || ss -Hltn | grep 5429", 1, "")
-		x.waitForAnswer()
-	})
 }
 
 func (x *cluster) formWithAnsible(options ...string) {

@@ -3,9 +3,16 @@
   vars:
     holdfast_upgrading: true
 
+# It needs the same version as holdfast, so the package manager would remove it if it were left out.
+- name: Check whether holdfast-commands is installed
+  ansible.builtin.stat:
+    path: /usr/lib/systemd/system/pacemaker.service
+    get_checksum: false
+  register: holdfast_commands
+
 - name: Check whether there is another version to install
   ansible.builtin.package: &holdfast_upgrade
-    name: "{{ holdfast_package_specs }}"
+    name: "{{ holdfast_package_specs | union(['holdfast-commands' ~ holdfast_version_suffix] if holdfast_commands.stat.lnk_target | default('') == 'holdfast.service' else []) }}"
     state: "{{ 'present' if holdfast_version else 'latest' }}"
   check_mode: true
   register: holdfast_pending
