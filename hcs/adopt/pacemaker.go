@@ -174,8 +174,12 @@ func toPacemaker(path string) error {
 	return errors.Join(err1, err2, os.Chown(path, uid, gid))
 }
 
-// forget does nothing: Pacemaker's files stay for the way back.
-func (pacemaker) forget(context.Context) error { return nil }
+// forget keeps Pacemaker's files for the way back. It clears the failed state in which its own ExecStop= leaves
+// sbd.service after sbd has exited, so that systemd does not report a degraded host.
+func (pacemaker) forget(ctx context.Context) error {
+	_ = systemctl(ctx, "reset-failed", "sbd.service", "corosync-qdevice.service") // they may not be installed
+	return nil
+}
 
 func (p pacemaker) fence(ctx context.Context, node string) error {
 	_, err := ask(ctx, p.s, "", "stonith_admin", "--reboot", node)

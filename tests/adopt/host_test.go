@@ -92,6 +92,10 @@ func (x *cluster) checkHosts(w way) {
 		if got != enabled+"\n" {
 			x.Errorf("holdfast, pacemaker and corosync on %s are %s", n, got)
 		}
+		failed := x.exec(n, "systemctl", "list-units", "--failed", "--no-legend", "holdfast*", "sbd*")
+		if failed != "" {
+			x.Errorf("failed units on %s: %s", n, failed)
+		}
 	}
 	loaded := x.exec(x.appNode(), "systemctl", "show", "--property=DropInPaths", "--value", "app")
 	if loaded != "/run/systemd/system/app.service.d/"+dropIn+"\n" {
