@@ -49,7 +49,8 @@ func TestStartupFencing_NamesTheUnseenNodesAndTheirDeadline(t *testing.T) {
 		`name="startup-fencing" value="false"`: "",
 		`name="stonith-enabled" value="no"`:    "",
 	} {
-		doc, err := cibxml.Parse(`<cib><configuration><crm_config><cluster_property_set id="s"><nvpair id="p" ` + property +
+		doc, err := cibxml.Parse(`<cib><configuration><crm_config><cluster_property_set id="s">` +
+			`<nvpair id="p" ` + property +
 			`/></cluster_property_set></crm_config></configuration><status><node_state id="2"/></status></cib>`)
 		if err != nil {
 			t.Fatal(err)

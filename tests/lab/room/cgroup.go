@@ -55,7 +55,7 @@ var Cgroup = sync.OnceValues(func() (string, error) {
 		if cgroupLock, err = lockDir(dir); err != nil {
 			continue
 		}
-		if err = os.Chmod(dir, 0o755); err == nil {
+		if err = os.Chmod(cgroupLock.Name(), 0o755); err == nil {
 			return dir, nil
 		}
 	}
