@@ -15,7 +15,6 @@ const (
 	file    = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply brings a changed one into effect on every node."
 	byHand  = "An agent is run by hand with: crm_resource --force-start, --force-stop, --force-promote, --force-demote or --force-check -r RESOURCE."
 	remote  = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
-	boot    = "systemd decides what starts with the machine: systemctl enable holdfast, or disable, on each node."
 	arbiter = "The server is a service of systemd on its machine, holdfast-qdevice: systemctl start, stop, enable or disable it."
 	noPcsd  = "hcs needs no daemon of its own: the nodes of a cluster know each other."
 	bundles = "A bundle is written in XML: hcs cib create --section resources, or [[xml]] in the cluster file."
@@ -29,8 +28,6 @@ const (
 var Table = []Word{
 	{"cluster setup", "", "hcs cluster init NAME NODE=ADDRESS... makes a cluster on its first node; the others come in with hcs cluster join."},
 	{"cluster auth", "", joining},
-	{"cluster enable", "", boot},
-	{"cluster disable", "", boot},
 	{"cluster sync", "", "There is nothing to do: the nodes copy the cluster file to each other."},
 	{"cluster kill", "", "hcs cluster stop stops this node in order. systemctl kill -s KILL 'holdfast-*' kills the daemons, and the node is fenced."},
 	{"cluster config", "", file},
@@ -128,7 +125,6 @@ var Table = []Word{
 
 // options are those of pcs that have another place, by the command that they are given to.
 var options = map[string]string{
-	"hcs cluster start --all":             "this starts the node that it is run on; run it on every node, or let systemd do it: systemctl enable holdfast",
 	"hcs cluster start --wait":            "it waits for the daemons anyway; --limit says how long",
 	"hcs cluster destroy --all":           "this cleans the machine that it is run on; run it on every node",
 	"hcs stonith config --output-format":  format,
