@@ -12,7 +12,7 @@ SIMFUZZ  ?= 2000
 SEED     ?= 1
 RUNS     ?= 50
 
-.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm
+.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm pictures
 
 lab: deps ## only the tests with real clusters
 	$(SUITE) lab -race ./tests/lab/... ./tests/demo ./tests/bench
@@ -28,6 +28,13 @@ simfuzz: ## the scheduler beside an installed crm_simulate on SIMFUZZ random clu
 bench: ## figures as JSON lines, beside real Pacemaker where it is there; BENCH=name for one; BENCH=databases compares replicated databases, with RUNS=5 failures of each
 	@tests/deps.sh bench
 	@BENCH="$(BENCH)" $(GO) run ./tests/bench
+
+pictures: ## the chart of failover times and the recording of the demo in docs/images, from real runs
+	@tests/deps.sh bench
+	@mkdir -p bin && $(RELEASE) $(GO) build -o bin/lab/ ./tests/pictures
+	$(GO) run ./tests/bench failover-3 failover-2 | bin/lab/pictures chart >bin/lab/failover.svg
+	$(RELEASE) $(GO) run ./tests/demo | bin/lab/pictures recording >bin/lab/demo.svg
+	mv bin/lab/failover.svg bin/lab/demo.svg docs/images/
 
 stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRESS_LOADS, STRESS_CLASSES, STRESS_FAILURES, STRESS_NICE
 	@tests/deps.sh bench
