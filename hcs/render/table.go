@@ -58,7 +58,7 @@ func (t *Table) Write(w io.Writer) {
 	tw := table.NewWriter()
 	tw.SetStyle(t.style())
 	if t.s.Terminal && t.s.Width > 0 {
-		tw.Style().Size.WidthMax = t.s.Width
+		tw.SetColumnConfigs(t.fit(used))
 	}
 	header := table.Row{}
 	for i, c := range t.columns {
@@ -84,6 +84,56 @@ func (t *Table) Write(w io.Writer) {
 	for line := range strings.Lines(tw.Render()) {
 		fmt.Fprintln(w, strings.TrimRight(line, " \n"))
 	}
+}
+
+// fit narrows the widest columns until the table fits the terminal. Cells wrap between words and nothing is cut off,
+// because the next command may need an id. A table whose words alone are too wide is left to the terminal.
+func (t *Table) fit(used []bool) []table.ColumnConfig {
+	var widths, least []int
+	excess := 1 - t.s.Width
+	for i, name := range t.columns {
+		if !used[i] {
+			continue
+		}
+		width, word := 0, 0
+		measure := func(cell string) {
+			width = max(width, text.LongestLineLen(cell))
+			for _, w := range strings.Fields(cell) {
+				word = max(word, text.StringWidthWithoutEscSequences(w))
+			}
+		}
+		measure(name)
+		for _, r := range t.rows {
+			if i < len(r) {
+				measure(r[i].Text)
+			}
+		}
+		widths, least, excess = append(widths, width), append(least, word), excess+width+len("| ")+1
+	}
+	var configs []table.ColumnConfig
+	for ; excess > 0; excess-- {
+		widest := -1
+		for i := range widths {
+			if widths[i] > least[i] && (widest < 0 || widths[i] > widths[widest]) {
+				widest = i
+			}
+		}
+		if widest < 0 {
+			break
+		}
+		widths[widest]--
+	}
+	for i, width := range widths {
+		configs = append(configs, table.ColumnConfig{Number: i + 1, WidthMax: width, WidthMaxEnforcer: wrapCell})
+	}
+	return configs
+}
+
+func wrapCell(cell string, width int) string {
+	if text.LongestLineLen(cell) <= width {
+		return cell
+	}
+	return text.WrapSoft(cell, width)
 }
 
 func (t *Table) used() []bool {
