@@ -156,3 +156,11 @@ func (e *Engine) Refused() []api.RefusedNode {
 	}
 	return list
 }
+
+// forgetRefusals drops what was held against a node that has become a member. Another machine that claims its name has
+// another address, and stays on the list.
+func (e *Engine) forgetRefusals(name string, addrs []string) {
+	e.refused = slices.DeleteFunc(e.refused, func(r refused) bool {
+		return slices.Contains(addrs, r.status.Addr) || r.status.Addr == "" && r.status.Name == name
+	})
+}
