@@ -1,12 +1,9 @@
 package plan
 
 import (
-	"cmp"
-	"regexp"
 	"slices"
-	"strings"
 
-	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/fencing/devices"
 )
 
 // level is a set of devices that must all succeed.
@@ -15,33 +12,12 @@ type level struct {
 	devices []string
 }
 
-// topology returns the levels for a target in ascending order: those that name it, else those of the first
-// pattern that matches it, else those of the first attribute that it has. Entries of one index are one level.
+// topology returns the levels for a target in ascending order.
 func (c *Config) topology(target string) []level {
-	match := func(l *api.FenceLevel) bool { return l.Target != "" && strings.EqualFold(l.Target, target) }
-	if !slices.ContainsFunc(c.Levels, func(l api.FenceLevel) bool { return match(&l) }) {
-		first := c.first(target)
-		if first == nil {
-			return nil
-		}
-		match = func(l *api.FenceLevel) bool {
-			return l.Target == "" && l.Pattern == first.Pattern && l.Attribute == first.Attribute && l.Value == first.Value
-		}
-	}
 	var levels []level
-	for i := range c.Levels {
-		l := &c.Levels[i]
-		if !match(l) {
-			continue
-		}
-		at := slices.IndexFunc(levels, func(x level) bool { return x.index == l.Index })
-		if at < 0 {
-			levels = append(levels, level{index: l.Index})
-			at = len(levels) - 1
-		}
-		levels[at].devices = append(levels[at].devices, l.Devices...)
+	for _, l := range devices.LevelsOf(c.Levels, c.NodeAttrs, target) {
+		levels = append(levels, level{index: l.Index, devices: l.Devices})
 	}
-	slices.SortFunc(levels, func(a, b level) int { return cmp.Compare(a.index, b.index) })
 	return levels
 }
 
@@ -52,37 +28,6 @@ func (c *Config) Restricts(target string) []string {
 		devices = append(devices, l.devices...)
 	}
 	return devices
-}
-
-// first is the first level that matches by pattern, or if there is none by attribute.
-func (c *Config) first(target string) *api.FenceLevel {
-	for i := range c.Levels {
-		if l := &c.Levels[i]; l.Pattern != "" {
-			if re, err := regexp.Compile(l.Pattern); err == nil && re.MatchString(target) {
-				return l
-			}
-		}
-	}
-	for i := range c.Levels {
-		if l := &c.Levels[i]; l.Attribute != "" {
-			if v, ok := c.attrs(target)[l.Attribute]; ok && v == l.Value {
-				return l
-			}
-		}
-	}
-	return nil
-}
-
-func (c *Config) attrs(target string) map[string]string {
-	if a, ok := c.NodeAttrs[target]; ok {
-		return a
-	}
-	for name, a := range c.NodeAttrs {
-		if strings.EqualFold(name, target) {
-			return a
-		}
-	}
-	return nil
 }
 
 // action is what the devices of the level are told: a reboot by several devices is off with all of them, so
