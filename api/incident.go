@@ -64,6 +64,7 @@ const (
 	IncidentFence    = "fence"            // a node was fenced for another reason
 	IncidentResource = "resource-failure" // an operation failed, with the recovery
 	IncidentChange   = "change"           // a change of the configuration or of a node made the cluster act
+	IncidentMultiple = "multiple-active"  // a resource was found active on more nodes than allowed
 	IncidentQuorum   = "quorum"
 	IncidentThrottle = "throttle"
 	IncidentAlarm    = "alarm"
@@ -71,7 +72,7 @@ const (
 )
 
 // IncidentKinds are all kinds.
-var IncidentKinds = []string{IncidentLoss, IncidentFence, IncidentResource, IncidentChange, IncidentQuorum, IncidentThrottle, IncidentAlarm, IncidentMonitor}
+var IncidentKinds = []string{IncidentLoss, IncidentFence, IncidentResource, IncidentChange, IncidentQuorum, IncidentThrottle, IncidentAlarm, IncidentMonitor, IncidentMultiple}
 
 // States of an incident.
 const (
@@ -121,12 +122,47 @@ type IncidentEvidence struct {
 	At   int64  `json:"at"`
 	Node string `json:"node"` // where it was seen
 	Text string `json:"text"`
+	// Code is set for evidence that decides the cause.
+	Code EvidenceCode `json:"code,omitempty" older:"omit"`
 	// Digests are the last vitals of a node, which its peers hold.
 	Digests []Digest   `json:"digests,omitempty"`
 	Alarm   *Alarm     `json:"alarm,omitempty"`
 	Hang    *Hang      `json:"hang,omitempty"`
 	Facts   []Evidence `json:"facts,omitempty"`
 }
+
+// EvidenceCode says what a piece of evidence shows.
+type EvidenceCode string
+
+// Codes of events that make the cluster act. Each is also the name of a Cause.
+const (
+	CauseAsked           EvidenceCode = "asked" // by a person or a program
+	CauseNodeLost        EvidenceCode = "node-lost"
+	CauseNodeJoined      EvidenceCode = "node-joined"
+	CauseNodeLeft        EvidenceCode = "node-left"
+	CauseQuorum          EvidenceCode = "quorum"
+	CauseResourceFailure EvidenceCode = "resource-failure"
+	CauseHealth          EvidenceCode = "node-health"
+	CauseConnectivity    EvidenceCode = "connectivity"
+	CausePromotionScore  EvidenceCode = "promotion-score"
+	CauseAttribute       EvidenceCode = "node-attribute"
+	CauseFailureCleared  EvidenceCode = "failure-cleared"
+	CauseProbe           EvidenceCode = "probe"
+	CauseOwnChange       EvidenceCode = "cluster" // the cluster has changed its own configuration
+	CauseTimer           EvidenceCode = "timer"
+	CauseNewDC           EvidenceCode = "new-dc"
+	CauseUnfencing       EvidenceCode = "unfencing"
+	CauseFenceRequired   EvidenceCode = "fence-required" // by the scheduler, for a node that was not lost
+)
+
+// Codes of what is known about a lost node.
+const (
+	LossCRMUnreachable EvidenceCode = "crmd-unreachable" // its heartbeats went on
+	LossDaemonDown     EvidenceCode = "corosyncd-down"   // its machine says that the heartbeat port is closed
+	LossUnannounced    EvidenceCode = "left-uncleanly"   // its corosyncd left before the resources were stopped
+	LossOneWay         EvidenceCode = "one-way"          // it was still heard, but not by everybody, or did not hear
+	LossRestarted      EvidenceCode = "restarted"        // it is back with a new incarnation
+)
 
 // IncidentDecision is a plan of the scheduler.
 type IncidentDecision struct {

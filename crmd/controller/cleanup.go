@@ -2,6 +2,7 @@ package controller
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,6 +42,7 @@ func (m *Machine) cleanup(now time.Time, in Cleanup) {
 	}
 	if cleaned != nil {
 		m.want("Resource state removal")
+		m.trigger(api.CauseAsked, r.Node, "cleanup or refresh of "+shorten(slices.Clone(cleaned)))
 	}
 	m.emit(Answer{Ticket: in.Ticket, Value: api.CleanupReply{Cleaned: cleaned}})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
@@ -100,6 +101,11 @@ func (m *Machine) configChanged(doc *cibxml.Element) {
 		reason += ": " + what
 	}
 	m.want(reason)
+	if doc.Get("update-client") == "crmd" {
+		m.trigger(api.CauseOwnChange, "", reason)
+	} else {
+		m.trigger(api.CauseAsked, "", reason)
+	}
 }
 
 // ReadOnly says why the configuration cannot be changed now. It is "" when it can be changed.

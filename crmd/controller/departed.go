@@ -35,9 +35,11 @@ func (m *Machine) markDeparted(now time.Time) {
 		}
 		if inOrder {
 			m.happened(incident.Left{Node: d.Name})
+			m.trigger(api.CauseNodeLeft, d.Name, d.Name+" has left the cluster")
 		} else {
+			m.trigger(api.CauseNodeLost, d.Name, d.Name+" was lost")
 			m.happened(incident.Lost{Node: d.Name, Reason: d.Reason, LastHeard: d.LastHeard, Resources: m.activeOn(d.Name),
-				BrokenPath: d.BrokenPath})
+				BrokenPath: d.BrokenPath, Code: classifyLoss(d)})
 		}
 		m.status = status.SetState(m.status, node, st)
 		m.status = status.DropAttrs(m.status, node)
@@ -110,5 +112,6 @@ func (m *Machine) markAbsent(now time.Time) {
 		delete(m.members, n.Name)
 		m.nodeLost(now, n.Name)
 		m.wantAtOnce("Node failure: " + n.Name)
+		m.trigger(api.CauseNodeLost, n.Name, n.Name+" is no longer a member")
 	}
 }

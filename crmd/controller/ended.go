@@ -123,4 +123,5 @@ func (m *Machine) expel(now time.Time, name string) {
 	m.happened(incident.Lost{Node: name, Reason: x.why, Resources: m.activeOn(name), Fenced: true})
 	m.nodeLost(now, name)
 	m.wantAtOnce("Node failure: " + name)
+	m.trigger(api.CauseNodeLost, name, name+" was fenced")
 }

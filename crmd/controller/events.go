@@ -46,10 +46,12 @@ func (m *Machine) event(now time.Time, node string, ev api.OpEvent) {
 	m.noteEvent(node, ev, ok)
 	if failed := !ok && ev.Recorded && !isProbe(ev.Op) && !ev.Cancelled; failed || ok && f != nil {
 		m.happened(incident.Ended{Key: ev.Key, Op: ev.Op.Key, Task: ev.Op.Task, Resource: ev.Rsc, Node: node, OK: !failed,
-			NoAnswer: ev.Op.Status == lrm.Timeout, Text: resultText(ev), Output: ev.Output, Hang: ev.Hang})
+			NoAnswer: ev.Op.Status == lrm.Timeout, NotRun: ev.Op.Status == lrm.NotInstalled,
+			Text: resultText(ev), Output: ev.Output, Hang: ev.Hang})
 	}
 	if !ok && ev.Recorded {
 		m.want("Event failed: " + ev.Op.Key)
+		m.triggerResult(node, ev)
 		m.countFailure(now, node, ev.Op, f != nil && f.ignoreFailure, ev.Fatal)
 	}
 	m.plan.changed[ev.Rsc] = true
@@ -219,6 +221,7 @@ func (m *Machine) writeAttr(e attrs.Entry) {
 			value = "not set any more"
 		}
 		m.want(fmt.Sprintf("Transient attribute change: %s of %s is %s", e.Name, e.Node, value))
+		m.triggerAttribute(e, old)
 	}
 }
 

@@ -143,7 +143,8 @@ func (m *Machine) startFence(now time.Time, a *graph.Action) {
 		text += fmt.Sprintf(" (after %d ms, so that the other side goes first if it is alive)", req.Delay)
 	}
 	m.warn("fence-asked", a.Node, text)
-	m.happened(incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason, Delay: time.Duration(req.Delay) * time.Millisecond})
+	m.happened(incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason, Delay: time.Duration(req.Delay) * time.Millisecond,
+		Code: m.fenceCause(a.Node, action)})
 	m.emit(Fence{req})
 }
 
@@ -179,6 +180,9 @@ func (m *Machine) fenceReason(node, action string) string {
 	}
 	if x := m.members[node]; x != nil && x.why != "" {
 		return "crmd on " + node + " does not answer: " + x.why
+	}
+	if why := m.plan.fenceReasons[node]; why != "" {
+		return "the scheduler wants " + node + " fenced: " + why
 	}
 	return "the scheduler wants " + node + " fenced"
 }

@@ -102,6 +102,10 @@ type Planned struct {
 	Source string
 	// Changes lists what the plan does with resources, for the incident.
 	Changes []incident.Change
+	// Duplicates are the resources that are active on more nodes than allowed.
+	Duplicates []incident.MultiplyActive
+	// FenceReasons say why the plan fences each node.
+	FenceReasons map[string]string
 }
 
 // FenceDone is the outcome of Fence.

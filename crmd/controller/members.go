@@ -83,8 +83,10 @@ func (m *Machine) tendMembers(now time.Time) {
 			x.state = failedCRM
 			m.warn("crm-lost", name, fmt.Sprintf("crmd on %s has not answered for %s (%s): the node counts as failed", name, grace, x.why))
 			m.status = status.SetState(m.status, m.statusNode(name), status.State{CRMD: "offline", Join: "down", Expected: "member", Origin: "crm_gone"})
-			m.happened(incident.Lost{Node: name, Reason: "its crmd does not answer: " + x.why, Resources: m.activeOn(name)})
+			m.happened(incident.Lost{Node: name, Reason: "its crmd does not answer: " + x.why, Resources: m.activeOn(name),
+				Code: api.LossCRMUnreachable})
 			m.nodeLost(now, name)
+			m.trigger(api.CauseNodeLost, name, "crmd on "+name+" does not answer")
 			m.wantAtOnce("Node failure: " + name)
 		}
 	}
@@ -151,6 +153,9 @@ func (m *Machine) enlistResult(now time.Time, in EnlistResult) {
 	if !same { // a new session has not received any earlier order
 		m.want("Node join: " + in.Node)
 		m.nodeLost(now, in.Node)
+		if !x.seen && !x.inherited && in.Node != m.cfg.Node {
+			m.trigger(api.CauseNodeJoined, in.Node, in.Node+" has joined the cluster")
+		}
 	}
 	x.anew, x.inherited = false, false
 	x.state, x.session, x.seq, x.since, x.why = ready, a.Session, a.Seq, now, ""

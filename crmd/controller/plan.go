@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
@@ -45,7 +46,13 @@ type planning struct {
 	announced map[string]announcement
 	// blind is set while the last plan could start nothing, because members were missing.
 	blind bool
-	ended bool // a transition has ended, and that the cluster is idle has not been reported since
+	// triggers may explain the next plan that changes something; the first triggersSeen came before the last run.
+	triggers     []incident.Trigger
+	triggersSeen int
+	duplicates   []string          // resources that the last plan has found on several nodes
+	fenceReasons map[string]string // of the last plan, by node
+	blocked      bool              // the last plan leaves a resource stopped
+	ended        bool              // a transition has ended, and that the cluster is idle has not been reported since
 }
 
 // maxStale: after so many outdated plans in a row, the next one is carried out although it is outdated too. It is aborted
@@ -98,6 +105,7 @@ func (m *Machine) tendPlan(now time.Time) {
 	if p.engine == nil && !p.recheck.IsZero() && !now.Before(p.recheck) {
 		p.recheck = time.Time{}
 		m.want("PEngine Recheck Timer")
+		m.trigger(api.CauseTimer, "", "a timer has expired: a failure-timeout, a date rule or the recheck interval")
 	}
 	if !p.held.IsZero() && !now.Before(p.held) {
 		p.held = time.Time{}
@@ -131,7 +139,7 @@ func (m *Machine) tendPlan(now time.Time) {
 	p.busy = true
 	p.run++
 	p.reasons, p.reason, p.later, p.held, p.changed = p.reason, "", "", time.Time{}, make(map[string]bool)
-	p.urgent = false
+	p.urgent, p.triggersSeen = false, len(p.triggers)
 	m.lookThere()
 	m.showRemoved()
 	m.version()
@@ -184,6 +192,9 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	}
 	p.stale = 0
 	p.number++
+	p.fenceReasons = in.FenceReasons
+	p.blocked = slices.ContainsFunc(in.Changes, func(c incident.Change) bool { return c.Blocked || c.Verb == "Stop" })
+	m.reportDuplicates(in.Duplicates)
 	p.graph, p.source, p.aborted, p.yielded = in.Graph, in.Source, time.Time{}, nil
 	p.announced = make(map[string]announcement)
 	p.recheck = m.recheckAt(now, in.Graph.RecheckBy)
@@ -202,7 +213,8 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	}
 	if n := len(in.Graph.Synapses); n > 0 {
 		m.note("transition", m.cfg.Node, fmt.Sprintf("transition %d: %d actions, because of: %s", p.number, n, p.reasons))
-		m.happened(incident.Planned{Transition: p.number, Reason: p.reasons, Input: in.Source, Changes: in.Changes})
+		m.happened(incident.Planned{Transition: p.number, Reason: p.reasons, Input: in.Source, Changes: in.Changes,
+			Triggers: m.takeTriggers(in.Changes)})
 	}
 	m.fencing.forgetCleared(in.Graph)
 	p.engine = transition.New(in.Graph, m.limits(), m.inFlight(), now)
@@ -337,10 +349,11 @@ func (m *Machine) finished(s transition.Summary) {
 	p.ended = true
 }
 
-// tellIdle reports, once, that a transition has ended and that there is nothing else to do.
+// tellIdle reports, once, that a transition has ended and that there is nothing else to do. A recovery is not over while
+// its starts wait for the probes of a node that is joining.
 func (m *Machine) tellIdle() {
-	if p := &m.plan; p.ended && p.engine == nil && !p.busy && p.reason == "" {
-		p.ended = false
+	if p := &m.plan; p.ended && p.engine == nil && !p.busy && p.reason == "" && !(p.blocked && m.isNodeJoining()) {
+		p.ended, p.triggers, p.triggersSeen = false, nil, 0
 		m.happened(incident.Idle{})
 	}
 }

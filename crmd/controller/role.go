@@ -166,6 +166,7 @@ func (m *Machine) lead(now time.Time, acting bool) {
 	}
 	m.attrOutputs(m.attrs.SetWriter(now, true))
 	m.want("DC takeover")
+	m.trigger(api.CauseNewDC, m.cfg.Node, m.cfg.Node+" has become the DC; what happened before is not known to it")
 }
 
 func (m *Machine) officeText() string {
@@ -304,6 +305,7 @@ func (m *Machine) viewChanged(now time.Time, v api.View) {
 	}
 	if old.Quorum.Quorate != v.Quorum.Quorate {
 		m.want(map[bool]string{true: "Quorum gained", false: "Quorum lost"}[v.Quorum.Quorate])
+		m.trigger(api.CauseQuorum, "", map[bool]string{true: "quorum was regained", false: "quorum was lost"}[v.Quorum.Quorate])
 		m.happened(incident.Quorum{Quorate: v.Quorum.Quorate, Reason: v.Quorum.Reason})
 	}
 	if v.Stale { // the others may have gone on without this node, so that nothing else of the transition may begin

@@ -12,7 +12,7 @@ import (
 // recovers tells the kinds that end when the cluster is idle again.
 func (r *record) recovers() bool {
 	switch r.Kind {
-	case api.IncidentLoss, api.IncidentFence, api.IncidentResource, api.IncidentChange:
+	case api.IncidentLoss, api.IncidentFence, api.IncidentResource, api.IncidentChange, api.IncidentMultiple:
 		return true
 	}
 	return false
@@ -94,7 +94,7 @@ func (r *record) add(resources ...string) {
 }
 
 // fenceRecord is the record that a fencing of a node belongs to.
-func (m *Machine) fenceRecord(now time.Time, target, why string) *record {
+func (m *Machine) fenceRecord(now time.Time, target, why string, code api.EvidenceCode) *record {
 	r := m.find(func(r *record) bool {
 		return (r.Kind == api.IncidentLoss || r.Kind == api.IncidentFence) && r.Subject == target
 	})
@@ -104,13 +104,21 @@ func (m *Machine) fenceRecord(now time.Time, target, why string) *record {
 	if r == nil {
 		r = m.start(now, api.IncidentFence, target, why)
 		r.Severity, r.Node = api.Critical, target
+		if code == api.CauseUnfencing {
+			r.Severity = api.Info
+		}
+		m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: code, Text: why})
 		m.alarmsOf(now, r, target)
 	}
 	return r
 }
 
 func (m *Machine) fenceAsked(now time.Time, ev FenceAsked) {
-	r := m.fenceRecord(now, ev.Target, "fencing of "+ev.Target+": "+ev.Reason)
+	why := "fencing of " + ev.Target + ": " + ev.Reason
+	if ev.Code == api.CauseUnfencing {
+		why = "un" + why
+	}
+	r := m.fenceRecord(now, ev.Target, why, ev.Code)
 	text := ev.Action + ": " + ev.Reason
 	if ev.Delay > 0 {
 		text += fmt.Sprintf(", after %d ms so that the other side goes first if it runs", ev.Delay.Milliseconds())
@@ -121,15 +129,21 @@ func (m *Machine) fenceAsked(now time.Time, ev FenceAsked) {
 	}
 }
 
+// dcClient begins the name under which a DC asks for fences.
+const dcClient = "pacemaker-controld."
+
 func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
 	why := "fencing of " + ev.Target
-	if ev.Asker != "" {
-		why = ev.Action + " of " + ev.Target + askedFor + ev.Asker
+	var code api.EvidenceCode
+	if strings.HasPrefix(ev.Asker, dcClient) {
+		why = ev.Action + " of " + ev.Target + " by another DC"
+	} else if ev.Asker != "" {
+		why, code = ev.Action+" of "+ev.Target+askedFor+ev.Asker, api.CauseAsked
 	}
-	r := m.fenceRecord(now, ev.Target, why)
+	r := m.fenceRecord(now, ev.Target, why, code)
 	began := now.Add(-ev.Took)
-	if ev.Asker != "" && r.Kind == api.IncidentLoss && began.UnixMilli() < r.Started && !saw(&r.Incident, shotFor) {
-		m.evidence(now, r, api.IncidentEvidence{At: began.UnixMilli(), Node: m.node, Text: shotFor + why})
+	if code != "" && r.Kind == api.IncidentLoss && began.UnixMilli() < r.Started && !saw(&r.Incident, shotFor) {
+		m.evidence(now, r, api.IncidentEvidence{At: began.UnixMilli(), Node: m.node, Code: code, Text: shotFor + why})
 	}
 	key := "fence " + ev.Target
 	if !r.pending(key) {
@@ -146,6 +160,8 @@ func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
 	if !ev.OK {
 		text = fmt.Sprintf("failed (attempt %d): %s; next try in %s, nothing that %s may run is started elsewhere until then", ev.Attempt, ev.Reason, ev.Next, ev.Target)
 		r.State = api.IncidentBlocked
+	} else if r.State == api.IncidentBlocked {
+		r.State = api.IncidentOpen // somebody else has fenced the node, or confirmed that it is down
 	}
 	r.finish(now, key, ev.OK, text)
 	m.touch(now, r)
@@ -160,14 +176,9 @@ func (m *Machine) planned(now time.Time, ev Planned) {
 		}
 	}
 	if len(concerned) == 0 {
-		if len(ev.Changes) == 0 {
+		r := m.startChange(now, ev)
+		if r == nil {
 			return // probes, or recurring monitors that begin
-		}
-		r := m.start(now, api.IncidentChange, base(ev.Changes[0].Resource), ev.Reason)
-		r.Severity, r.Headline = api.Info, headlineOf(ev)
-		if strings.Contains(ev.Reason, "#health") {
-			r.Node = ev.Changes[0].From
-			m.alarmsOf(now, r, r.Node)
 		}
 		concerned = append(concerned, r)
 	}
@@ -182,7 +193,7 @@ func (m *Machine) decide(now time.Time, r *record, ev Planned) {
 		r.Decision = slices.Delete(r.Decision, 1, 2) // the first says most
 		r.Dropped++
 	}
-	d := api.IncidentDecision{At: now.UnixMilli(), Transition: ev.Transition, Reason: ev.Reason, Input: ev.Input}
+	d := api.IncidentDecision{At: now.UnixMilli(), Transition: ev.Transition, Reason: describeTriggers(ev), Input: ev.Input}
 	r.down = nil
 	for _, c := range ev.Changes {
 		if r.Kind == api.IncidentChange || r.Node != "" && (c.From == r.Node || c.To == r.Node) {
@@ -191,8 +202,7 @@ func (m *Machine) decide(now time.Time, r *record, ev Planned) {
 		if len(d.Notes) < maxNotes {
 			d.Notes = append(d.Notes, api.Note{Subject: c.Resource, Stage: "plan", Why: c.text()})
 		}
-		// An instance of a clone that stops leaves the others.
-		if (c.Verb == "Stop" || c.Blocked) && !strings.Contains(c.Resource, ":") {
+		if (c.Verb == "Stop" || c.Blocked) && !c.Dispensable && !strings.Contains(c.Resource, ":") {
 			r.down = append(r.down, c)
 		}
 	}

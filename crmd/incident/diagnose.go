@@ -34,10 +34,15 @@ func diagnose(in *api.Incident) {
 	switch in.Kind {
 	case api.IncidentAlarm:
 		in.Cause = api.Cause{Name: in.Subject, Confidence: api.Certain, Text: strings.TrimPrefix(in.Headline, in.Subject+": ")}
+		if a := (&record{Incident: *in}).alarm(); a != nil && a.Name == "heartbeat.network" && !strings.HasPrefix(a.Subject, "link ") {
+			in.Cause.Confidence = api.Possible // a node without power is silent too
+		}
 	case api.IncidentQuorum:
 		in.Cause = api.Cause{Name: "membership", Confidence: api.Certain, Text: in.Headline}
 	case api.IncidentChange:
 		diagnoseChange(in)
+	case api.IncidentMultiple:
+		diagnoseMultiple(in)
 	case api.IncidentResource:
 		diagnoseResource(in)
 	case api.IncidentThrottle:
@@ -59,14 +64,17 @@ func diagnose(in *api.Incident) {
 func signs(in *api.Incident, node string) []sign {
 	var out []sign
 	for _, e := range in.Evidence {
-		if a := e.Alarm; a != nil && a.Node == node && slices.Contains(roots, a.Name) {
+		if a := e.Alarm; a != nil && a.Node == node && slices.Contains(roots, a.Name) && isRelated(a, in) {
 			out = append(out, sign{a.Name, a.Node, a.Severity, a.Subject, a.Raised, max(a.Raised, a.Updated), a.Summary, a.Advice})
 		}
 	}
 	if d := last(in, node); d != nil { // of an alarm of which the peers have not heard more
 		for _, name := range d.Alarms {
-			if slices.Contains(roots, name) && !slices.ContainsFunc(out, func(s sign) bool { return s.name == name }) {
-				out = append(out, sign{name: name, node: node, severity: api.Warning, at: d.At, latest: d.At, text: "it was raised in the last vitals that the peers hold"})
+			known := func(e api.IncidentEvidence) bool {
+				return e.Alarm != nil && e.Alarm.Node == node && e.Alarm.Name == name
+			}
+			if slices.Contains(roots, name) && !slices.ContainsFunc(in.Evidence, known) {
+				out = append(out, sign{name: name, node: node, severity: api.Warning, at: d.At, latest: in.Started, text: "it was raised in the last vitals that the peers hold"})
 			}
 		}
 	}
@@ -77,6 +85,13 @@ func signs(in *api.Incident, node string) []sign {
 		out = slices.DeleteFunc(out, func(s sign) bool { return slices.Contains(standing, s.name) && !strained(in, node) })
 	}
 	return out
+}
+
+// isRelated reports whether an alarm of a node may have to do with an incident: it was not over long before, and it is
+// not about the heartbeats of another node.
+func isRelated(a *api.Alarm, in *api.Incident) bool {
+	aboutPeer := strings.HasPrefix(a.Name, "heartbeat.") && a.Subject != "" && !strings.HasPrefix(a.Subject, "link ")
+	return !aboutPeer && (a.Cleared == 0 || in.Started-a.Cleared <= recent.Milliseconds())
 }
 
 // last is the newest digest of a node in the evidence.
@@ -180,6 +195,11 @@ func diagnoseResource(in *api.Incident) {
 	}
 	if first == nil {
 		in.Cause = api.Cause{Name: "unknown", Confidence: api.Unknown, Text: in.Trigger}
+		return
+	}
+	if strings.Contains(first.Text, notRun) {
+		in.Cause = api.Cause{Name: "agent-not-run", Confidence: api.Certain, Text: "the agent could not be run: " + first.Text}
+		in.Advice = []string{"hcs doctor lists the agents and secrets that are missing on " + in.Node + "."}
 		return
 	}
 	silent := strings.Contains(first.Text, noAnswer)
@@ -301,23 +321,6 @@ func doing(h *api.Hang) (out []string) {
 		out = append(out, "the host then: "+digestText(h.Host))
 	}
 	return out
-}
-
-// diagnoseChange explains why the cluster acted although nothing was broken.
-func diagnoseChange(in *api.Incident) {
-	in.Cause = api.Cause{Name: "asked", Confidence: api.Certain, Text: in.Trigger}
-	if !strings.Contains(in.Trigger, "#health") {
-		return
-	}
-	in.Cause.Text = "a health attribute made the cluster move resources away: " + in.Trigger
-	for _, e := range in.Evidence {
-		if a := e.Alarm; a != nil && slices.Contains(roots, a.Name) {
-			in.Cause.Name, in.Cause.Confidence = a.Name, api.Likely
-			in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s on %s %s: %s", a.Name, a.Node, when(a.Raised, in.Started), a.Summary))
-			in.Advice = a.Advice
-			break
-		}
-	}
 }
 
 // diagnoseLoad explains what a busy host delayed.

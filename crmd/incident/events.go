@@ -12,7 +12,7 @@ type Event interface{ event() }
 // Office tells whether this node is the DC, which writes the records of what the cluster does.
 type Office struct{ Leads bool }
 
-// Lost is a node that fell silent. Resources are those that were active on it; Digests its last vitals.
+// Lost is a node that counts as failed. Resources are those that were active on it; Digests its last vitals.
 type Lost struct {
 	Node, Reason string
 	LastHeard    int64
@@ -22,6 +22,8 @@ type Lost struct {
 	Fenced bool
 	// BrokenPath is set if the node still answered through another one.
 	BrokenPath api.BrokenPath
+	// Code says what is known besides its silence, "" for nothing.
+	Code api.EvidenceCode
 }
 
 // Heard tells that crmd of a lost node still answered, or did not, After the question.
@@ -51,6 +53,8 @@ type Quorum struct {
 type FenceAsked struct {
 	Target, Action, Reason string
 	Delay                  time.Duration
+	// Code is the cause where the node was not lost, "" if it is unknown.
+	Code api.EvidenceCode
 }
 
 // FenceEnded is the outcome of a fencing. Next is when a failed one, the Attempt-th, is tried again.
@@ -67,6 +71,16 @@ type Planned struct {
 	Transition    int
 	Reason, Input string
 	Changes       []Change
+	// Triggers are the events since the last plan that changed something.
+	Triggers []Trigger
+}
+
+// MultiplyActive is a resource that is active, or promoted, on more nodes than allowed. Probed are those of them on
+// which a probe has found it; there is at least one.
+type MultiplyActive struct {
+	Resource      string
+	Nodes, Probed []string
+	Promoted      bool
 }
 
 // Change is what a plan makes of a resource. Verb is Start, Stop, Move, Migrate, Recover, Restart, Reload, Promote
@@ -76,6 +90,9 @@ type Change struct {
 	Blocked                          bool
 	// Why says of a resource that is left without a node why it does not run, as a clause about it.
 	Why string
+	// Dispensable is set when no service is lost if it stops: another instance continues, it is a fence device, or it
+	// is disabled.
+	Dispensable bool
 }
 
 // Decided are the scheduler's reasons for the plan of that transition.
@@ -96,7 +113,9 @@ type Began struct {
 type Ended struct {
 	Key, Op, Task, Resource, Node string
 	OK, NoAnswer                  bool
-	Text                          string
+	// NotRun is set when the agent could not be executed.
+	NotRun bool
+	Text   string
 	// Output is the end of what a failed agent wrote.
 	Output  string
 	Hang    *api.Hang
@@ -130,21 +149,22 @@ type Stored struct{ Incident api.Incident }
 // Wake is only the passing of time.
 type Wake struct{}
 
-func (Office) event()      {}
-func (Lost) event()        {}
-func (Heard) event()       {}
-func (Joined) event()      {}
-func (Left) event()        {}
-func (Quorum) event()      {}
-func (FenceAsked) event()  {}
-func (FenceEnded) event()  {}
-func (Planned) event()     {}
-func (Decided) event()     {}
-func (Began) event()       {}
-func (Ended) event()       {}
-func (Idle) event()        {}
-func (Alarmed) event()     {}
-func (Throttled) event()   {}
-func (MonitorHeld) event() {}
-func (Stored) event()      {}
-func (Wake) event()        {}
+func (Office) event()         {}
+func (Lost) event()           {}
+func (Heard) event()          {}
+func (Joined) event()         {}
+func (Left) event()           {}
+func (Quorum) event()         {}
+func (FenceAsked) event()     {}
+func (FenceEnded) event()     {}
+func (Planned) event()        {}
+func (MultiplyActive) event() {}
+func (Decided) event()        {}
+func (Began) event()          {}
+func (Ended) event()          {}
+func (Idle) event()           {}
+func (Alarmed) event()        {}
+func (Throttled) event()      {}
+func (MonitorHeld) event()    {}
+func (Stored) event()         {}
+func (Wake) event()           {}

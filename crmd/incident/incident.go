@@ -116,6 +116,8 @@ func (m *Machine) cluster(now time.Time, ev Event) {
 		m.fenceEnded(now, ev)
 	case Planned:
 		m.planned(now, ev)
+	case MultiplyActive:
+		m.multiplyActive(now, ev)
 	case Decided:
 		m.decided(now, ev)
 	case Began:

@@ -309,7 +309,7 @@ func TestLoss_OfANodeThatWasFencedForAStopIsNoRiddle(t *testing.T) {
 		s.step(Ended{Key: "k", Op: "db_stop_0", Task: "stop", Resource: "db", Node: "n1", Text: "error"})
 		s.step(order...)
 		s.step(Idle{})
-		if in := s.only(api.IncidentLoss); in.Cause.Name != "asked" || !strings.Contains(in.Cause.Text, "stop of db failed on n1") {
+		if in := s.only(api.IncidentLoss); in.Cause.Name != "resource-failure" || !strings.Contains(in.Cause.Text, "stop of db failed on n1") {
 			t.Errorf("cause %+v", in.Cause)
 		}
 		if in := s.only(api.IncidentResource); in.State != api.IncidentRecovered {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 )
@@ -11,6 +12,12 @@ import (
 // silencing are troubles that can make a whole node fall silent at any moment. With others it goes on sending its
 // heartbeats, which come late before they end: cpu.overload alone is no reason for silence.
 var silencing = []string{"memory.zone-accounting", "memory.kmem-leak", "memory.exhaustion", "memory.cgroup-oom", "oom.kill", "heartbeat.stall", "link.flap"}
+
+// events are the alarms that report something that has happened, and are cleared only minutes later.
+var events = []string{"memory.cgroup-oom", "oom.kill", "heartbeat.stall", "link.flap"}
+
+// recent is how long before an incident something may have happened, or an alarm have ended, to be its cause.
+const recent = 30 * time.Second
 
 // resetting are troubles after which a watchdog may reset the node although its heartbeat was on time.
 var resetting = []string{"disk.damaged", "io.stall"}
@@ -44,11 +51,26 @@ func saw(in *api.Incident, words string) bool {
 	return slices.ContainsFunc(in.Evidence, func(e api.IncidentEvidence) bool { return strings.Contains(e.Text, words) })
 }
 
+// findCode returns the first evidence with a code, nil if there is none.
+func findCode(in *api.Incident, code api.EvidenceCode) *api.IncidentEvidence {
+	if i := slices.IndexFunc(in.Evidence, func(e api.IncidentEvidence) bool { return e.Code == code }); i >= 0 {
+		return &in.Evidence[i]
+	}
+	return nil
+}
+
 // diagnoseFence explains why a node was fenced that had not been lost.
 func diagnoseFence(in *api.Incident) {
 	in.Advice = nil
-	in.Cause = api.Cause{Name: "asked", Confidence: api.Certain, Text: in.Trigger}
-	if list := only(signs(in, in.Subject), silencing); len(list) > 0 && !strings.Contains(in.Trigger, askedFor) {
+	for _, code := range []api.EvidenceCode{api.CauseAsked, api.CauseUnfencing, api.CauseFenceRequired} {
+		if findCode(in, code) != nil {
+			in.Cause = api.Cause{Name: string(code), Confidence: api.Certain, Text: in.Trigger}
+			return
+		}
+	}
+	in.Cause = api.Cause{Name: api.Unknown, Confidence: api.Unknown,
+		Text: in.Trigger + "; what led to it was not recorded on this node"}
+	if list := only(signs(in, in.Subject), silencing); len(list) > 0 {
 		take(in, list, fmt.Sprintf("%s was in trouble before it was fenced: %s", in.Subject, list[0].text))
 	}
 }
@@ -58,32 +80,45 @@ func only(list []sign, names []string) []sign {
 	return slices.DeleteFunc(slices.Clone(list), func(s sign) bool { return !slices.Contains(names, s.name) })
 }
 
-// diagnoseLoss explains why a node fell silent. What was observed at that moment says more than an alarm that the
-// node had; an alarm counts when that trouble can silence a node.
+// diagnoseLoss explains why a node was lost. What was observed at that moment says more than an alarm that the node
+// had; an alarm counts when that trouble can silence a node.
 func diagnoseLoss(in *api.Incident) {
 	in.Advice = nil
+	if !diagnoseLiveNode(in) {
+		diagnoseSilence(in)
+	}
+}
+
+// diagnoseLiveNode explains the loss of a node that is known to have been running, and reports whether it was one.
+func diagnoseLiveNode(in *api.Incident) bool {
 	node := in.Subject
-	list := signs(in, node)
-	able := only(list, silencing)
-	if lateBefore(in, node) {
-		able = list
-	}
-	var because []string
-	if d := last(in, node); d != nil {
-		because = append(because, fmt.Sprintf("last vitals of %s %s: %s", node, when(d.At, in.Started), digestText(d)))
-	}
-	network := observed(in, node)
-	cut := fmt.Sprintf("%s was cut off: nothing came over any link, and nothing shows that it was in trouble itself", node)
+	fenced := slices.IndexFunc(in.Evidence, func(e api.IncidentEvidence) bool { return strings.HasPrefix(e.Text, shotFor) })
+	pathAdvice := []string{"Check routes, firewall rules, VLANs and switch ports between these two nodes.",
+		"Give the cluster a second link over other hardware."}
 	switch {
-	case saw(in, shotFor):
-		for _, e := range in.Evidence {
-			if why, ok := strings.CutPrefix(e.Text, shotFor); ok {
-				in.Cause = api.Cause{Name: "asked", Confidence: api.Certain, Text: node + " was fenced: " + why}
-				break
-			}
+	case fenced >= 0:
+		e := in.Evidence[fenced]
+		in.Cause = api.Cause{Name: string(e.Code), Confidence: api.Certain,
+			Text: node + " was fenced: " + strings.TrimPrefix(e.Text, shotFor)}
+		if e.Code == "" {
+			in.Cause.Name, in.Cause.Confidence = api.Unknown, api.Unknown
 		}
+	case findCode(in, api.LossCRMUnreachable) != nil:
+		in.Cause = api.Cause{Name: string(api.LossCRMUnreachable), Confidence: api.Certain,
+			Text:    "the heartbeats of " + node + " went on, but the DC could not reach its crmd",
+			Because: []string{findCode(in, api.LossCRMUnreachable).Text, "a firewall, a stopped crmd and a hung one look the same from here"}}
+		in.Advice = []string{"Check that no firewall closes the TCP port of crmd (5420, unless crmd_port is set); hcs doctor tests it.",
+			"Read the log of crmd on " + node + " at that time: journalctl -u holdfast-crmd."}
+	case findCode(in, api.LossUnannounced) != nil, findCode(in, api.LossDaemonDown) != nil:
+		in.Cause = api.Cause{Name: string(api.LossDaemonDown), Confidence: api.Certain,
+			Text: "corosyncd on " + node + " exited while the machine kept running, and before its resources were stopped"}
+		if findCode(in, api.LossDaemonDown) != nil { // a firewall that rejects packets gives the same answer
+			in.Cause.Confidence = api.Likely
+			in.Cause.Because = []string{"the machine answered that the heartbeat port is closed; a firewall that rejects packets does that too"}
+		}
+		in.Advice = []string{"Read the log of corosyncd on " + node + ": journalctl -u holdfast-corosyncd. Stop a node with hcs cluster stop."}
 	case in.Isolated:
-		in.Cause = api.Cause{Name: "isolated", Confidence: api.Possible, Because: because,
+		in.Cause = api.Cause{Name: "isolated", Confidence: api.Possible, Because: lastVitals(in),
 			Text: fmt.Sprintf("%s no longer heard %s and lost quorum: it was cut off itself, or the others are down", in.Owner, node)}
 		in.Advice = []string{"Look at it from the nodes that had quorum: hcs explain there tells what became of " + in.Owner + "."}
 	case saw(in, answeredRelay):
@@ -94,13 +129,61 @@ func diagnoseLoss(in *api.Incident) {
 				in.Cause.Because = append(in.Cause.Because, e.Text)
 			}
 		}
-		in.Advice = []string{"Check routes, firewall rules, VLANs and switch ports between these two nodes.",
-			"Give the cluster a second link over other hardware."}
+		in.Advice = pathAdvice
+	case findCode(in, api.LossOneWay) != nil && !strained(in, node):
+		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Likely,
+			Text:    node + " was still heard here, but it and another node did not hear each other",
+			Because: []string{findCode(in, api.LossOneWay).Text}}
+		in.Advice = pathAdvice
+	default:
+		return false
+	}
+	return true
+}
+
+func lastVitals(in *api.Incident) []string {
+	if d := last(in, in.Subject); d != nil {
+		return []string{fmt.Sprintf("last vitals of %s %s: %s", in.Subject, when(d.At, in.Started), digestText(d))}
+	}
+	return nil
+}
+
+// findSilencing returns the alarms that can explain the silence of a node. An alarm about an event outlasts it by
+// minutes, so it counts only if the event was recent or the node's last vitals show trouble.
+func findSilencing(in *api.Incident, list []sign) []sign {
+	switch node := in.Subject; {
+	case lateBefore(in, node):
+		return list
+	case strained(in, node):
+		return only(list, silencing)
+	case saw(in, ranOn):
+		return only(list, []string{"link.flap"}) // it was well, and kept running
+	}
+	list = slices.DeleteFunc(only(list, silencing), func(s sign) bool {
+		return slices.Contains(events, s.name) && (s.name == "memory.cgroup-oom" || in.Started-s.latest > recent.Milliseconds())
+	})
+	if len(only(list, standing)) == len(list) {
+		return nil
+	}
+	return list
+}
+
+// diagnoseSilence explains the loss of a node whose heartbeats have stopped arriving.
+func diagnoseSilence(in *api.Incident) {
+	node, because := in.Subject, lastVitals(in)
+	list := signs(in, node)
+	able, network := findSilencing(in, list), observed(in, node)
+	cut := fmt.Sprintf("%s was cut off: nothing came over any link, and nothing shows that it was in trouble itself", node)
+	switch {
 	case len(able) > 0:
 		take(in, able, fmt.Sprintf("%s was in trouble before it was lost: %s", node, able[0].text))
+		if last(in, node) != nil && !strained(in, node) && able[0].severity != api.Critical && len(able) == 1 {
+			in.Cause.Confidence = api.Possible
+		}
 	case saw(in, answered):
 		in.Cause = api.Cause{Name: "heartbeat.stall", Confidence: api.Likely, Text: fmt.Sprintf("corosyncd on %s stalled while the rest of the node answered", node), Because: because}
-		in.Advice = []string{"Find out what kept corosyncd from running: a debugger, a frozen cgroup, a realtime process that does not yield; its log on " + node + " says for how long."}
+		in.Advice = []string{"Find out what kept corosyncd from running: a debugger, a frozen cgroup, a realtime process that does not yield; its log on " + node + " says for how long.",
+			"If that log shows no stall, check whether a firewall drops the heartbeats (UDP) and lets TCP through."}
 	case len(network) > 0 || saw(in, ranOn) || saw(in, aliveAgain):
 		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Likely, Text: cut}
 		if len(network) > 0 {
@@ -120,21 +203,32 @@ func diagnoseLoss(in *api.Incident) {
 		take(in, list, fmt.Sprintf("%s had trouble with its disks, after which a watchdog may have reset it: %s", node, list[0].text))
 		in.Cause.Confidence = api.Possible
 	default:
-		in.Cause = api.Cause{Name: "unknown", Confidence: api.Unknown, Because: because,
-			Text: fmt.Sprintf("%s fell silent at once, on every link: it lost its power, crashed or was reset, or all its links were cut; nothing that it said before points at a shortage", node)}
+		in.Cause = api.Cause{Name: api.Unknown, Confidence: api.Unknown, Because: because,
+			Text: fmt.Sprintf("the heartbeats of %s stopped arriving, and no node reported reaching it another way. "+
+				"A power loss, a crash, a freeze and a cut of all its links look the same from here", node)}
+		in.Advice = []string{"Check the event log of its BMC (ipmitool sel list) for power and hardware, and its kernel log after the boot (journalctl -k -b -1, pstore, kdump).",
+			"If it ran on and only its links were cut, its own records say so as soon as it is back: look here again then."}
+		if findCode(in, api.LossRestarted) != nil {
+			in.Cause.Name, in.Cause.Confidence, in.Advice = "node-down", api.Possible, in.Advice[:1]
+			in.Cause.Text = node + " stopped running: it lost its power, crashed or froze. " +
+				"It has restarted since, and has no record of having been cut off"
+		}
 		for _, s := range list {
 			in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s was raised on %s %s, but its heartbeat was on time until it ended", s.name, node, when(s.at, in.Started)))
 		}
-		in.Advice = []string{"Look at the event log of its management card (ipmitool sel list) for power and hardware, and at its kernel's last words after the boot (journalctl -k -b -1, pstore, kdump).",
-			"If it ran on and only its links were cut, its own records say so as soon as it is back: look here again then."}
 	}
 }
 
 // observed are the alarms of other nodes about a link to this one: a link that loses some heartbeats, or carrier, is
-// the network; one that loses all of them at once may have a dead machine at its end.
+// the network; one that loses all of them at once may have a dead machine at its end. A link that has been down for
+// long says nothing about why the others have failed now.
 func observed(in *api.Incident, node string) (list []sign) {
 	for _, e := range in.Evidence {
-		if a := e.Alarm; a != nil && a.Node != node && (a.Name == "heartbeat.network" || a.Name == "link.flap") && strings.HasSuffix(a.Subject, " to "+node) {
+		a := e.Alarm
+		if a == nil || a.Node == node || a.Name != "heartbeat.network" && a.Name != "link.flap" || !strings.HasSuffix(a.Subject, " to "+node) {
+			continue
+		}
+		if old := in.Started-a.Raised > recent.Milliseconds(); !old || !strings.HasSuffix(a.Summary, " is down") {
 			list = append(list, sign{a.Name, a.Node, a.Severity, a.Subject, a.Raised, max(a.Raised, a.Updated), a.Summary, a.Advice})
 		}
 	}

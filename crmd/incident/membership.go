@@ -32,7 +32,7 @@ func (m *Machine) nodeLost(now time.Time, ev Lost) {
 		for _, x := range m.open {
 			if x != r && (x.fences(ev.Node) || ev.Fenced && x.remains != "" && x.Node == ev.Node) {
 				x.remains = ""
-				m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Text: shotFor + x.Headline})
+				m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: x.fenceCause(), Text: shotFor + x.Headline})
 			}
 		}
 	}
@@ -43,7 +43,10 @@ func (m *Machine) nodeLost(now time.Time, ev Lost) {
 		m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node,
 			Text: fmt.Sprintf("%s did not answer %s, but %s through %s", ev.Node, p.From, answeredRelay, p.Via)})
 	}
-	m.note(now, r, ev.Node+" lost: "+ev.Reason)
+	if slices.ContainsFunc(r.Actions, isFence) {
+		ev.Code = "" // what follows the fence is its effect, and no cause
+	}
+	m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: ev.Code, Text: ev.Node + " lost: " + ev.Reason})
 	r.add(ev.Resources...)
 	m.digests(now, r, ev.Node, ev.Digests)
 	m.alarmsOf(now, r, ev.Node)
@@ -65,8 +68,24 @@ const shotFor = "it was fenced before that: "
 // fences reports whether a node is being fenced for this record, or has been.
 func (r *record) fences(node string) bool {
 	return slices.ContainsFunc(r.Actions, func(a api.IncidentAction) bool {
-		return a.Kind == "fence" && a.Subject == node && (a.Done == 0 || a.OK)
+		return isFence(a) && a.Subject == node && (a.Done == 0 || a.OK)
 	})
+}
+
+// isFence tells a fence from an unfencing, whose action is "on".
+func isFence(a api.IncidentAction) bool { return a.Kind == "fence" && !strings.HasPrefix(a.Text, "on") }
+
+// fenceCause is why the node of a record is fenced, "" if that is unknown.
+func (r *record) fenceCause() api.EvidenceCode {
+	if r.Kind == api.IncidentResource {
+		return api.CauseResourceFailure
+	}
+	for _, code := range []api.EvidenceCode{api.CauseAsked, api.CauseFenceRequired} {
+		if findCode(&r.Incident, code) != nil {
+			return code
+		}
+	}
+	return ""
 }
 
 // witness adds what this node's own alarms say of the heartbeats of a node that it has just lost.
@@ -123,11 +142,14 @@ func (m *Machine) joined(now time.Time, ev Joined) {
 		return
 	}
 	r.back = true
-	text := ev.Node + " is a member again"
+	e := api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: api.LossRestarted, Text: ev.Node + " is a member again"}
 	if ev.Same {
-		text += ": " + aliveAgain
+		e.Code, e.Text = "", e.Text+": "+aliveAgain
 	}
-	m.note(now, r, text)
+	m.evidence(now, r, e)
+	if r.State == api.IncidentBlocked {
+		r.State = api.IncidentOpen // a fence that fails again blocks it again
+	}
 }
 
 // testify takes a record that a node wrote after the others had lost it and before it was fenced. It proves that the node

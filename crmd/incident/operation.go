@@ -42,7 +42,7 @@ func (r *record) finish(now time.Time, key string, ok bool, text string) {
 func (r *record) abandon(now time.Time, node string) {
 	for i := range r.Actions {
 		if a := &r.Actions[i]; a.Node == node && a.Done == 0 && a.Kind != "fence" {
-			a.Done, a.Text = now.UnixMilli(), "the node was lost meanwhile"
+			a.Done, a.Text = now.UnixMilli(), nodeGone
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (m *Machine) belongs(resource, node string) []*record {
 			continue
 		}
 		all = append(all, r)
-		if r.concerns(resource) || r.Kind != api.IncidentLoss && r.Node == node {
+		if r.concerns(resource) || r.Kind != api.IncidentLoss && r.Kind != api.IncidentMultiple && r.Node == node {
 			exact = append(exact, r)
 		}
 	}
@@ -80,8 +80,12 @@ func (m *Machine) belongs(resource, node string) []*record {
 	return all
 }
 
-// noAnswer is recognised by diagnose.
-const noAnswer = "(no answer)"
+// These are recognised by diagnose.
+const (
+	noAnswer = "(no answer)"
+	notRun   = "(not run)"
+	nodeGone = "the node was lost meanwhile"
+)
 
 // ended takes a result. A failure that no record is about opens one.
 func (m *Machine) ended(now time.Time, ev Ended) {
@@ -117,6 +121,8 @@ func (m *Machine) ended(now time.Time, ev Ended) {
 	switch {
 	case ev.NoAnswer:
 		text = fmt.Sprintf("%s %s: %s", ev.Op, noAnswer, ev.Text)
+	case ev.NotRun:
+		text = fmt.Sprintf("%s %s: %s", ev.Op, notRun, ev.Text)
 	case ev.Hang != nil:
 		text = fmt.Sprintf("%s counts as failed, because its processes hang", ev.Op)
 	}

@@ -19,7 +19,7 @@ func (r *record) outcome() string {
 	if r.Kind == api.IncidentChange || r.Isolated {
 		return api.IncidentOver
 	}
-	if r.remains != "" && !r.fenced() {
+	if r.remains != "" && !r.fenced() || r.Kind == api.IncidentMultiple && !r.endedDuplicate() {
 		return api.IncidentFailed
 	}
 	if slices.ContainsFunc(r.down, func(c Change) bool { return slices.Contains(r.Resources, c.Resource) }) {
@@ -30,7 +30,7 @@ func (r *record) outcome() string {
 
 // fenced reports whether a node was proven down.
 func (r *record) fenced() bool {
-	return slices.ContainsFunc(r.Actions, func(a api.IncidentAction) bool { return a.Kind == "fence" && a.Done != 0 && a.OK })
+	return slices.ContainsFunc(r.Actions, func(a api.IncidentAction) bool { return isFence(a) && a.Done != 0 && a.OK })
 }
 
 // ended is what became of a resource in the end.
@@ -44,8 +44,11 @@ type ended struct {
 func (r *record) fate() []ended {
 	var out []ended
 	for _, a := range r.Actions {
-		if a.Kind == "fence" || a.Kind == "monitor" || a.Kind == "notify" || a.Done == 0 {
+		if a.Kind == "fence" || a.Kind == "monitor" || a.Kind == "notify" || a.Done == 0 || a.Text == nodeGone {
 			continue
+		}
+		if !a.OK && a.Kind == "stop" && r.fences(a.Node) {
+			continue // the fence has stopped it
 		}
 		e := ended{a.Subject, a.Node, a.Kind, a.OK, a.Text}
 		if i := slices.IndexFunc(out, func(x ended) bool { return x.resource == a.Subject }); i >= 0 {
@@ -73,7 +76,7 @@ func result(r *record) string {
 	}
 	var words []string
 	for _, f := range r.Actions {
-		if f.Kind == "fence" && f.Done != 0 && f.OK {
+		if isFence(f) && f.Done != 0 && f.OK {
 			words = append(words, fmt.Sprintf("%s is proven down", f.Subject))
 			break
 		}
@@ -100,6 +103,9 @@ func result(r *record) string {
 	}
 	if r.remains != "" && !r.fenced() && len(words) == 0 {
 		words = append(words, fmt.Sprintf("%s could not be stopped on %s", r.remains, r.Node))
+	}
+	if r.Kind == api.IncidentMultiple && !r.endedDuplicate() {
+		words = append(words, "the cluster has stopped no copy of "+r.Subject)
 	}
 	if n := len(words); n > maxWords {
 		words = append(words[:maxWords], fmt.Sprintf("and %d more", n-maxWords))

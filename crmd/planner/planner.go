@@ -24,6 +24,10 @@ type Plan struct {
 	Load map[string]int
 	// Changes are what becomes of resources.
 	Changes []incident.Change
+	// Duplicates are the resources that are active on more nodes than allowed.
+	Duplicates []incident.MultiplyActive
+	// FenceReasons say why each node is fenced.
+	FenceReasons map[string]string
 	// Banned tells whether constraints keep a resource away from a node.
 	Banned func(resource, node string) bool
 	// Excluded tells whether location constraints alone keep a resource off a node. Failures, standby and colocations
@@ -34,6 +38,12 @@ type Plan struct {
 	// Instances counts the instances of a resource that will be active, and how many of them will be promoted.
 	Instances func(resource string) (active, promoted int)
 	Err       error
+}
+
+// Answer is the plan as the controller takes it.
+func (p *Plan) Answer(run int) controller.Planned {
+	return controller.Planned{Run: run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Duplicates: p.Duplicates,
+		FenceReasons: p.FenceReasons, Err: p.Err}
 }
 
 // Planner runs the scheduler and remembers its last run.
@@ -68,7 +78,7 @@ func (p *Planner) Run(ctx context.Context) { p.inputs.run(ctx) }
 func (p *Planner) Plan(o controller.Plan) controller.Planned {
 	now := time.Now()
 	r := p.schedule(o.Doc, now)
-	out := controller.Planned{Run: o.Run, Graph: r.Graph, Load: r.Load, Changes: r.Changes, Err: r.Err}
+	out := r.Answer(o.Run)
 	p.mu.Lock()
 	p.doc, p.at = o.Doc, now
 	if len(r.Notes) > 0 {

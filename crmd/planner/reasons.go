@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
-	"github.com/holdfast-ha/holdfast/sched/remote"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
 )
 
 // maxReasons bounds the resources whose scores are recorded.
@@ -30,7 +30,7 @@ func explain(doc *cibxml.Element, now time.Time, changes []incident.Change) (not
 	if err != nil {
 		return nil
 	}
-	r := sched.Schedule(sched.Input{Doc: remote.Without(current), Now: now.Unix(), Zone: time.Local}, sched.Options{Explain: true})
+	r := whatif.Plan(sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}, sched.Options{Explain: true}).Result
 	for i, c := range changes {
 		if i >= maxReasons {
 			break

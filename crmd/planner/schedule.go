@@ -7,15 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/upgrade"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/crmd/sched/compile"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/model"
-	"github.com/holdfast-ha/holdfast/sched/remote"
 	"github.com/holdfast-ha/holdfast/sched/report"
-	"github.com/holdfast-ha/holdfast/sched/scalar"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
 )
 
 // Schedule runs the scheduler on a live CIB. A scheduler that breaks on a document must not take the cluster
@@ -30,23 +31,14 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	if err != nil {
 		return Plan{Err: err}
 	}
-	doc = remote.Without(current)
-	plan := func(doc *cibxml.Element) (*model.Model, *sched.Result) {
-		in := sched.Input{Doc: doc, Now: now.Unix(), Zone: time.Local}
-		m := sched.Parse(in)
-		return m, sched.Plan(m, in, sched.Options{})
+	d := whatif.Plan(sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}, sched.Options{})
+	m, r := d.Model, d.Result
+	p = Plan{Graph: executable(r), Notes: account.Changes(r), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
+	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
+	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
+	for _, w := range d.Withheld {
+		p.Notes = append(p.Notes, api.Note{Subject: w.ID, Stage: "order", Why: w.Why()})
 	}
-	m, r := plan(doc)
-	waiting := withheld(r)
-	if len(waiting) > 0 {
-		doc = disabled(doc, waiting)
-		m, r = plan(doc)
-	}
-	if ids := append(replacedButSent(r), stoppedOnArrival(r)...); len(ids) > 0 {
-		m, r = plan(overridden(doc, ids, "allow-migrate", "false"))
-	}
-	p = Plan{Graph: executable(r), Notes: append(account.Changes(r), waiting...), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
-	p.Excluded, p.Instances = excludedBy(r), instancesIn(r)
 	for _, log := range []*report.Log{m.World.Log, r.Log} {
 		if log == nil {
 			continue
@@ -64,7 +56,8 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 func changesOf(r *sched.Result) []incident.Change {
 	var out []incident.Change
 	for _, c := range r.Transition.Changes() {
-		x := incident.Change{Verb: c.Verb, Resource: c.Resource.Name(), Reason: c.Reason, Blocked: c.Blocked}
+		x := incident.Change{Verb: c.Verb, Resource: c.Resource.Name(), Reason: account.PlainReason(c.Reason), Blocked: c.Blocked}
+		x.Dispensable = (c.Verb == "Stop" || c.Blocked) && isDispensable(r, c)
 		if c.From != nil {
 			x.From = c.From.Name
 		}
@@ -76,6 +69,20 @@ func changesOf(r *sched.Result) []incident.Change {
 		out = append(out, x)
 	}
 	return out
+}
+
+// isDispensable reports whether the cluster provides all its services although a resource does not run.
+func isDispensable(r *sched.Result, c compile.Change) bool {
+	for x := c.Resource; x != nil; x = x.Parent {
+		if role, _ := x.TargetRole(); role == model.Stopped || x.FenceDevice || x.Orphan && x.Parent == nil {
+			return true
+		}
+	}
+	if !c.Resource.Top().Anonymous() {
+		return false
+	}
+	active, promoted := instancesIn(r)(c.Resource.XMLID)
+	return active > 0 && (c.Role != model.Promoted || promoted > 0)
 }
 
 // matters is the load of a node that priority-fencing-delay spares: more than all that nodes can run.
@@ -135,27 +142,6 @@ func bannedBy(r *sched.Result) func(resource, node string) bool {
 		}
 		score, listed := r.Assignment.S.Rsc(rsc).Allowed.Score(n)
 		return !listed || score < 0
-	}
-}
-
-// excludedBy adds up the location constraints of a resource and of the groups and clones around it.
-func excludedBy(r *sched.Result) func(resource, node string) bool {
-	return func(resource, node string) bool {
-		i := slices.IndexFunc(r.Model.All, func(x *model.Resource) bool { return x.XMLID == resource })
-		if i < 0 || r.Model.NodeNamed(node) == nil {
-			return false
-		}
-		total, allowed := scalar.Score(0), r.Model.Options.Symmetric
-		for x := r.Model.All[i]; x != nil; x = x.Parent {
-			for _, l := range r.Assignment.Set.By[x.Index].Locations {
-				for _, s := range l.Nodes {
-					if s.Node.Name == node && l.Role == model.RoleUnknown {
-						total, allowed = scalar.Add(total, s.Score), true
-					}
-				}
-			}
-		}
-		return !allowed || total < 0
 	}
 }
 

@@ -8,12 +8,13 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/compile"
 	"github.com/holdfast-ha/holdfast/sched/model"
-	"github.com/holdfast-ha/holdfast/sched/remote"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
 )
 
 // Schedule foresees what the cluster would do with a CIB, its status section included.
@@ -23,10 +24,8 @@ func Schedule(doc *cibxml.Element, now time.Time) (f *session.Forecast, err erro
 			f, err = nil, fmt.Errorf("the scheduler does not understand this configuration: %v", r)
 		}
 	}()
-	in := sched.Input{Doc: remote.Without(doc), Now: now.Unix(), Zone: now.Location()}
-	m := sched.Parse(in)
-	loops := sched.Loops(m, in)
-	res := sched.Plan(m, in, sched.Options{})
+	d := plan(doc, now, sched.Options{})
+	res, loops := d.Result, sched.Loops(d.Model, d.Input)
 	stuck := account.Stuck(res, loops)
 	f = &session.Forecast{Effects: []session.Effect{}}
 	for _, n := range res.Transition.NodeChanges() {
@@ -43,12 +42,43 @@ func Schedule(doc *cibxml.Element, now time.Time) (f *session.Forecast, err erro
 		}
 		f.Effects = append(f.Effects, e)
 	}
+	for _, w := range d.Withheld {
+		f.Effects = append(f.Effects, session.Effect{Verb: "Start", Resource: w.ID, Blocked: true, Reason: w.Why()})
+	}
+	blockUnfenceable(f, d)
 	for _, a := range res.Transition.Steps {
 		if a.Rsc != nil && a.Task == "monitor" {
 			f.Monitors++
 		}
 	}
 	return f, nil
+}
+
+func plan(doc *cibxml.Element, now time.Time, opt sched.Options) *whatif.Decision {
+	return whatif.Plan(sched.Input{Doc: doc, Now: now.Unix(), Zone: now.Location()}, opt)
+}
+
+// blockUnfenceable marks a fence for which the configuration has no device, and the effects that wait for it.
+func blockUnfenceable(f *session.Forecast, d *whatif.Decision) {
+	for _, e := range slices.Clone(f.Effects) {
+		if e.Verb != "Fence" || !d.Model.State.Node(d.Model.NodeNamed(e.From)).Unclean {
+			continue
+		}
+		coverage := devices.Coverage{Config: devices.From(d.Input.Doc, nil), Excludes: d.Excludes}
+		survivors := slices.DeleteFunc(d.Online(), func(n string) bool { return n == e.From })
+		route := coverage.Route(e.From, survivors, d.Model.Quorum)
+		if route.Problem == "" || len(survivors) == 0 { // the last node fences itself
+			continue
+		}
+		waiting := d.WaitingForFence(e.From)
+		for i, x := range f.Effects {
+			if x == e {
+				f.Effects[i].Blocked, f.Effects[i].Reason = true, route.Problem
+			} else if slices.Contains(waiting, x.Resource) && (x.From == "" || x.From == e.From || x.Verb == "Promote") {
+				f.Effects[i].Blocked, f.Effects[i].Reason = true, e.From+" cannot be fenced"
+			}
+		}
+	}
 }
 
 func effect(c compile.Change) session.Effect {
@@ -74,7 +104,7 @@ type NodeScore struct {
 
 // Scores are the scores of a resource on each node, the best first.
 func Scores(doc *cibxml.Element, now time.Time, id string) []NodeScore {
-	res := sched.Schedule(sched.Input{Doc: remote.Without(doc), Now: now.Unix(), Zone: now.Location()}, sched.Options{Explain: true})
+	res := plan(doc, now, sched.Options{Explain: true}).Result
 	var list []NodeScore
 	for _, s := range account.Scores(res, id) {
 		n := NodeScore{Node: s.Node, Score: s.Total.String()}
@@ -89,6 +119,6 @@ func Scores(doc *cibxml.Element, now time.Time, id string) []NodeScore {
 // Decisions are the notes of the scheduler about a resource: how it found it, where that is going to be and why,
 // and what its actions wait for. Schedule and Scores have the rest.
 func Decisions(doc *cibxml.Element, now time.Time, id string) []api.Note {
-	res := sched.Schedule(sched.Input{Doc: remote.Without(doc), Now: now.Unix(), Zone: now.Location()}, sched.Options{Explain: true})
+	res := plan(doc, now, sched.Options{Explain: true}).Result
 	return slices.DeleteFunc(account.Resource(res, id), func(n api.Note) bool { return n.Stage == "score" || n.Stage == "action" })
 }

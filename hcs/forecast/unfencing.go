@@ -6,7 +6,6 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/sched"
-	"github.com/holdfast-ha/holdfast/sched/remote"
 )
 
 // Access are the transient attributes of a node that say with which fence devices a node was given its access to shared disks. The scheduler
@@ -33,7 +32,7 @@ func Given(doc *cibxml.Element) map[string]Access {
 
 // Unfencing is what they would say with a configuration, by node.
 func Unfencing(doc *cibxml.Element, now time.Time) map[string]Access {
-	res := sched.Schedule(sched.Input{Doc: remote.Without(doc), Now: now.Unix(), Zone: now.Location()}, sched.Options{})
+	res := plan(doc, now, sched.Options{})
 	book := res.Transition.B
 	out := map[string]Access{}
 	for _, n := range res.Model.Nodes {

@@ -71,7 +71,7 @@ hcs explain describes one of them in detail.`,
   hcs explain 20241017-103838-n2-1`,
 		Flags: func(f *pflag.FlagSet) {
 			verb.Span(f, &since, "since", "how far back to look")
-			f.StringVar(&q.Kind, "kind", "", "only this `kind`: node-lost, fence, resource-failure, change, quorum, throttle, alarm, late-monitor")
+			f.StringVar(&q.Kind, "kind", "", "only this `kind`: node-lost, fence, resource-failure, multiple-active, change, quorum, throttle, alarm, late-monitor")
 			f.BoolVar(&q.Open, "open", false, "only those that are still going on")
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -118,6 +118,7 @@ func within(ctx context.Context, s *session.Session, name string) []string {
 // Table writes a line for each incident.
 func Table(s *session.Session, list []api.Incident) {
 	t := render.NewTable(s, "began", "took", "kind", "state", "what", "cause", "incident")
+	narrow := s.Terminal && s.Width > 0 && s.Width < tableWidth
 	for _, in := range list {
 		took := "goes on"
 		if in.Ended != 0 {
@@ -128,10 +129,22 @@ func Table(s *session.Session, list []api.Incident) {
 		if in.Cause.Confidence == api.Likely || in.Cause.Confidence == api.Possible {
 			cause += " (" + in.Cause.Confidence + ")"
 		}
+		if narrow {
+			s.Say("%s  %s", in.ID, render.NewPainter(s).Paint(tone(in.Severity), in.Kind+", "+in.State))
+			for _, line := range render.Wrap(fmt.Sprintf("%s (%s): %s; cause: %s", began, took, in.Headline, cause), max(s.Width-4, 20)) {
+				s.Say("    %s", line)
+			}
+			continue
+		}
 		t.Row(render.C(began), render.C(took), render.T(tone(in.Severity), in.Kind), render.C(in.State), render.C(short(in.Headline)), render.C(cause), render.C(in.ID))
 	}
-	t.Write(s.Out)
+	if !narrow {
+		t.Write(s.Out)
+	}
 }
+
+// tableWidth is the narrowest terminal that gets a table. A narrower one gets a paragraph for each incident.
+const tableWidth = 150
 
 // maxHeadline is how much of a headline fits into a table; the story and --json have all of it.
 const maxHeadline = 90

@@ -22,7 +22,7 @@ const (
 // telling reports whether something was moved, fenced or failed in an incident. A side without quorum cannot tell.
 func telling(in api.Incident) bool {
 	switch in.Kind {
-	case api.IncidentLoss, api.IncidentFence, api.IncidentResource, api.IncidentChange:
+	case api.IncidentLoss, api.IncidentFence, api.IncidentResource, api.IncidentChange, api.IncidentMultiple:
 		return !in.Isolated
 	}
 	return false
@@ -35,10 +35,13 @@ func Recent(ctx context.Context, s *session.Session, subjects []string) (*api.In
 	if err != nil || len(list) == 0 {
 		return nil, nil, err
 	}
-	pick := max(0, slices.IndexFunc(list, telling))
+	pick := Pick(list)
 	in, err := Get(ctx, s, list[pick].ID)
 	return in, others(list, list[pick].ID), err
 }
+
+// Pick is the index of the incident that hcs explain describes, in a list with the newest first.
+func Pick(list []api.Incident) int { return max(0, slices.IndexFunc(list, telling)) }
 
 // others are the telling incidents of a list but one.
 func others(list []api.Incident, but string) []api.Incident {

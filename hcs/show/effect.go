@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/sched/account"
 )
 
 // Effect is something that the cluster would do, as a phrase.
@@ -22,11 +23,14 @@ func Effect(e session.Effect) string {
 	if e.Role != "" && e.Verb != "Promote" {
 		text += " as " + strings.ToLower(e.Role)
 	}
+	plain := account.PlainReason(e.Reason)
 	switch {
 	case e.Blocked && e.Reason != "":
-		return text + " (cannot be done now: " + e.Reason + ")"
+		return text + " (cannot be done now: " + plain + ")"
 	case e.Blocked:
 		return text + " (cannot be done now)"
+	case plain != e.Reason:
+		return text + ", because " + plain
 	case e.Reason != "":
 		return text + ", because of: " + e.Reason
 	}

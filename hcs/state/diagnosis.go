@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/order"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
 )
 
 // Diagnosis is what the scheduler finds about the resources of a cluster: in which state each is, and why.
@@ -31,10 +32,9 @@ func Diagnose(doc *cibxml.Element, now time.Time) (d *Diagnosis, err error) {
 			d, err = &Diagnosis{}, fmt.Errorf("the scheduler does not understand this configuration: %v", r)
 		}
 	}()
-	in := sched.Input{Doc: doc, Now: now.Unix(), Zone: now.Location()}
-	m := sched.Parse(in)
-	d = &Diagnosis{Loops: sched.Loops(m, in), Plan: sched.Plan(m, in, sched.Options{Explain: true})}
-	d.Conditions, d.Unpromoted = account.Conditions(d.Plan, d.Loops), account.Unpromoted(d.Plan)
+	plan := whatif.Plan(sched.Input{Doc: doc, Now: now.Unix(), Zone: now.Location()}, sched.Options{Explain: true})
+	d = &Diagnosis{Loops: sched.Loops(plan.Model, plan.Input), Plan: plan.Result}
+	d.Conditions, d.Unpromoted = plan.Conditions(d.Loops), account.Unpromoted(d.Plan)
 	spellRules(doc, d.Conditions)
 	spellRules(doc, d.Unpromoted)
 	return d, nil

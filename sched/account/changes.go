@@ -80,7 +80,9 @@ func change(c compile.Change) string {
 	if c.Role != c.NextRole && c.NextRole > model.Started && c.Verb != "Promote" && c.Verb != "Demote" {
 		fmt.Fprintf(&b, " as %s", strings.ToLower(c.NextRole.String()))
 	}
-	if c.Reason != "" {
+	if plain := PlainReason(c.Reason); plain != c.Reason {
+		fmt.Fprintf(&b, ", because %s", plain)
+	} else if c.Reason != "" {
 		fmt.Fprintf(&b, ", because of: %s", c.Reason)
 	}
 	return b.String()

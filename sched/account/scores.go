@@ -32,6 +32,7 @@ func Scores(r *sched.Result, id string) []NodeScore {
 			list = append(list, NodeScore{Node: c.Node})
 		}
 		s := &list[at]
+		c.Why = strings.Replace(c.Why, "colocation group:internal_colocation with ", "in a group with ", 1)
 		// Instances of a clone have the same reasons.
 		if !slices.ContainsFunc(s.Parts, func(x report.Contribution) bool { return x.Why == c.Why && x.Score == c.Score }) {
 			s.Parts = append(s.Parts, c)

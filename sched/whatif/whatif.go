@@ -1,13 +1,14 @@
-// Package whatif predicts what happens to the resources of a cluster when a node fails.
+// Package whatif says what a running cluster does with a CIB, now and after nodes have failed.
 package whatif
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
+	"github.com/holdfast-ha/holdfast/sched/compile"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
@@ -64,11 +65,14 @@ type Input struct {
 	sched.Input
 	// NoQuorum is set when the remaining nodes have no quorum without the failed one.
 	NoQuorum bool
+	// Live is nil when only the CIB is known. Quorum then holds and every fence succeeds.
+	Live *Live
 }
 
 // Nodes are the names of the members that can fail: those that are online.
-func Nodes(in sched.Input) []string {
-	m := sched.Parse(in)
+func Nodes(in sched.Input) []string { return onlineMembers(sched.Parse(in)) }
+
+func onlineMembers(m *model.Model) []string {
 	var names []string
 	for _, n := range m.Nodes {
 		if n.Kind == model.Member && m.State.Node(n).Online && !m.State.Node(n).Unclean {
@@ -81,26 +85,11 @@ func Nodes(in sched.Input) []string {
 // NodeFails predicts what happens to a cluster when a node fails suddenly. It returns an error for a node that is unknown
 // or not online.
 func NodeFails(in Input, node string) (*Outcome, error) {
-	base := sched.Schedule(in.Input, sched.Options{})
-	n := base.Model.NodeNamed(node)
-	switch {
-	case n == nil:
-		return nil, fmt.Errorf("there is no node %q", node)
-	case n.Kind != model.Member:
-		return nil, fmt.Errorf("%s is not a full cluster node: only those are foreseen", node)
-	case !base.Model.State.Node(n).Online:
-		return nil, fmt.Errorf("%s is not online: there is nothing that could fail", node)
+	f, err := NewForecaster(in).NodesFail(node)
+	if err != nil {
+		return nil, err
 	}
-	after := in.Input
-	after.Doc = WithFailure(in.Doc, node, in.NoQuorum)
-	c := &comparison{base: base, then: sched.Schedule(after, sched.Options{Explain: true}),
-		out: &Outcome{Node: node, Moves: []Move{}, Lost: []Loss{}, Fewer: []Fewer{}, Disturbed: []Disturbance{}}}
-	c.fence()
-	for _, r := range base.Model.Resources {
-		c.resource(r)
-	}
-	c.disturbed()
-	return c.out, nil
+	return &f.Outcome, nil
 }
 
 // WithFailure returns the document as it is after the node has disappeared.
@@ -112,6 +101,9 @@ func WithFailure(doc *cibxml.Element, node string, noQuorum bool) *cibxml.Elemen
 	for state := range status.Tags("node_state") {
 		if state.Get("uname") == node {
 			gone := state.WithAttr("in_ccm", "false").WithAttr("crmd", "offline").WithAttr("join", "down")
+			if attrs := gone.Child("transient_attributes"); attrs != nil {
+				gone = gone.WithChild(attrs, nil)
+			}
 			return doc.WithChild(status, status.WithChild(state, gone))
 		}
 	}
@@ -120,13 +112,27 @@ func WithFailure(doc *cibxml.Element, node string, noQuorum bool) *cibxml.Elemen
 
 // comparison compares a cluster before and after the failure.
 type comparison struct {
-	base, then *sched.Result
-	out        *Outcome
+	base  *sched.Result
+	then  *Decision
+	nodes []string // that fail
+	// stuck are the operations that will never begin, with the reason.
+	stuck map[resourceTask]string
+	// planned are all operations in the graph.
+	planned map[resourceTask]bool
+	// changes are those of then, by resource.
+	changes map[*model.Resource][]compile.Change
+	out     *Forecast
 }
 
 func (c *comparison) fence() {
+	for _, r := range c.out.Routes {
+		if r.Problem != "" && slices.Contains(c.nodes, r.Target) {
+			c.out.NotFenced = r.Problem
+			return
+		}
+	}
 	for _, n := range c.then.Transition.NodeChanges() {
-		if n.Fence && n.Node.Name == c.out.Node {
+		if n.Fence && c.isNode(n.Node) {
 			c.out.Fence = n.Task
 		}
 	}
@@ -139,6 +145,11 @@ func (c *comparison) fence() {
 		c.out.NotFenced = "there is no fence device"
 	case !m.Quorum:
 		c.out.NotFenced = "the rest has no quorum"
+		if c.out.Quorum.Reason != "" {
+			c.out.NotFenced += " (" + c.out.Quorum.Reason + ")"
+		}
+	case m.Options.Maintenance:
+		c.out.NotFenced = "the cluster is in maintenance mode"
 	default:
 		c.out.NotFenced = "nothing asks for it"
 	}
@@ -160,46 +171,75 @@ func (c *comparison) resource(r *model.Resource) {
 }
 
 func (c *comparison) primitive(r *model.Resource) {
-	running := c.base.Model.State.Rsc(r).Running
-	if !slices.ContainsFunc(running, c.isNode) {
+	running, x := c.base.Model.State.Rsc(r).Running, c.then.Model.Resource(r.ID)
+	if len(running) == 0 || x == nil || c.stopsAnyway(r) {
 		return
 	}
-	x := c.then.Model.Resource(r.ID)
-	if x == nil {
-		return
-	}
-	to := c.then.Assignment.Node(x)
-	if to == nil || c.isNode(to) || c.stopped(x) != "" {
+	failed := slices.IndexFunc(running, c.isNode)
+	switch to := c.host(x); {
+	case to == nil:
 		c.out.Lost = append(c.out.Lost, Loss{Resource: r.ID, Why: c.why(x)})
-		return
+	case failed >= 0:
+		c.out.Moves = append(c.out.Moves, Move{Resource: r.ID, From: running[failed].Name, To: to.Name, Role: c.role(x)})
 	}
-	c.out.Moves = append(c.out.Moves, Move{Resource: r.ID, From: c.out.Node, To: to.Name, Role: c.role(x)})
 }
 
-func (c *comparison) isNode(n *model.Node) bool { return n.Name == c.out.Node }
+// stopsAnyway reports whether a resource is about to stop without any failure.
+func (c *comparison) stopsAnyway(r *model.Resource) bool {
+	return c.base.Model.State.Rsc(r).Managed && c.base.Assignment.Node(r) == nil
+}
+
+// host is the node on which a primitive runs after the failure, nil for none.
+func (c *comparison) host(r *model.Resource) *model.Node {
+	to := c.then.Assignment.Node(r)
+	cannotStop := c.stuck[resourceTask{r, "stop"}] != "" || slices.ContainsFunc(c.changes[r], func(x compile.Change) bool {
+		return x.Blocked && (x.Verb == "Stop" || x.Verb == "Move")
+	})
+	if running := c.then.Model.State.Rsc(r).Running; len(running) > 0 && cannotStop {
+		to = running[0]
+	} else if c.stopped(r) != "" {
+		return nil
+	}
+	if to == nil || c.isNode(to) {
+		return nil
+	}
+	return to
+}
+
+func (c *comparison) isNode(n *model.Node) bool { return slices.Contains(c.nodes, n.Name) }
 
 func (c *comparison) role(r *model.Resource) string {
-	if c.then.Assignment.S.Rsc(r).NextRole == model.Promoted {
+	st := c.then.Model.State.Rsc(r)
+	stays := st.Role == model.Promoted && slices.Contains(st.Running, c.host(r)) && !c.happens(r, "demote")
+	if stays || c.happens(r, "promote") {
 		return "Promoted"
 	}
 	return ""
 }
 
+// happens reports whether an operation is planned and can be carried out.
+func (c *comparison) happens(r *model.Resource, task string) bool {
+	return c.planned[resourceTask{r, task}] && c.stuck[resourceTask{r, task}] == ""
+}
+
 // why says why a resource is lost.
 func (c *comparison) why(r *model.Resource) string {
-	if why := account.Nowhere(c.then, r); why != "" {
+	if why := cmp.Or(account.Nowhere(c.then.Result, r), c.stopped(r), c.stuck[resourceTask{r, "stop"}]); why != "" {
 		return why
 	}
-	if why := c.stopped(r); why != "" {
-		return why
+	if !c.then.Model.State.Rsc(r).Managed {
+		return "it is unmanaged or in maintenance, so the cluster does not recover it"
 	}
 	return "it stays on the node that failed"
 }
 
 // stopped says why a resource does not run although there is a node for it. It is "" when the resource runs.
 func (c *comparison) stopped(r *model.Resource) string {
-	for _, x := range c.then.Transition.Changes() {
-		if x.Resource != r || !x.Blocked && x.Verb != "Stop" {
+	if why := c.stuck[resourceTask{r, "start"}]; why != "" {
+		return why
+	}
+	for _, x := range c.changes[r] {
+		if !x.Blocked && x.Verb != "Stop" {
 			continue
 		}
 		text := "it is stopped"
@@ -207,7 +247,7 @@ func (c *comparison) stopped(r *model.Resource) string {
 			text = "it cannot be started elsewhere"
 		}
 		if x.Reason != "" {
-			text += ": " + x.Reason
+			text += ": " + account.PlainReason(x.Reason)
 		}
 		return text
 	}
@@ -240,12 +280,14 @@ func (c *comparison) clone(r *model.Resource) {
 		c.out.Fewer = append(c.out.Fewer, Fewer{Resource: r.ID, Before: len(before), After: len(after)})
 	}
 	for _, from := range promoted {
-		if from != c.out.Node {
+		if slices.Contains(next, from) {
 			continue
 		}
 		to := slices.IndexFunc(next, func(n string) bool { return !slices.Contains(promoted, n) })
 		if to < 0 {
-			c.out.Lost = append(c.out.Lost, Loss{Resource: r.ID, Role: "Promoted", Why: "no other instance may be promoted"})
+			why := "no other instance may be promoted"
+			x.Primitives(func(p *model.Resource) { why = cmp.Or(c.stuck[resourceTask{p, "promote"}], why) })
+			c.out.Lost = append(c.out.Lost, Loss{Resource: r.ID, Role: "Promoted", Why: why})
 			continue
 		}
 		c.out.Moves = append(c.out.Moves, Move{Resource: r.ID, From: from, To: next[to], Role: "Promoted"})
@@ -256,6 +298,9 @@ func (c *comparison) clone(r *model.Resource) {
 func (c *comparison) now(r *model.Resource) (all, promoted []string) {
 	r.Primitives(func(p *model.Resource) {
 		st := c.base.Model.State.Rsc(p)
+		if c.stopsAnyway(p) {
+			return
+		}
 		for _, n := range st.Running {
 			all = addOnce(all, n.Name)
 			if st.Role == model.Promoted {
@@ -269,8 +314,8 @@ func (c *comparison) now(r *model.Resource) (all, promoted []string) {
 // later returns the same for the time after the failure.
 func (c *comparison) later(r *model.Resource) (all, promoted []string) {
 	r.Primitives(func(p *model.Resource) {
-		n := c.then.Assignment.Node(p)
-		if n == nil || c.isNode(n) || c.stopped(p) != "" {
+		n := c.host(p)
+		if n == nil {
 			return
 		}
 		all = addOnce(all, n.Name)
@@ -296,7 +341,11 @@ func (c *comparison) disturbed() {
 	}
 	for _, x := range c.then.Transition.Changes() {
 		d := disturbance(x)
-		if d.From == "" || d.From == c.out.Node || slices.ContainsFunc(anyway, func(a Disturbance) bool { return a == d }) {
+		if d.From == "" || slices.Contains(c.nodes, d.From) || slices.Contains(anyway, d) {
+			continue
+		}
+		if c.stuck[resourceTask{x.Resource, "stop"}] != "" ||
+			slices.ContainsFunc(c.out.Lost, func(l Loss) bool { return l.Resource == x.Resource.ID }) {
 			continue
 		}
 		if x.Verb == "Promote" {

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/whatif"
 	"github.com/holdfast-ha/holdfast/tests/sketch"
@@ -117,5 +118,34 @@ func TestNodeFails_OfANodeThatIsNoneIsAnError(t *testing.T) {
 	}
 	if d := cmp.Diff([]string{"n1", "n2"}, whatif.Nodes(in)); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestNodesFail_CountsVotesAndFenceDevices(t *testing.T) {
+	members := []api.Member{{ID: 1, Name: "n1", Votes: 1}, {ID: 2, Name: "n2", Votes: 1}, {ID: 3, Name: "n3", Votes: 1}}
+	for _, c := range []struct {
+		needed        int
+		problem, want string
+	}{{3, "", "the rest has no quorum (2 of 4 votes remain, 3 needed)"}, {2, "no device", "no device"}} {
+		facts := &api.ReadinessFacts{View: api.View{Members: members, Quorum: api.Quorum{Quorate: true, Expected: 4, Needed: c.needed}}}
+		route := func(target string, _ []string, _ bool) api.FenceRoute {
+			return api.FenceRoute{Target: target, Problem: c.problem}
+		}
+		got, err := whatif.NodeFails(whatif.Input{Input: cluster(t, shop), Live: &whatif.Live{Facts: facts, Route: route}}, "n1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.Fence != "" || got.NotFenced != c.want || len(got.Moves) > 0 || len(got.Lost) < 4 {
+			t.Errorf("want %q and no moves, got %+v", c.want, got)
+		}
+	}
+}
+
+func TestPredictQuorum_KnowsTheTieBreaker(t *testing.T) {
+	f := &api.ReadinessFacts{TieBreaker: 2, View: api.View{
+		Members: []api.Member{{ID: 1, Name: "n1", Votes: 1}, {ID: 2, Name: "n2", Votes: 1}},
+		Quorum:  api.Quorum{Quorate: true, Expected: 2, Needed: 2, Flags: []string{"AutoTieBreaker"}}}}
+	if !whatif.PredictQuorum(f, "n1").Quorate || whatif.PredictQuorum(f, "n2").Quorate {
+		t.Error("the half without the tie-breaker wins")
 	}
 }

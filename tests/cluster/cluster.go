@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/tests/simnet"
 )
 
@@ -41,6 +42,7 @@ type Cluster struct {
 	broken   []string
 	trace    func(format string, args ...any)
 	inputs   func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
+	happened func(d *crm, ev incident.Event)        // gets what the incident machines get, unless it is nil
 	history  uint64                                 // digest of everything that was traced
 	calm     bool                                   // the faults are over
 }

@@ -154,7 +154,7 @@ func (d *crm) perform(o controller.Output) {
 			c.fail("the scheduler on %s: %v", d.n.name, p.Err)
 		}
 		d.after(c.between(time.Millisecond, 30*time.Millisecond), func() {
-			d.step(controller.Planned{Run: o.Run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Err: p.Err})
+			d.step(p.Answer(o.Run))
 		})
 	case controller.Fence:
 		c.note("%s asks for %s of %s: %s", d.n.name, o.Request.Action, o.Request.Target, o.Request.Reason)
@@ -188,6 +188,9 @@ func (d *crm) perform(o controller.Output) {
 			reply(o)
 		}
 	case controller.Happened:
+		if c.happened != nil {
+			c.happened(d, o.Event)
+		}
 	default:
 		d.post(func() { d.raft.perform(o) })
 	}

@@ -31,6 +31,7 @@ type node struct {
 	full      bool      // its disk takes no log
 	tears     bool      // it loses its power during the next write to its log
 	caches    bool      // its disk loses with the power what was not flushed
+	staysOff  bool      // it does not boot, whatever the power switch does
 	left      bool      // its stack has ended in order, and nothing starts it by itself
 	crm       *crm
 	fencer    *fencer
@@ -51,7 +52,7 @@ func newNode(c *Cluster, index int, n *simnet.Node, first replica) *node {
 
 // boot switches the machine on. Its daemons start.
 func (n *node) boot() {
-	if n.power || n.index >= n.c.size {
+	if n.power || n.staysOff || n.index >= n.c.size {
 		return
 	}
 	n.power, n.paused, n.left, n.run = true, false, false, make(map[string]worker.Started)

@@ -20,6 +20,9 @@ type site struct {
 	orders    [][2]*resource // first, then
 	reboots   bool           // the power switch can reboot a machine by itself
 	harmless  bool           // it has two links, and only faults that must not get a node fenced
+	// fenceable is the host list of the power switch; without one it fences every node.
+	fenceable     []string
+	followsHealth bool // resources leave a node whose health is red
 }
 
 // resource is a configured primitive.
@@ -158,7 +161,11 @@ func (s *site) log() replica {
 	doc := empty.WithChild(empty.Child("status"), nil)
 	conf := doc.Child("configuration")
 	next := conf
-	const options = `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="o1" name="stonith-timeout" value="20s"/></cluster_property_set></crm_config>`
+	options := `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="o1" name="stonith-timeout" value="20s"/>`
+	if s.followsHealth {
+		options += `<nvpair id="o2" name="node-health-strategy" value="migrate-on-red"/>`
+	}
+	options += `</cluster_property_set></crm_config>`
 	for _, section := range []*cibxml.Element{parse(options), parse(s.configuration()), parse(s.constraints())} {
 		next = next.WithChild(next.Child(section.Name), section)
 	}
@@ -182,7 +189,11 @@ func parse(text string) *cibxml.Element {
 // configuration is the section of resources.
 func (s *site) configuration() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, `<resources><primitive id="%s" class="stonith" type="fence_sim"/>`, fenceDevice)
+	hosts := ""
+	if s.fenceable != nil {
+		hosts = fmt.Sprintf(`<instance_attributes id="power-p"><nvpair id="power-h" name="pcmk_host_list" value="%s"/></instance_attributes>`, strings.Join(s.fenceable, " "))
+	}
+	fmt.Fprintf(&b, `<resources><primitive id="%s" class="stonith" type="fence_sim">%s</primitive>`, fenceDevice, hosts)
 	for i, r := range s.resources {
 		first := r.group != "" && (i == 0 || s.resources[i-1].group != r.group)
 		last := r.group != "" && (i == len(s.resources)-1 || s.resources[i+1].group != r.group)

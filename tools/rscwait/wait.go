@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/model"
-	"github.com/holdfast-ha/holdfast/sched/remote"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
 	"github.com/holdfast-ha/holdfast/tools/cibclient"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 	"github.com/holdfast-ha/holdfast/tools/crmclient"
@@ -111,7 +111,7 @@ func (w *Waiter) plan(ctx context.Context) (*sched.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return sched.Schedule(sched.Input{Doc: remote.Without(doc), Now: time.Now().Unix(), Zone: time.Local}, sched.Options{}), nil
+	return whatif.Plan(sched.Input{Doc: doc, Now: time.Now().Unix(), Zone: time.Local}, sched.Options{}).Result, nil
 }
 
 func (w *Waiter) read(ctx context.Context) (*cibxml.Element, error) {

@@ -1,0 +1,113 @@
+package incident
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
+
+var move = []Change{{Verb: "Move", Resource: "web", From: "n2", To: "n1"}}
+
+func TestChange_IsAskedOnlyIfSomebodyAsked(t *testing.T) {
+	of := func(codes ...api.EvidenceCode) (list []Trigger) {
+		for _, code := range codes {
+			list = append(list, Trigger{Code: code, Node: "n2", Text: "it happened"})
+		}
+		return list
+	}
+	for want, triggers := range map[string][]Trigger{
+		"unknown unknown":      nil,
+		"asked certain":        of(api.CauseProbe, api.CauseAsked),
+		"asked likely":         of(api.CauseConnectivity, api.CauseAsked),
+		"connectivity certain": of(api.CauseConnectivity),
+		"node-joined certain":  of(api.CauseConnectivity, api.CauseNodeJoined, api.CauseProbe),
+		"timer possible":       of(api.CauseTimer),
+	} {
+		s := newScript(t, "n1", true)
+		s.step(Planned{Transition: 1, Reason: "PEngine Recheck Timer", Changes: move, Triggers: triggers})
+		if c := s.only(api.IncidentChange).Cause; c.Name+" "+c.Confidence != want {
+			t.Errorf("%v: cause %+v, want %s", triggers, c, want)
+		}
+	}
+}
+
+func TestMultiplyActive_IsACriticalIncidentOfItsOwn(t *testing.T) {
+	found := MultiplyActive{Resource: "db", Nodes: []string{"n1", "n3"}, Probed: []string{"n3"}}
+	stop := []Event{Began{Key: "k", Task: "stop", Resource: "db", Node: "n3", Changes: true}, Ended{Key: "k", OK: true}}
+	for want, events := range map[string][]Event{api.IncidentRecovered: stop, api.IncidentFailed: nil} {
+		s := newScript(t, "n1", true)
+		s.step(Planned{Transition: 1, Changes: move, Triggers: []Trigger{{Code: api.CauseAsked, Text: "x"}}}, found,
+			found)
+		s.step(append(events, Idle{})...)
+		in := s.only(api.IncidentMultiple)
+		if in.Severity != api.Critical || in.State != want || !strings.Contains(in.Cause.Text, "n1 and n3") {
+			t.Errorf("%s, %s, %+v; want %s", in.Severity, in.State, in.Cause, want)
+		}
+	}
+}
+
+func TestLoss_RestsOnWhatWasObserved(t *testing.T) {
+	hourOld := func(name, node, subject, summary string, cleared time.Duration) []Event {
+		a := alarm(name, node, subject, start.Add(-time.Hour))
+		a.Summary = summary
+		raised := Alarmed{a}
+		if cleared == 0 {
+			return []Event{raised}
+		}
+		a.Cleared = start.Add(-cleared).UnixMilli()
+		return []Event{raised, Alarmed{a}}
+	}
+	stillDown := alarm("heartbeat.network", "n2", "link 1 to n1", start.Add(-time.Hour))
+	stillDown.Summary, stillDown.Updated = "link 1 to n1 is down", start.UnixMilli()
+	for _, c := range []struct {
+		name          string
+		before, after []Event
+		code          api.EvidenceCode
+		want          string
+	}{
+		{name: "only its crmd is unreachable", code: api.LossCRMUnreachable, want: "crmd-unreachable certain"},
+		{name: "only its corosyncd is gone", code: api.LossDaemonDown, want: "corosyncd-down likely"},
+		{name: "it is still heard here", code: api.LossOneWay, want: "heartbeat.network likely"},
+		{name: "it is back after a boot", after: []Event{Joined{Node: "n1"}}, want: "node-down possible"},
+		{name: "an alarm that was over", before: hourOld("memory.exhaustion", "n1", "", "x", time.Minute),
+			want: "unknown unknown"},
+		{name: "an old OOM kill", before: hourOld("oom.kill", "n1", "", "x", 0), want: "unknown unknown"},
+		{name: "its alarm about a third node", before: []Event{Alarmed{alarm("heartbeat.stall", "n1", "n3", start)}},
+			want: "unknown unknown"},
+		{name: "a spare link that has long been down", before: []Event{Alarmed{stillDown}}, want: "unknown unknown"},
+	} {
+		s := newScript(t, "n2", true)
+		s.step(c.before...)
+		s.step(Lost{Node: "n1", Reason: "x", Code: c.code, Digests: []api.Digest{{Node: "n1", At: 1, Total: 1}}})
+		s.step(c.after...)
+		if got := s.only(api.IncidentLoss).Cause; got.Name+" "+got.Confidence != c.want {
+			t.Errorf("%s: cause %+v, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestFence_IsAskedOnlyIfSomebodyAsked(t *testing.T) {
+	for want, ev := range map[string]Event{
+		"unfencing":      FenceAsked{Target: "n1", Action: "on", Code: api.CauseUnfencing},
+		"fence-required": FenceAsked{Target: "n1", Action: "off", Code: api.CauseFenceRequired},
+		"unknown":        FenceEnded{Target: "n1", Action: "off", OK: true, Asker: "pacemaker-controld.3"},
+	} {
+		s := newScript(t, "n2", true)
+		if s.step(ev); s.only(api.IncidentFence).Cause.Name != want {
+			t.Errorf("cause %+v, want %s", s.only(api.IncidentFence).Cause, want)
+		}
+	}
+}
+
+func TestOutcome_AFailoverThatWorkedIsRecovered(t *testing.T) {
+	s := newScript(t, "n2", true)
+	s.step(Lost{Node: "n1", Reason: "silent", Resources: []string{"ping"}},
+		Planned{Transition: 1, Changes: []Change{{Verb: "Stop", Resource: "ping", From: "n1", Dispensable: true}}},
+		FenceAsked{Target: "n1", Action: "off"}, FenceEnded{Target: "n1", Action: "off", Reason: "no device"},
+		FenceEnded{Target: "n1", Action: "off", OK: true, Asker: "hcs.7"}, Idle{})
+	if in := s.only(api.IncidentLoss); in.State != api.IncidentRecovered {
+		t.Errorf("%s: %s", in.State, in.Result)
+	}
+}

@@ -1,0 +1,166 @@
+package whatif
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/compile"
+	"github.com/holdfast-ha/holdfast/sched/model"
+)
+
+// Forecast is an Outcome with the reasons for it.
+type Forecast struct {
+	Outcome
+	Quorum Quorum
+	// Routes say how the failed nodes are fenced. There is none for a node that the plan does not fence.
+	Routes []api.FenceRoute
+	// Placement lists for each primitive the nodes on which it runs afterwards, and Promoted those on which it is
+	// promoted.
+	Placement, Promoted map[string][]string
+	// Expected and Limit are the time from the detection of the failure to the last start or promotion: with the last
+	// durations of the operations, and with their timeouts.
+	Expected, Limit time.Duration
+}
+
+// Forecaster predicts failures of one cluster.
+type Forecaster struct {
+	in Input
+	// Base is the plan without any failure.
+	Base *Decision
+}
+
+// NewForecaster plans the present state.
+func NewForecaster(in Input) *Forecaster {
+	return &Forecaster{in: in, Base: Plan(in.Input, sched.Options{})}
+}
+
+// Use sets what is known in addition to the CIB.
+func (f *Forecaster) Use(live *Live) { f.in.Live = live }
+
+// NodesFail predicts what happens when nodes fail suddenly and at the same time. It returns an error for a node that is
+// unknown or not online.
+func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
+	for _, name := range nodes {
+		switch n := f.Base.Model.NodeNamed(name); {
+		case n == nil:
+			return nil, fmt.Errorf("there is no node %q", name)
+		case n.Kind != model.Member:
+			return nil, fmt.Errorf("%s is not a full cluster node: only those are foreseen", name)
+		case !f.Base.Model.State.Node(n).Online:
+			return nil, fmt.Errorf("%s is not online: there is nothing that could fail", name)
+		}
+	}
+	out := &Forecast{Quorum: Quorum{Quorate: !f.in.NoQuorum}, Outcome: Outcome{Node: strings.Join(nodes, ", "),
+		Moves: []Move{}, Lost: []Loss{}, Fewer: []Fewer{}, Disturbed: []Disturbance{}}}
+	live := f.in.Live
+	if !f.in.NoQuorum && live != nil && live.Facts != nil && len(live.Facts.View.Members) > 0 {
+		out.Quorum = PredictQuorum(live.Facts, nodes...)
+	}
+	after := f.in.Input
+	doc, reasons := live.withUnfitNodes(after.Doc, f.Base.Model)
+	for _, name := range nodes {
+		doc = WithFailure(doc, name, !out.Quorum.Quorate)
+	}
+	after.Doc = doc
+	c := &comparison{base: f.Base.Result, then: Plan(after, sched.Options{Explain: true}), nodes: nodes, out: out,
+		stuck: map[resourceTask]string{}, changes: map[*model.Resource][]compile.Change{}}
+	for _, x := range c.then.Transition.Changes() {
+		c.changes[x.Resource] = append(c.changes[x.Resource], x)
+	}
+	plan := newSteps(c.then)
+	c.planned = map[resourceTask]bool{}
+	for _, a := range plan.actions {
+		c.planned[resourceTask{a.Rsc, a.Task}] = true
+	}
+	survivors := slices.DeleteFunc(f.Base.Online(), func(n string) bool { return slices.Contains(nodes, n) })
+	c.markStuck(plan, plan.dependOn(func(i int) bool { return plan.dangling[i] }),
+		"it waits for an operation that cannot be carried out")
+	c.routeFences(live, plan, survivors)
+	c.fence()
+	for _, r := range c.base.Model.Resources {
+		c.resource(r)
+	}
+	c.disturbed()
+	c.place()
+	for i := range out.Lost {
+		out.Lost[i].Why = reasons.Replace(out.Lost[i].Why)
+	}
+	if len(c.stuck) == 0 {
+		out.Expected, out.Limit = plan.recoveryTimes(c.base.Model, out.fenceTime)
+	}
+	return out, nil
+}
+
+// LostServices are the losses without those of fence devices. m is the model before the failure.
+func (f *Forecast) LostServices(m *model.Model) []Loss {
+	return slices.DeleteFunc(slices.Clone(f.Lost), func(l Loss) bool { return IsFenceDevice(m, l.Resource) })
+}
+
+// IsFenceDevice reports whether a resource consists of fence devices only.
+func IsFenceDevice(m *model.Model, id string) bool {
+	r := m.Resource(id)
+	only := r != nil
+	if only {
+		r.Primitives(func(p *model.Resource) { only = only && p.FenceDevice })
+	}
+	return only
+}
+
+func (f *Forecast) fenceTime(node string) time.Duration {
+	for _, r := range f.Routes {
+		if r.Target == node {
+			return time.Duration(r.Takes) * time.Millisecond
+		}
+	}
+	return 0
+}
+
+// resourceTask is an operation of a resource.
+type resourceTask struct {
+	resource *model.Resource
+	task     string
+}
+
+// routeFences finds the device for each fence of the plan. The scheduler assumes that a fence succeeds; whatever waits
+// for one that cannot is never carried out.
+func (c *comparison) routeFences(live *Live, plan *steps, survivors []string) {
+	if live == nil || live.Route == nil {
+		return
+	}
+	for i := range plan.inputs {
+		target := plan.fenceTarget(i)
+		if target == "" || slices.Contains(survivors, target) {
+			continue
+		}
+		route := live.Route(target, survivors, c.out.Quorum.Quorate)
+		c.out.Routes = append(c.out.Routes, route)
+		if route.Problem != "" {
+			c.markStuck(plan, plan.waitFor(target), target+" cannot be fenced")
+		}
+	}
+}
+
+func (c *comparison) markStuck(plan *steps, stuck []bool, why string) {
+	for i, a := range plan.actions {
+		if stuck[i] && a.Rsc != nil {
+			c.stuck[resourceTask{a.Rsc, a.Task}] = why
+		}
+	}
+}
+
+// place records where every primitive ends up.
+func (c *comparison) place() {
+	c.out.Placement, c.out.Promoted = map[string][]string{}, map[string][]string{}
+	for _, r := range c.then.Model.All {
+		if n := c.host(r); r.Kind == model.Primitive && n != nil {
+			c.out.Placement[r.XMLID] = addOnce(c.out.Placement[r.XMLID], n.Name)
+			if c.role(r) != "" {
+				c.out.Promoted[r.XMLID] = addOnce(c.out.Promoted[r.XMLID], n.Name)
+			}
+		}
+	}
+}

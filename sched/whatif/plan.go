@@ -1,0 +1,94 @@
+package whatif
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/cib/upgrade"
+	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/account"
+	"github.com/holdfast-ha/holdfast/sched/handover"
+	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/order"
+	"github.com/holdfast-ha/holdfast/sched/remote"
+	"github.com/holdfast-ha/holdfast/sched/scalar"
+)
+
+// Decision is the plan that a running cluster carries out.
+type Decision struct {
+	*sched.Result
+	// Input is what the scheduler was given in the end, with the corrections.
+	Input sched.Input
+	// Withheld are the resources that are planned as disabled, because they would run twice under two names.
+	Withheld []handover.Withheld
+}
+
+// Plan decides what a running cluster does with a CIB. crmd and every forecast call it, so they cannot disagree. It
+// corrects the scheduler, which decides as Pacemaker's does and serves crm_simulate unchanged:
+//   - What needs Pacemaker Remote is left out.
+//   - A renamed resource does not start while it cannot be stopped under its old name.
+//   - A resource is restarted instead of live-migrated where the migration would start a second copy.
+func Plan(in sched.Input, opt sched.Options) *Decision {
+	in.Doc = remote.Without(upgrade.Readable(in.Doc))
+	r := sched.Schedule(in, opt)
+	withheld := handover.Held(r)
+	if len(withheld) > 0 {
+		var ids []string
+		for _, w := range withheld {
+			ids = append(ids, w.ID)
+		}
+		in.Doc = overridden(in.Doc, ids, "target-role", "Stopped")
+		r = sched.Schedule(in, opt)
+	}
+	if ids := append(replacedButSent(r), stoppedOnArrival(r)...); len(ids) > 0 {
+		in.Doc = overridden(in.Doc, ids, "allow-migrate", "false")
+		r = sched.Schedule(in, opt)
+	}
+	return &Decision{Result: r, Input: in, Withheld: withheld}
+}
+
+// Conditions judges every resource. The plan must have been made with Options.Explain.
+func (d *Decision) Conditions(loops []order.Loop) []account.Condition {
+	list := account.Conditions(d.Result, loops)
+	for _, w := range d.Withheld {
+		if i := slices.IndexFunc(list, func(c account.Condition) bool { return c.Resource == w.ID }); i >= 0 {
+			list[i] = account.Condition{Resource: w.ID, Wanted: true, Cause: account.Waiting, Source: w.By.Rsc.XMLID,
+				Why: w.Why()}
+		}
+	}
+	return list
+}
+
+// Excludes reports whether location constraints alone keep a resource off a node. Failures, standby and colocations
+// do not count: they end the monitoring of a fence device, but not its use.
+func (d *Decision) Excludes(resource, node string) bool {
+	i := slices.IndexFunc(d.Model.All, func(x *model.Resource) bool { return x.XMLID == resource })
+	if i < 0 || d.Model.NodeNamed(node) == nil {
+		return false
+	}
+	total, allowed := scalar.Score(0), d.Model.Options.Symmetric
+	for x := d.Model.All[i]; x != nil; x = x.Parent {
+		for _, l := range d.Assignment.Set.By[x.Index].Locations {
+			for _, s := range l.Nodes {
+				if s.Node.Name == node && l.Role == model.RoleUnknown {
+					total, allowed = scalar.Add(total, s.Score), true
+				}
+			}
+		}
+	}
+	return !allowed || total < 0
+}
+
+// Online are the names of the members that are online and need no fencing.
+func (d *Decision) Online() []string { return onlineMembers(d.Model) }
+
+// WaitingForFence names the resources whose stop, start or promotion waits for the fence of a node.
+func (d *Decision) WaitingForFence(node string) (names []string) {
+	plan := newSteps(d)
+	for i, waits := range plan.waitFor(node) {
+		if a := plan.actions[i]; waits && a.Rsc != nil &&
+			slices.Contains([]string{"stop", "start", "promote"}, a.Task) {
+			names = addOnce(names, a.Rsc.Name())
+		}
+	}
+	return names
+}
