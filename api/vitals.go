@@ -28,6 +28,8 @@ type Vitals struct {
 	Crashes []DaemonCrashes `json:"crashes,omitempty" older:"omit"`
 	// Degraded are the resources whose monitor reports that they run in a degraded state.
 	Degraded []DegradedResource `json:"degraded,omitempty" older:"omit"`
+	// Risks are the findings of the readiness check that raise an alarm. Only the DC has them.
+	Risks []Finding `json:"risks,omitempty" older:"omit"`
 	// Certificates are those by which the nodes know each other.
 	Certificates []CertificateVitals `json:"certificates,omitempty"`
 	// Late is by how many ms the sampler itself came late: how long a normal process waits for a CPU.

@@ -134,6 +134,7 @@ type Daemon struct {
 	counts    counts
 	exporter  exporter
 	health    healthChecks
+	readiness readinessChecks
 	policy    policy
 }
 
@@ -167,7 +168,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
-		d.health.server.Run,
+		d.health.server.Run, d.readiness.run,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},
@@ -182,6 +183,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.tasks.all.Wait()
 	d.corosync.Close()
 	d.fencer.Close()
+	d.readiness.inspector.Fencer.Close()
 	if errors.Is(err, left) {
 		d.attributes.drop()
 		_ = os.Remove(d.cfg.Dirs.Joined()) // without corosyncd it has no effect

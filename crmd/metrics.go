@@ -94,6 +94,8 @@ type exporter struct {
 	observer *observer.Observer
 	archive  *archive.Archive
 	counts   *counts
+	// readiness returns the last readiness check, nil unless this node is the DC.
+	readiness func() *api.Readiness
 }
 
 // address is where this daemon answers Prometheus.
@@ -133,6 +135,7 @@ func (e *exporter) page(ctx context.Context) string {
 	host := e.observer.Host()
 	f := metrics.Facts{Status: &s.status, Host: &host, Vitals: e.observer.Last(), Nodes: e.observer.Nodes(), Counts: e.counts.copy(), Incidents: e.archive.List()}
 	if s.leads {
+		f.Readiness = e.readiness()
 		if t, err := loop.Ask(ctx, e.control.calls, func() api.ThrottleStatus { return e.control.machine.Throttle(time.Now()) }); err == nil {
 			f.Throttle = &t
 		}

@@ -46,6 +46,8 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Reader, "GET " + api.PathAlarms, vitals.alarms},
 		{ipc.Reader, "GET " + api.PathVitals, vitals.vitals},
 		{ipc.Reader, "GET " + api.PathDetectors, vitals.detectors},
+		{ipc.Judged, "GET " + api.PathReadiness, d.readiness.answer},
+		{ipc.Administrator, "POST " + api.PathReadiness, d.readiness.answer},
 		{ipc.Judged, "GET " + api.PathNotes, incidents.notes},
 		{ipc.Judged, "GET " + api.PathTimeline, incidents.steps},
 		{ipc.Judged, "GET " + api.PathIncidents, incidents.list},

@@ -35,6 +35,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	d.neighbours.Handle(mux)
 	d.exchange.Handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
+	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)
 	mux.HandleFunc("POST "+pathCertificate, d.certificates.sign)

@@ -32,7 +32,10 @@ func (v vitalsRoutes) alarms(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	nodes := rights.Keep(v.observer.Nodes(), func(n api.NodeAlarms) bool { return sight.Node(n.Node) })
+	nodes := rights.Keep(v.observer.Nodes(), func(n api.NodeAlarms) bool {
+		removed := n.Node != v.dc.node && v.file.load().Node(n.Node) == nil
+		return sight.Node(n.Node) && !removed
+	})
 	for i := range nodes {
 		nodes[i].Alarms, nodes[i].Ended = sight.Alarms(nodes[i].Alarms), sight.Alarms(nodes[i].Ended)
 	}
@@ -68,6 +71,9 @@ func (v vitalsRoutes) vitals(r *http.Request) (any, error) {
 			sample := *x
 			sample.Processes = rights.Keep(x.Processes, func(p api.ProcessVitals) bool { return sight.Sees(p.Resource) })
 			sample.Degraded = rights.Keep(x.Degraded, func(d api.DegradedResource) bool { return sight.Sees(d.Resource) })
+			if !sight.All() {
+				sample.Risks = nil
+			}
 			out.Samples = append(out.Samples, sample)
 		}
 		return out, nil

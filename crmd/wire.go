@@ -154,7 +154,7 @@ func (d *Daemon) open(file *config) (err error) {
 		Alarms: d.neighbourAlarms, Heard: func(ev incident.Heard) { d.incidents.report(ev) }, Spawn: d.tasks.spawn})
 	v := d.cfg.Vitals
 	v.Heartbeat, v.Fencing, v.Processes = d.neighbours.Heartbeats, d.fencer.BrokenPaths, func() []vitals.Watch { return d.supervisor.Watches() }
-	v.Certificates, v.Shortage = d.certificates.vitals, d.exec.Shortage
+	v.Certificates, v.Shortage, v.Risks = d.certificates.vitals, d.exec.Shortage, d.readiness.risks
 	v.RunDir, v.Degraded = dirs.Run, func() []api.DegradedResource { return d.supervisor.Degraded() }
 	d.observer, err = observer.New(observer.Config{Node: d.node, Vitals: v, Settings: observed(file, dirs.State("crmd"), d.control.machine.ThrottleOf(d.node)),
 		Alarm: d.host.alarmed, Mode: d.host.loaded, Used: d.host.used, Log: d.log})
@@ -255,6 +255,8 @@ func (d *Daemon) wireCluster() {
 	d.health = healthChecks{node: d.node, control: &d.control, operations: &d.operations, views: d.views, snaps: &d.snaps,
 		file: &d.file}
 	d.health.wire()
+	d.wireReadiness()
+	d.exporter.readiness = d.readiness.latest.Load
 	d.policy = policy{dirs: d.cfg.Dirs, snaps: &d.snaps, log: d.log}
 }
 

@@ -36,6 +36,8 @@ type Config struct {
 	RunDir string
 	// Degraded lists the resources that run in a degraded state. It is asked every period and must not wait.
 	Degraded func() []api.DegradedResource
+	// Risks lists why a failover would not work. It is asked every period and must not wait.
+	Risks func() []api.Finding
 	// Certificates are those that end. It is asked every period and must not wait.
 	Certificates func() []api.CertificateVitals
 	// Complete adds what the owner knows: peers, throttle, timeouts. It must not wait.
@@ -249,6 +251,9 @@ func (s *Sampler) assemble(now time.Time) *api.Vitals {
 	}
 	if s.cfg.Degraded != nil {
 		v.Degraded = s.cfg.Degraded()
+	}
+	if s.cfg.Risks != nil {
+		v.Risks = s.cfg.Risks()
 	}
 	if s.cfg.Certificates != nil {
 		v.Certificates = s.cfg.Certificates()

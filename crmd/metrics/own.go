@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -18,6 +19,8 @@ type Facts struct {
 	// Incidents are those that this node has a record of.
 	Incidents []api.Incident
 	Counts    Counts
+	// Readiness is set on the DC.
+	Readiness *api.Readiness
 }
 
 // Counts are what has happened since crmd started.
@@ -49,6 +52,9 @@ func Own(p *exposition.Page, f *Facts) {
 		watched(p, f.Vitals)
 		throttleInputs(p, f.Vitals)
 	}
+	if f.Readiness != nil {
+		readiness(p, f.Readiness)
+	}
 	if f.Throttle != nil {
 		throttled(p, f.Throttle)
 	}
@@ -78,11 +84,14 @@ func crm(p *exposition.Page, f *Facts) {
 }
 
 func alarms(p *exposition.Page, f *Facts) {
-	on := p.Gauge("holdfast_alarm", "Alarms that last, of every node as this one knows them; value is always 1.")
+	on := p.Gauge("holdfast_alarm", "Alarms that last, of every member as this one knows them; value is always 1.")
 	age := p.Gauge("holdfast_peer_age_seconds", "How long ago the crmd of another node gave a sign of life.")
 	for _, n := range f.Nodes {
 		if n.Age >= 0 && (f.Status == nil || n.Node != f.Status.Node) {
 			age.Add(float64(n.Age)/1000, "node", n.Node)
+		}
+		if st := f.Status; st != nil && n.Node != st.Node && hasDeparted(&st.View, n.Node) {
+			continue // it cannot clear its alarms; the incident of its loss has them
 		}
 		for _, a := range n.Alarms {
 			on.Add(1, "name", a.Name, "node", a.Node, "subject", a.Subject, "severity", a.Severity)
@@ -92,6 +101,10 @@ func alarms(p *exposition.Page, f *Facts) {
 	for _, name := range detect.Names() {
 		total.Add(float64(f.Counts.Alarms[name]), "name", name)
 	}
+}
+
+func hasDeparted(v *api.View, node string) bool {
+	return len(v.Members) > 0 && !slices.ContainsFunc(v.Members, func(m api.Member) bool { return m.Name == node })
 }
 
 // severities of alarms and incidents, the least first.

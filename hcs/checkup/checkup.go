@@ -45,6 +45,8 @@ type Facts struct {
 	Unfenced map[string]string
 	// Throttled are the nodes with the actions that wait for the throttle.
 	Throttled []api.ThrottleNode
+	// Readiness says which failover would not work.
+	Readiness *api.Readiness
 }
 
 // Find lists what needs attention, the worst first.
@@ -59,6 +61,7 @@ func Find(f Facts) []Problem {
 			c.resources()
 			c.unpromoted()
 			c.loops()
+			c.heldStops()
 		}
 		c.failures()
 		c.settings()
@@ -66,6 +69,7 @@ func Find(f Facts) []Problem {
 	c.throttle()
 	c.paths()
 	c.links()
+	c.risks()
 	c.alarms()
 	slices.SortStableFunc(c.list, func(a, b Problem) int { return rank(a.Severity) - rank(b.Severity) })
 	return c.list
@@ -335,7 +339,7 @@ func (c *checker) alarms() {
 	for _, a := range c.Alarms {
 		k := key{a.Name, a.Subject, a.Severity}
 		switch {
-		case a.Severity != api.Critical && a.Severity != api.Warning || !c.member(a.Node) || c.repeatsFailure(a):
+		case a.Severity != api.Critical && a.Severity != api.Warning || !c.member(a.Node) || c.repeatsFailure(a) || c.repeatsRisk(a):
 			continue
 		case nodes[k] == nil:
 			order = append(order, k)

@@ -1,4 +1,4 @@
-// Package doctor is the command "doctor", which looks for settings that will hurt later.
+// Package doctor is the command "doctor", which checks whether a failover would work.
 package doctor
 
 import (
@@ -20,7 +20,9 @@ import (
 
 // Command is "doctor".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Noun("doctor", "Find settings that will cause trouble later", "", timeouts(s))
+	c := verb.Noun("doctor", "Check whether a failover would work right now", readinessHelp, timeouts(s))
+	addReadiness(s, c)
+	return c
 }
 
 func timeouts(s *session.Session) *cobra.Command {

@@ -71,6 +71,7 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 		askFencer(ctx, s, &facts)
 		facts.Unfenced = unfenced(ctx, s, o.Cluster)
 		facts.Throttled = fetchWaiters(ctx, s, diagnosis)
+		facts.Readiness = fetchRisks(ctx, s, o)
 	}
 	if partial {
 		facts.Cluster = nil // what is hidden would be taken for missing

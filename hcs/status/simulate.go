@@ -2,18 +2,21 @@ package status
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 	"github.com/holdfast-ha/holdfast/sched"
-	"github.com/holdfast-ha/holdfast/sched/remote"
+	"github.com/holdfast-ha/holdfast/sched/account"
+	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/whatif"
 )
 
@@ -24,8 +27,9 @@ func Simulate(s *session.Session) *cobra.Command {
 		Use: "simulate [NODE...]", Short: "Predict what would happen if a node failed", Min: 0, Max: -1,
 		Complete: complete.Nodes(s),
 		Long: `For each node, or for the given nodes: whether it would be fenced, where its resources would go on, and which would be lost and why. The scheduler computes
-this from the present state; nothing is changed. With --check the exit status is 1 when a resource would be lost. The command assumes that the other nodes keep
-quorum; with --without-quorum it assumes that they do not.`,
+this from the present state; nothing is changed. The forecast takes the votes, the quorum device, the state of the fence devices and what is installed on
+each node into account. With --cib only the configuration is known, and quorum is assumed unless --without-quorum is given. With --check the exit status is 1
+when a service would be lost or the node could not be fenced.`,
 		Examples: `  hcs simulate
   hcs simulate n1 --json
   hcs simulate --check || echo "not safe to lose a node now"`,
@@ -41,19 +45,26 @@ quorum; with --without-quorum it assumes that they do not.`,
 			if s.Blind(doc) {
 				return session.Fail(api.CodePermission, "access control hides the fence devices from this user, and without them it cannot be foreseen what a failure does")
 			}
-			in := whatif.Input{Input: sched.Input{Doc: remote.Without(doc), Now: s.Now().Unix(), Zone: s.Now().Location()}, NoQuorum: noQuorum}
-			outcomes, err := foresee(in, nodes)
+			in := sched.Input{Doc: doc, Now: s.Now().Unix(), Zone: s.Now().Location()}
+			f := whatif.NewForecaster(whatif.Input{Input: in, NoQuorum: noQuorum})
+			facts := fetchFacts(ctx, s)
+			coverage := devices.Coverage{Config: devices.From(f.Base.Input.Doc, nil), Excludes: f.Base.Excludes, Facts: facts}
+			f.Use(&whatif.Live{Facts: facts, Route: coverage.Route})
+			forecasts, err := foresee(f, nodes)
 			if err != nil {
 				return session.Fail(api.CodeNoSuchObject, "%v", err)
 			}
-			correctUnfenceable(ctx, s, outcomes)
+			outcomes := []*whatif.Outcome{}
+			for _, x := range forecasts {
+				outcomes = append(outcomes, &x.Outcome)
+			}
 			if s.JSON {
 				err = s.PrintJSON(outcomes)
 			} else {
 				writeOutcomes(s, outcomes)
 			}
-			if lost := countLost(outcomes); err == nil && check && lost > 0 {
-				return session.Fail(api.CodeError, "%s would be lost", render.Plural(lost, "resource", "resources"))
+			if err == nil && check {
+				return checkRecovery(f.Base.Model, forecasts)
 			}
 			return err
 		},
@@ -61,27 +72,38 @@ quorum; with --without-quorum it assumes that they do not.`,
 }
 
 // foresee asks for each node. The names are in the order of the cluster when none is given.
-func foresee(in whatif.Input, nodes []string) ([]*whatif.Outcome, error) {
+func foresee(f *whatif.Forecaster, nodes []string) (list []*whatif.Forecast, err error) {
 	if len(nodes) == 0 {
-		nodes = whatif.Nodes(in.Input)
+		nodes = f.Base.Online()
 	}
-	outcomes := []*whatif.Outcome{}
 	for _, n := range nodes {
-		o, err := whatif.NodeFails(in, n)
+		x, err := f.NodesFail(n)
 		if err != nil {
 			return nil, err
 		}
-		outcomes = append(outcomes, o)
+		list = append(list, x)
 	}
-	return outcomes, nil
+	return list, nil
 }
 
-func countLost(outcomes []*whatif.Outcome) int {
-	n := 0
-	for _, o := range outcomes {
-		n += len(o.Lost)
+// checkRecovery returns an error if a failure would cost a service, or leave a node unfenced. A fence device is no
+// service: it can be used without running anywhere.
+func checkRecovery(m *model.Model, forecasts []*whatif.Forecast) error {
+	lost := 0
+	var unfenced []string
+	for _, f := range forecasts {
+		lost += len(f.LostServices(m))
+		if slices.ContainsFunc(f.Routes, func(r api.FenceRoute) bool { return r.Problem != "" }) {
+			unfenced = append(unfenced, f.Node)
+		}
 	}
-	return n
+	switch {
+	case lost > 0:
+		return session.Fail(api.CodeError, "%s would be lost", render.Plural(lost, "resource", "resources"))
+	case len(unfenced) > 0:
+		return session.Fail(api.CodeError, "cannot fence %s", strings.Join(unfenced, ", "))
+	}
+	return nil
 }
 
 func writeOutcomes(s *session.Session, outcomes []*whatif.Outcome) {
@@ -122,7 +144,7 @@ func writeOutcome(s *session.Session, o *whatif.Outcome) {
 			text += " on " + d.From
 		}
 		if d.Reason != "" {
-			text += ", because of: " + d.Reason
+			text += ", because " + account.PlainReason(d.Reason)
 		}
 		s.Say("  %s", text)
 	}

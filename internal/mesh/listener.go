@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -132,7 +133,8 @@ func (l *Listener) handshake(ctx context.Context, c net.Conn) {
 	c = l.links.track(c.(*net.TCPConn), rawio.Conn(c))
 	t := tls.Server(c, l.config())
 	if err := t.HandshakeContext(hctx); err != nil {
-		if !errors.Is(err, net.ErrClosed) { // else it has made room, and a flood would fill the log
+		// A connection that was closed to make room, or a port check that said nothing, would only fill the log.
+		if !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.EOF) {
 			l.log.Warn("refused a connection", "from", c.RemoteAddr(), "err", Explain(err, "that node"))
 		}
 		c.Close()

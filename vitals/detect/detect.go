@@ -34,6 +34,8 @@ type Finding struct {
 	Evidence []api.Evidence
 	// Event tells that something happened in this sample rather than lasts: the alarm is raised at once.
 	Event bool
+	// Resolved tells that the cause is known to be gone: the alarm is cleared at once.
+	Resolved bool
 }
 
 // Threshold is a number of a rule that an administrator may change.
@@ -74,7 +76,7 @@ func Names() []string {
 var rules = []Rule{
 	memoryExhaustion, zoneAccounting, kmemLeak, cgroupOOM, oomKill, swapOff, cpuOverload, cpuSteal, ioStall, diskDamaged,
 	diskNearlyFull, heartbeatStall, heartbeatNetwork, linkFlap, processHung, clockJump, throttleHigh, fencePathBroken,
-	configTimeouts, certificateEnding, fenceIneffective, agentShortage, daemonCrashed, resourceDegraded,
+	configTimeouts, certificateEnding, fenceIneffective, agentShortage, daemonCrashed, resourceDegraded, failoverAtRisk,
 }
 
 // look is what a rule sees.

@@ -150,6 +150,9 @@ func TestDetect_OneSubjectEach(t *testing.T) {
 		{"a read-only database", 1, func(_ int, v *api.Vitals) {
 			v.Degraded = []api.DegradedResource{{Resource: "db", Reason: "read-only"}}
 		}, []string{"0 +resource.degraded warning db"}},
+		{"a node that cannot be fenced", 31, func(_ int, v *api.Vitals) {
+			v.Risks = []api.Finding{{Check: "unfenceable", Subject: "n3", Alarm: api.Critical, Summary: "x"}}
+		}, []string{"30 +failover.at-risk critical unfenceable n3"}},
 		{"timeouts", 1, func(_ int, v *api.Vitals) { v.Timeouts = []api.TimeoutProblem{{Setting: "stonith-timeout", Text: "x"}} }, []string{"0 +config.timeouts warning stonith-timeout"}},
 		{"certificates that nobody renews", 301, func(_ int, v *api.Vitals) {
 			day := (24 * time.Hour).Milliseconds()

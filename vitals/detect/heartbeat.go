@@ -189,11 +189,30 @@ var heartbeatNetwork = Rule{
 	look: lookNetwork,
 }
 
-func lookNetwork(l *look) []Finding {
-	if l.stalled() {
-		return nil
+// rejoined resolves the alarms about nodes that were lost lately and are heard again on every link.
+func (l *look) rejoined() (out []Finding) {
+	h := &l.now.Heartbeat
+	for _, v := range l.ring.Since(5 * time.Minute) {
+		for _, p := range v.Lost {
+			heard, silent := false, false
+			for _, k := range h.Links {
+				if k.Node == p.Node {
+					heard, silent = true, silent || !k.Up || k.Silent >= h.Token/2
+				}
+			}
+			if heard && !silent && v != l.now {
+				out = append(out, Finding{Subject: p.Node, Resolved: true})
+			}
+		}
 	}
-	var out []Finding
+	return out
+}
+
+func lookNetwork(l *look) []Finding {
+	out := l.rejoined()
+	if l.stalled() {
+		return merge(out)
+	}
 	h := &l.now.Heartbeat
 	for _, p := range quiet(l.now) {
 		if p.vanished(h) {

@@ -21,6 +21,9 @@ func (m *Machine) found(now time.Time, rule int, set Setting, f Finding) {
 		m.states[k] = s
 	}
 	s.seen, s.level = true, f.Level
+	if f.Resolved {
+		set.Clear = 0
+	}
 	if f.Level < Info {
 		m.better(now, k, set, f.Level)
 		return

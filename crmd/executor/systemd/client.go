@@ -182,3 +182,6 @@ func property(ctx context.Context, conn *dbus.Conn, unit, name string) (string, 
 	}
 	return s, nil
 }
+
+// IsBusError reports whether an operation has failed because D-Bus is not available.
+func IsBusError(err error) bool { return errors.Is(err, errNoBus) }

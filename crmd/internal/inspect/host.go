@@ -1,0 +1,138 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/internal/readiness"
+	"github.com/holdfast-ha/holdfast/internal/cibsecret"
+)
+
+// checkHost looks at files and interfaces. It runs no program.
+func (i *Inspector) checkHost(ctx context.Context, r Request) func(*api.NodeFacts) {
+	var missing, autostart []api.Prerequisite
+	for _, need := range r.Needs {
+		if need.Detail = i.checkNeed(ctx, need); need.Detail == "" {
+			continue
+		}
+		if need.Kind == api.NeedsNoUnit || need.Kind == api.NeedsNoScript {
+			autostart = append(autostart, need.Prerequisite)
+		} else {
+			missing = append(missing, need.Prerequisite)
+		}
+	}
+	var unbound []string
+	if self := r.File.Node(i.Node); self != nil {
+		unbound = findUnbound(self.Links)
+	}
+	disabled := i.isStackDisabled()
+	return func(f *api.NodeFacts) {
+		f.Missing, f.Autostart, f.UnboundAddresses, f.StackDisabled = slices.Clone(missing), autostart, unbound,
+			disabled
+	}
+}
+
+// checkNeed returns what is wrong, "" for nothing.
+func (i *Inspector) checkNeed(ctx context.Context, need readiness.Need) string {
+	switch need.Kind {
+	case api.NeedsAgent:
+		return i.FindAgent(ctx, need)
+	case api.NeedsProgram, api.NeedsAlert:
+		return checkExecutable(i.Root + need.Name)
+	case api.NeedsDevice:
+		if _, err := os.Stat(i.Root + need.Name); errors.Is(err, fs.ErrNotExist) {
+			return "the device " + need.Name + " does not exist"
+		}
+	case api.NeedsInterface:
+		if _, err := netlink.LinkByName(need.Name); errors.As(err, new(netlink.LinkNotFoundError)) {
+			return "there is no interface " + need.Name
+		}
+	case api.NeedsNetwork:
+		if !mayBeOnLink(need.Name) {
+			return "no interface is in a network that contains " + need.Name
+		}
+	case api.NeedsSecret:
+		if _, err := cibsecret.Read(i.SecretsDir, need.Owner, need.Name); err != nil {
+			return "cannot read the secret parameter " + need.Name + ": " + err.Error()
+		}
+	case api.NeedsNoUnit:
+		return i.findUnitLink(need.Name)
+	case api.NeedsNoScript:
+		if links, _ := filepath.Glob(i.Root + "/etc/rc[2-5].d/S[0-9][0-9]" + need.Name); len(links) > 0 {
+			return strings.TrimPrefix(links[0], i.Root) + " exists"
+		}
+	}
+	return ""
+}
+
+// checkExecutable returns why a file cannot be run, "" if it can.
+func checkExecutable(path string) string {
+	switch info, err := os.Stat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return path + " does not exist"
+	case err != nil:
+		return err.Error()
+	case info.IsDir() || info.Mode()&0o111 == 0:
+		return path + " is not executable"
+	}
+	return ""
+}
+
+// findUnitLink looks for the link that systemctl enable makes. It needs no D-Bus, which may hang.
+func (i *Inspector) findUnitLink(unit string) string {
+	if !slices.Contains([]string{".service", ".socket", ".mount", ".timer", ".path"}, filepath.Ext(unit)) {
+		unit += ".service"
+	}
+	targets, _ := filepath.Glob(i.Root + "/etc/systemd/system/*.target.*") // the pattern is valid
+	for _, dir := range targets {
+		if _, err := os.Lstat(filepath.Join(dir, unit)); err == nil {
+			return strings.TrimPrefix(filepath.Join(dir, unit), i.Root) + " exists"
+		}
+	}
+	return ""
+}
+
+// isStackDisabled reports whether systemd runs this machine and has Holdfast's unit, but would not start it.
+func (i *Inspector) isStackDisabled() bool {
+	exists := func(path string) bool { _, err := os.Stat(i.Root + path); return err == nil }
+	installed := slices.ContainsFunc([]string{"/etc", "/usr/local/lib", "/usr/lib", "/lib"}, func(dir string) bool {
+		return exists(dir + "/systemd/system/holdfast.service")
+	})
+	return installed && exists("/run/systemd/system") && i.findUnitLink("holdfast") == ""
+}
+
+func findUnbound(links []netip.Addr) (unbound []string) {
+	addrs, err := net.InterfaceAddrs()
+	if err != nil {
+		return nil
+	}
+	for _, link := range links {
+		bound := slices.ContainsFunc(addrs, func(a net.Addr) bool {
+			n, ok := a.(*net.IPNet)
+			return ok && n.IP.Equal(link.AsSlice())
+		})
+		if !bound && !link.IsLoopback() {
+			unbound = append(unbound, link.String())
+		}
+	}
+	return unbound
+}
+
+// mayBeOnLink reports whether a route without a gateway contains an address. It is true when that is unknown.
+func mayBeOnLink(address string) bool {
+	ip := net.ParseIP(address)
+	routes, err := netlink.RouteList(nil, netlink.FAMILY_ALL)
+	return ip == nil || ip.IsLoopback() || err != nil || slices.ContainsFunc(routes, func(r netlink.Route) bool {
+		return r.Dst != nil && r.Gw == nil && r.Dst.Contains(ip)
+	})
+}

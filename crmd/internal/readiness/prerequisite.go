@@ -1,0 +1,178 @@
+package readiness
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/alert"
+	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/opconf"
+	"github.com/holdfast-ha/holdfast/sched/rule"
+)
+
+// secretMark is the value of a parameter that each node keeps in a file.
+const secretMark = "lrm://"
+
+// Need is a prerequisite with what is needed to check it.
+type Need struct {
+	api.Prerequisite
+	Agent rule.Agent
+	// Params are set for api.NeedsSoftware.
+	Params map[string]string
+}
+
+// packagedUnits are the units of the distributions' packages that start the same service as an agent.
+var packagedUnits = map[string][]string{
+	"nginx": {"nginx"}, "apache": {"apache2", "httpd"}, "haproxy": {"haproxy"}, "mysql": {"mysql", "mysqld", "mariadb"},
+	"galera": {"mysql", "mariadb"}, "redis": {"redis", "redis-server"}, "nfsserver": {"nfs-server"},
+}
+
+// deviceAgents make block devices appear, so that a device need not exist before they have started.
+var deviceAgents = []string{"vg", "LVM", "LVM-activate", "drbd", "iscsi", "crypt", "mdraid", "Raid1", "rbd", "ZFS"}
+
+// ListNeeds returns what the resources and alerts need on a node, and says what cannot be checked there.
+func ListNeeds(m *model.Model, node string) (needs []Need, unchecked []string) {
+	n := m.NodeNamed(node)
+	if n == nil {
+		return nil, nil
+	}
+	l := &lister{model: m, node: n, conf: opconf.New(m, m.World)}
+	all := primitivesOf(m)
+	for _, r := range all {
+		l.makesDevices = l.makesDevices || slices.Contains(deviceAgents, r.Agent.Type)
+		if dir := l.conf.Params(r, n).Get("directory"); r.Agent.Type == "Filesystem" && dir != "" {
+			l.mounts = append(l.mounts, strings.TrimSuffix(dir, "/")+"/")
+		}
+	}
+	for _, r := range all {
+		if role, _ := r.Top().TargetRole(); !r.FenceDevice && role != model.Stopped {
+			l.addResource(r)
+		}
+	}
+	for _, a := range alert.Parse(m.Doc.Child("configuration").Child("alerts")) {
+		need := Need{Prerequisite: api.Prerequisite{Kind: api.NeedsAlert, Owner: "alert " + a.ID, Name: a.Path}}
+		if !slices.ContainsFunc(l.needs, func(x Need) bool { return x.Kind == need.Kind && x.Name == need.Name }) {
+			l.needs = append(l.needs, need)
+		}
+	}
+	return l.needs, l.unchecked
+}
+
+type lister struct {
+	model *model.Model
+	node  *model.Node
+	conf  *opconf.Resolver
+	// mounts are the directories that resources mount; makesDevices is set when one activates block devices.
+	mounts       []string
+	makesDevices bool
+	needs        []Need
+	unchecked    []string
+}
+
+func (l *lister) add(r *model.Resource, kind api.PrerequisiteKind, name string) {
+	l.needs = append(l.needs, Need{Prerequisite: api.Prerequisite{Kind: kind, Owner: r.XMLID, Name: name},
+		Agent: r.Agent})
+}
+
+func (l *lister) addResource(r *model.Resource) {
+	a, params := r.Agent, map[string]string{}
+	for _, p := range l.conf.Params(r, l.node) {
+		params[p.Name] = p.Value
+	}
+	name := strings.Join(slices.DeleteFunc([]string{a.Class, a.Provider, a.Type},
+		func(s string) bool { return s == "" }), ":")
+	l.add(r, api.NeedsAgent, name)
+	l.addAutostart(r)
+	for _, key := range slices.Sorted(maps.Keys(params)) {
+		if params[key] == secretMark {
+			l.add(r, api.NeedsSecret, key)
+		}
+	}
+	if a.Class != "ocf" || l.isActiveHere(r) {
+		return
+	}
+	switch device := params["device"]; a.Type {
+	case "vip", "IPaddr", "IPaddr2":
+		if ip, _, _ := strings.Cut(params["ip"], "/"); params["nic"] != "" {
+			l.add(r, api.NeedsInterface, params["nic"])
+		} else if ip != "" {
+			l.add(r, api.NeedsNetwork, ip)
+		}
+	case "Filesystem":
+		if strings.HasPrefix(device, "/dev/") && l.makesDevices {
+			l.unchecked = append(l.unchecked, "the device of "+r.XMLID+", which another resource may activate")
+		} else if strings.HasPrefix(device, "/dev/") {
+			l.add(r, api.NeedsDevice, device)
+		}
+	case "script", "anything":
+		words := strings.Fields(cmp.Or(params["command"], params["start"], params["binfile"]))
+		if len(words) > 0 && isPlainPath(words[0]) && !l.isOnMount(words[0]) {
+			l.add(r, api.NeedsProgram, words[0])
+		}
+	}
+	if l.usesMount(r, params) {
+		l.unchecked = append(l.unchecked,
+			"the software of "+r.XMLID+", which may be on a file system that is not mounted")
+		return
+	}
+	l.add(r, api.NeedsSoftware, name)
+	l.needs[len(l.needs)-1].Params = params
+}
+
+// addAutostart lists the services that must not start at boot. A plain clone runs on every node anyway.
+func (l *lister) addAutostart(r *model.Resource) {
+	if top := r.Top(); top.Kind == model.Clone && !top.Promotable && top.Clone.Max >= len(l.model.Nodes) {
+		return
+	}
+	switch a := r.Agent; a.Class {
+	case "systemd", "service", "lsb":
+		l.add(r, api.NeedsNoUnit, a.Type)
+		if a.Class != "systemd" {
+			l.add(r, api.NeedsNoScript, a.Type)
+		}
+	case "ocf":
+		for _, unit := range packagedUnits[a.Type] {
+			l.add(r, api.NeedsNoUnit, unit)
+		}
+	}
+}
+
+func (l *lister) isActiveHere(r *model.Resource) bool {
+	return slices.ContainsFunc(l.model.State.Node(l.node).Running, func(x *model.Resource) bool {
+		return x.XMLID == r.XMLID
+	})
+}
+
+func isPlainPath(word string) bool {
+	return strings.HasPrefix(word, "/") && !strings.ContainsAny(word, "$`*?[\\'\";&|<>(){}")
+}
+
+func (l *lister) isOnMount(path string) bool {
+	return slices.ContainsFunc(l.mounts, func(dir string) bool { return strings.HasPrefix(path+"/", dir) })
+}
+
+// usesMount reports whether a resource may depend on a file system of the cluster, which only its own node has mounted.
+// Its default paths are unknown, so every constraint with a file system counts.
+func (l *lister) usesMount(r *model.Resource, params map[string]string) bool {
+	if r.Agent.Type == "Filesystem" || len(l.mounts) == 0 || slices.Contains(deviceAgents, r.Agent.Type) {
+		return r.Agent.Type == "Filesystem" && l.makesDevices
+	}
+	if slices.Contains([]string{"vip", "IPaddr", "IPaddr2", "ping"}, r.Agent.Type) {
+		return false
+	}
+	tied := slices.ContainsFunc(slices.Collect(maps.Values(params)), l.isOnMount)
+	r.Top().Primitives(func(p *model.Resource) { tied = tied || p.Agent.Type == "Filesystem" })
+	for e := range l.model.Doc.Child("configuration").Child("constraints").Tags("rsc_order", "rsc_colocation") {
+		names := []string{e.Get("then"), e.Get("rsc")}
+		for set := range e.Tags("resource_set") {
+			for ref := range set.Tags("resource_ref") {
+				names = append(names, ref.ID())
+			}
+		}
+		tied = tied || slices.Contains(names, r.XMLID) || slices.Contains(names, r.Top().XMLID)
+	}
+	return tied
+}
