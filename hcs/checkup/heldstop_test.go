@@ -39,10 +39,10 @@ func TestFind_NamesWhatKeepsAResourceFromStopping(t *testing.T) {
 }
 
 func TestFind_NamesALostQuorumDeviceWithoutCRMD(t *testing.T) {
-	v := api.View{Members: []api.Member{{Name: "n1", Device: "A,V,NMW"}, {Name: "n2", Device: "NA,NV,NMW"}},
+	v := api.View{Members: []api.Member{{Name: "n1", Device: "A,V,NMW"}, {Name: "n2", Device: "A,NV,NMW"}},
 		Quorum: api.Quorum{Quorate: true, Device: api.QuorumDevice{Votes: 1, Alive: true}}}
 	problems := Find(Facts{Corosync: &api.CorosyncStatus{View: v}})
-	if problems[0].Text != "the quorum device is unreachable from n2" {
+	if problems[0].Text != "the quorum device does not vote for n2" {
 		t.Errorf("%+v", problems)
 	}
 }

@@ -34,12 +34,12 @@ func (c *checker) quorumDevice() {
 	}
 	var cut []string
 	for _, m := range c.Corosync.View.Members {
-		if !whatif.ReachesQuorumDevice(&c.Corosync.View, m) {
+		if !whatif.HasDeviceVote(&c.Corosync.View, m) {
 			cut = append(cut, m.Name)
 		}
 	}
 	if len(cut) > 0 {
-		c.add(Attention, "hcs quorum device status", "the quorum device is unreachable from %s",
+		c.add(Attention, "hcs quorum device status", "the quorum device does not vote for %s",
 			strings.Join(cut, ", "))
 	}
 }

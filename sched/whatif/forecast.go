@@ -66,33 +66,47 @@ func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
 		doc = WithFailure(doc, name, !out.Quorum.Quorate)
 	}
 	after.Doc = doc
+	first := f.compare(after, nodes, out)
+	first.fence()
+	if len(first.stuck) == 0 {
+		out.Expected, out.Limit = first.steps.recoveryTimes(f.Base.Model, out.fenceTime)
+	}
+	last := first
+	for plans := 1; plans < maxPlans && last.isIncomplete(); plans++ {
+		if after.Doc = last.withResults(after.Doc); after.Doc == nil {
+			break
+		}
+		last = f.compare(after, nodes, out)
+	}
+	for _, r := range f.Base.Model.Resources {
+		last.resource(r)
+	}
+	last.place()
+	first.disturbed()
+	for i := range out.Lost {
+		out.Lost[i].Why = reasons.Replace(out.Lost[i].Why)
+	}
+	return out, nil
+}
+
+// compare plans for a state after the failure, and finds the operations of that plan that will never begin.
+func (f *Forecaster) compare(after sched.Input, nodes []string, out *Forecast) *comparison {
 	c := &comparison{base: f.Base.Result, then: Plan(after, sched.Options{Explain: true}), nodes: nodes, out: out,
-		stuck: map[resourceTask]string{}, changes: map[*model.Resource][]compile.Change{}}
+		stuck: map[resourceTask]string{}, planned: map[resourceTask]bool{},
+		changes: map[*model.Resource][]compile.Change{}}
 	for _, x := range c.then.Transition.Changes() {
 		c.changes[x.Resource] = append(c.changes[x.Resource], x)
 	}
 	plan := newSteps(c.then)
-	c.planned = map[resourceTask]bool{}
+	c.steps = plan
 	for _, a := range plan.actions {
 		c.planned[resourceTask{a.Rsc, a.Task}] = true
 	}
-	survivors := slices.DeleteFunc(f.Base.Online(), func(n string) bool { return slices.Contains(nodes, n) })
 	c.markStuck(plan, plan.dependOn(func(i int) bool { return plan.dangling[i] }),
 		"it waits for an operation that cannot be carried out")
-	c.routeFences(live, plan, survivors)
-	c.fence()
-	for _, r := range c.base.Model.Resources {
-		c.resource(r)
-	}
-	c.disturbed()
-	c.place()
-	for i := range out.Lost {
-		out.Lost[i].Why = reasons.Replace(out.Lost[i].Why)
-	}
-	if len(c.stuck) == 0 {
-		out.Expected, out.Limit = plan.recoveryTimes(c.base.Model, out.fenceTime)
-	}
-	return out, nil
+	survivors := slices.DeleteFunc(f.Base.Online(), func(n string) bool { return slices.Contains(nodes, n) })
+	c.routeFences(f.in.Live, plan, survivors)
+	return c
 }
 
 // LostServices are the losses without those of fence devices. m is the model before the failure.
@@ -137,8 +151,11 @@ func (c *comparison) routeFences(live *Live, plan *steps, survivors []string) {
 			continue
 		}
 		route := live.Route(target, survivors, c.out.Quorum.Quorate)
-		c.out.Routes = append(c.out.Routes, route)
+		if !slices.ContainsFunc(c.out.Routes, func(r api.FenceRoute) bool { return r.Target == target }) {
+			c.out.Routes = append(c.out.Routes, route)
+		}
 		if route.Problem != "" {
+			c.unfenceable = append(c.unfenceable, target)
 			c.markStuck(plan, plan.waitFor(target), target+" cannot be fenced")
 		}
 	}

@@ -32,7 +32,7 @@ func PredictQuorum(f *api.ReadinessFacts, lost ...string) Quorum {
 	votes, device, masterWins, winsTie := 0, 0, false, false
 	for _, m := range survivors {
 		votes += m.Votes
-		if ReachesQuorumDevice(&f.View, m) {
+		if HasDeviceVote(&f.View, m) {
 			device, masterWins = now.Device.Votes, masterWins || strings.HasSuffix(m.Device, ",MW")
 		}
 		winsTie = winsTie || m.ID == f.TieBreaker || f.TieBreaker == 0 && m.ID == f.View.Members[0].ID
@@ -43,15 +43,16 @@ func PredictQuorum(f *api.ReadinessFacts, lost ...string) Quorum {
 		Reason: fmt.Sprintf("%d of %d votes remain, %d needed", total, now.Expected, now.Needed)}
 	q.NeedsDevice = q.Quorate && device > 0 && votes < now.Needed
 	if !q.Quorate && now.Device.Votes > 0 && device == 0 {
-		q.Reason += "; the quorum device is unreachable"
+		q.Reason += "; the quorum device does not vote"
 	}
 	return q
 }
 
-// ReachesQuorumDevice reports whether a member is connected to the quorum device.
-func ReachesQuorumDevice(v *api.View, m api.Member) bool {
+// HasDeviceVote reports whether the quorum device votes for a member. The flag "alive" only says that the member's
+// client runs, also while the server is unreachable.
+func HasDeviceVote(v *api.View, m api.Member) bool {
 	if m.Device == "" {
-		return v.Quorum.Device.Alive
+		return v.Quorum.Device.Cast
 	}
-	return v.Quorum.Device.Votes > 0 && strings.HasPrefix(m.Device, "A,")
+	return v.Quorum.Device.Votes > 0 && strings.HasPrefix(m.Device, "A,V")
 }

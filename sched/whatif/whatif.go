@@ -97,17 +97,13 @@ func WithFailure(doc *cibxml.Element, node string, noQuorum bool) *cibxml.Elemen
 	if noQuorum {
 		doc = doc.WithAttr("have-quorum", "0").WithAttr("no-quorum-panic", "1")
 	}
-	status := doc.Child("status")
-	for state := range status.Tags("node_state") {
-		if state.Get("uname") == node {
-			gone := state.WithAttr("in_ccm", "false").WithAttr("crmd", "offline").WithAttr("join", "down")
-			if attrs := gone.Child("transient_attributes"); attrs != nil {
-				gone = gone.WithChild(attrs, nil)
-			}
-			return doc.WithChild(status, status.WithChild(state, gone))
+	return editNodeState(doc, node, func(state *cibxml.Element) *cibxml.Element {
+		gone := state.WithAttr("in_ccm", "false").WithAttr("crmd", "offline").WithAttr("join", "down")
+		if attrs := gone.Child("transient_attributes"); attrs != nil {
+			gone = gone.WithChild(attrs, nil)
 		}
-	}
-	return doc
+		return gone
+	})
 }
 
 // comparison compares a cluster before and after the failure.
@@ -116,7 +112,9 @@ type comparison struct {
 	then  *Decision
 	nodes []string // that fail
 	// stuck are the operations that will never begin, with the reason.
-	stuck map[resourceTask]string
+	stuck       map[resourceTask]string
+	steps       *steps
+	unfenceable []string
 	// planned are all operations in the graph.
 	planned map[resourceTask]bool
 	// changes are those of then, by resource.

@@ -2,6 +2,7 @@ package detect
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -289,6 +290,15 @@ var linkFlap = Rule{
 			for _, k := range v.Kernel {
 				if k.Kind == api.KernelLinkDown {
 					add("interface "+k.Subject, "carrier", 1)
+				}
+			}
+		}
+		for _, v := range l.ring.Since(time.Minute) { // a lost node takes all its links down, however good they are
+			for _, p := range v.Lost {
+				for _, name := range order {
+					if strings.HasSuffix(name, " to "+p.Node) {
+						flaps[name] = max(flaps[name]-1, 0)
+					}
 				}
 			}
 		}

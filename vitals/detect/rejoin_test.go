@@ -23,3 +23,15 @@ func TestNetwork_TheAlarmAboutALostNodeEndsWhenItIsBack(t *testing.T) {
 		t.Error("the alarm outlasts its cause")
 	}
 }
+
+func TestLinkFlap_LossesOfANodeAreNoFlaps(t *testing.T) {
+	m, now := New("n1", nil), time.Unix(1e9, 0)
+	for range 5 {
+		now = now.Add(5 * time.Second)
+		m.Step(now, Sampled{&api.Vitals{At: now.UnixMilli(), Lost: []api.LostPeer{{Node: "n2"}},
+			Heartbeat: api.HeartbeatVitals{Known: true, Token: 1000, Links: []api.LinkVitals{{Node: "n2", Flaps: 1}}}}})
+	}
+	if slices.ContainsFunc(m.Alarms(), func(a api.Alarm) bool { return a.Name == "link.flap" }) {
+		t.Errorf("%+v", m.Alarms())
+	}
+}

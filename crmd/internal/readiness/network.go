@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/sched/whatif"
@@ -140,11 +141,12 @@ func (c *checker) checkQuorumDevice() {
 	var cut, evidence []string
 	for _, m := range v.Members {
 		votes += m.Votes
-		problem := "not connected"
+		problem := "no vote"
 		if n := c.Facts.Node(m.Name); n != nil && n.QuorumDevice != nil {
-			host, problem = " "+n.QuorumDevice.Host, cmp.Or(n.QuorumDevice.Problem, problem)
+			d := n.QuorumDevice
+			host, problem = " "+d.Host, strings.ToLower(d.State)+", "+cmp.Or(d.Problem, "its vote is "+d.Vote)
 		}
-		if !whatif.ReachesQuorumDevice(v, m) {
+		if !whatif.HasDeviceVote(v, m) {
 			cut, evidence = append(cut, m.Name), append(evidence, m.Name+": "+problem)
 		}
 	}
@@ -154,7 +156,7 @@ func (c *checker) checkQuorumDevice() {
 			Survives: holds, Quorate: holds,
 			Remark: fmt.Sprintf("%d of %d votes remain, %d needed", votes, v.Quorum.Expected, v.Quorum.Needed)})
 	if len(cut) > 0 {
-		c.fail("quorum-device", "", "the quorum device"+host+" is unreachable from "+list(cut),
+		c.fail("quorum-device", "", "the quorum device"+host+" does not vote for "+list(cut)+" ("+evidence[0]+")",
 			"hcs quorum device status; on its host: systemctl status holdfast-qdevice", evidence...)
 		c.alarm(api.Warning)
 	}

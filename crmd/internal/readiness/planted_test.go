@@ -48,7 +48,7 @@ func everyFencer(h api.FenceHealth) func(*api.ReadinessFacts) {
 	}
 }
 
-func loseDevice(f *api.ReadinessFacts) { f.View.Quorum.Device.Alive = false }
+func loseDevice(f *api.ReadinessFacts) { f.View.Quorum.Device.Cast = false }
 
 var plantedFaults = []planted{
 	{name: "a node that no device lists", file: []string{"n1 n2 n3", "n1 n2"},
@@ -91,9 +91,9 @@ devices = ["power", "strip"]
 		facts: func(f *api.ReadinessFacts) { f.Nodes[1].Fencing, f.Nodes[1].FencerError = nil, "refused" }},
 	{name: "a lost quorum device", file: []string{thirdNode, arbiter}, facts: loseDevice, want: "quorum-device "},
 	{name: "what a lost quorum device costs", file: []string{thirdNode, arbiter}, facts: loseDevice,
-		want: "quorum n2", says: "1 of 3 votes remain, 2 needed; the quorum device is unreachable"},
+		want: "quorum n2", says: "1 of 3 votes remain, 2 needed; the quorum device does not vote"},
 	{name: "only one node reaches the quorum device", file: []string{thirdNode, arbiter}, want: "quorum n1",
-		facts: func(f *api.ReadinessFacts) { f.View.Members[1].Device = "NA,NV,NMW" }},
+		facts: func(f *api.ReadinessFacts) { f.View.Members[1].Device = "A,NV,NMW" }},
 	{name: "an offline node", file: []string{thirdNode, "[quorum]\ntwo_node = false\n"}, want: "quorum n1",
 		says: "on n3: hcs cluster start",
 		facts: func(f *api.ReadinessFacts) {
