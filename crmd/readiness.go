@@ -59,16 +59,20 @@ type readinessChecks struct {
 	latest atomic.Pointer[api.Readiness]
 }
 
-// answer serves api.PathReadiness.
-func (c *readinessChecks) answer(r *http.Request) (any, error) {
-	s := c.snaps.load()
-	if sight, err := rights.Of(s.doc, ipc.Who(r.Context())); err != nil {
+// readinessRoutes serve api.PathReadiness.
+type readinessRoutes struct {
+	dc     toDC
+	checks *readinessChecks
+}
+
+func (x readinessRoutes) answer(r *http.Request) (any, error) {
+	if sight, err := x.dc.sight(r); err != nil {
 		return nil, err
 	} else if !sight.All() {
 		return nil, ipc.Errorf(api.CodePermission, "cannot check the cluster: user %s may not read all of the CIB",
 			ipc.Who(r.Context()).User)
 	}
-	how := passiveCheck
+	s, how := x.dc.snaps.load(), passiveCheck
 	if r.Method == http.MethodPost {
 		how = activeCheck
 	} else if r.URL.Query().Get("quick") != "" {
@@ -76,7 +80,7 @@ func (c *readinessChecks) answer(r *http.Request) (any, error) {
 			return nil, ipc.Errorf(api.CodeIndeterminate, "the cluster is too large for a quick forecast")
 		}
 	}
-	report, _, err := c.check(r.Context(), s, how, func() bool { return r.Context().Err() != nil })
+	report, _, err := x.checks.check(r.Context(), s, how, func() bool { return r.Context().Err() != nil })
 	return report, err
 }
 

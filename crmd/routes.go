@@ -27,6 +27,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	vitals := vitalsRoutes{dc: dc, control: &d.control, file: &d.file, observer: d.observer, supervisor: d.supervisor}
 	file := fileRoutes{cibRoutes: cib, reconfiguration: &d.reconfiguration}
 	secrets := secretRoutes{node: d.node, dir: cmp.Or(d.cfg.Executor.SecretsDir, cibsecret.Dir), view: d.views.Load, client: d.peers.Client}
+	ready := readinessRoutes{dc: dc, checks: &d.readiness}
 	tokens := tokenRoutes{raft: &d.raft, identity: d.identity}
 	for _, r := range []struct {
 		needs   ipc.Right
@@ -46,8 +47,8 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Reader, "GET " + api.PathAlarms, vitals.alarms},
 		{ipc.Reader, "GET " + api.PathVitals, vitals.vitals},
 		{ipc.Reader, "GET " + api.PathDetectors, vitals.detectors},
-		{ipc.Judged, "GET " + api.PathReadiness, d.readiness.answer},
-		{ipc.Administrator, "POST " + api.PathReadiness, d.readiness.answer},
+		{ipc.Judged, "GET " + api.PathReadiness, ready.answer},
+		{ipc.Administrator, "POST " + api.PathReadiness, ready.answer},
 		{ipc.Judged, "GET " + api.PathNotes, incidents.notes},
 		{ipc.Judged, "GET " + api.PathTimeline, incidents.steps},
 		{ipc.Judged, "GET " + api.PathIncidents, incidents.list},
