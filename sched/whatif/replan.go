@@ -2,7 +2,9 @@ package whatif
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
@@ -64,9 +66,10 @@ func (c *comparison) withResult(state *cibxml.Element, a *action.Action) *cibxml
 		id = r.XMLID
 	}
 	task := cmp.Or(map[string]string{"migrate_to": "stop", "migrate_from": "start", "demote": "start"}[a.Task], a.Task)
-	op := lrm.Op{ID: id + "_last_0", Key: lrm.OpKey(id, task, 0), Task: task, Node: a.Node.Name, CallID: 1,
-		Transition: lrm.Key{Action: 1, Transition: 1, UUID: lrm.NoUUID},
-		Digest:     conf.Compute(r, conf.Op(r, task, 0, a.Node), a.Node, "", nil, false).All}
+	op := lrm.Op{ID: id + "_last_0", Key: lrm.OpKey(id, task, 0), Task: task, Node: a.Node.Name, CallID: math.MaxInt32,
+		LastRCChange: c.then.Input.Now,
+		Transition:   lrm.Key{Action: 1, Transition: 1, UUID: lrm.NoUUID},
+		Digest:       conf.Compute(r, conf.Op(r, task, 0, a.Node), a.Node, "", nil, false).All}
 	history := cibxml.New("lrm_resource", "id", id, "class", r.Agent.Class, "type", r.Agent.Type).Append(op.XML())
 	if r.Agent.Provider != "" {
 		history.Set("provider", r.Agent.Provider)
@@ -75,6 +78,12 @@ func (c *comparison) withResult(state *cibxml.Element, a *action.Action) *cibxml
 	for other := range state.Child("lrm").Child("lrm_resources").Tags("lrm_resource") {
 		if other.ID() != id {
 			all.Append(other)
+			continue
+		}
+		for old := range other.Tags("lrm_rsc_op") { // without it, the record on the other node is a partial migration
+			if strings.HasPrefix(old.Get("operation"), "migrate_") && old.ID() != op.ID {
+				history.Append(old)
+			}
 		}
 	}
 	return state.WithChild(state.Child("lrm"), cibxml.New("lrm", "id", state.ID()).Append(all))

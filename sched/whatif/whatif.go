@@ -195,7 +195,7 @@ func (c *comparison) host(r *model.Resource) *model.Node {
 	})
 	if running := c.then.Model.State.Rsc(r).Running; len(running) > 0 && cannotStop {
 		to = running[0]
-	} else if c.stopped(r) != "" {
+	} else if c.stopped(r) != "" || len(running) == 0 && !c.happens(r, "start") {
 		return nil
 	}
 	if to == nil || c.isNode(to) {
