@@ -69,6 +69,8 @@ func TestLoss_RestsOnWhatWasObserved(t *testing.T) {
 	}{
 		{name: "only its crmd is unreachable", code: api.LossCRMUnreachable, want: "crmd-unreachable certain"},
 		{name: "only its corosyncd is gone", code: api.LossDaemonDown, want: "corosyncd-down likely"},
+		{name: "it was killed for lack of memory", before: []Event{Alarmed{alarm("oom.kill", "n1", "", start)}},
+			code: api.LossDaemonDown, want: "oom.kill likely"},
 		{name: "it is still heard here", code: api.LossOneWay, want: "heartbeat.network likely"},
 		{name: "it is back after a boot", after: []Event{Joined{Node: "n1"}}, want: "node-down possible"},
 		{name: "an alarm that was over", before: hourOld("memory.exhaustion", "n1", "", "x", time.Minute),

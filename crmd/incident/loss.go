@@ -13,6 +13,9 @@ import (
 // heartbeats, which come late before they end: cpu.overload alone is no reason for silence.
 var silencing = []string{"memory.zone-accounting", "memory.kmem-leak", "memory.exhaustion", "memory.cgroup-oom", "oom.kill", "heartbeat.stall", "link.flap"}
 
+// killing are the troubles in which the kernel may kill a daemon.
+var killing = []string{"memory.exhaustion", "memory.cgroup-oom", "oom.kill"}
+
 // events are the alarms that report something that has happened, and are cleared only minutes later.
 var events = []string{"memory.cgroup-oom", "oom.kill", "heartbeat.stall", "link.flap"}
 
@@ -86,6 +89,18 @@ func diagnoseLoss(in *api.Incident) {
 	in.Advice = nil
 	if !diagnoseLiveNode(in) {
 		diagnoseSilence(in)
+		return
+	}
+	if name := api.EvidenceCode(in.Cause.Name); name != api.LossDaemonDown && name != api.LossCRMUnreachable {
+		return
+	}
+	// A daemon that is gone may have been killed for lack of memory, which is the root cause then.
+	list := slices.DeleteFunc(only(signs(in, in.Subject), killing), func(s sign) bool {
+		return slices.Contains(events, s.name) && in.Started-s.latest > recent.Milliseconds()
+	})
+	if symptom := in.Cause.Text; len(list) > 0 {
+		take(in, list, fmt.Sprintf("%s was short of memory before it was lost: %s", in.Subject, list[0].text))
+		in.Cause.Because = append([]string{symptom}, in.Cause.Because...)
 	}
 }
 
