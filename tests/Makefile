@@ -55,6 +55,7 @@ soak: deps ## nothing grows in DAYS=24 simulated days of changes and faults, nor
 chaos: deps build ## 50 link cuts of two nodes with each kind of fence device, slow ones too, 50 kills -9 of daemons under load, RUNS=n; with MINUTES=60 random faults for that long while clients write, SEED=n
 	$(if $(MINUTES),HOLDFAST_MINUTES=$(MINUTES) $(if $(filter command,$(origin SEED)),HOLDFAST_SEED=$(SEED)) $(SUITE) -v chaos -race -timeout 48h ./tests/chaos,\
 	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v chaos -race -timeout 4h ./tests/failover)
+	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v chaos-forecast -race -timeout 4h -run TestSingleFaults ./tests/chaos
 
 databases: RUNS = 30
 databases: deps ## RUNS random faults of a real PostgreSQL under writers, from power cuts to a DBA's acts: no acknowledged write is lost, and the archive is whole

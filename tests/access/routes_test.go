@@ -48,6 +48,8 @@ crmd      GET    /v1/throttle             reader
 crmd      GET    /v1/alarms               reader
 crmd      GET    /v1/vitals               reader
 crmd      GET    /v1/detectors            reader
+crmd      GET    /v1/readiness            judged
+crmd      POST   /v1/readiness            administrator
 crmd      GET    /v1/notes                judged
 crmd      GET    /v1/timeline             judged
 crmd      GET    /v1/incidents            judged

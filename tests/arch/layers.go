@@ -21,6 +21,7 @@ var pure = []string{
 	"crmd/history",
 	"crmd/incident",
 	"crmd/internal/health",
+	"crmd/internal/readiness",
 	"crmd/metrics",
 	"crmd/status",
 	"crmd/store/content",
