@@ -36,6 +36,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	d.exchange.Handle(mux)
 	d.revisions.Handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
+	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)
 	mux.HandleFunc("POST "+pathCertificate, d.certificates.sign)

@@ -22,6 +22,7 @@ var pure = []string{
 	"crmd/incident",
 	"crmd/internal/health",
 	"crmd/internal/revision",
+	"crmd/internal/readiness",
 	"crmd/metrics",
 	"crmd/status",
 	"crmd/store/content",

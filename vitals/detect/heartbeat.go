@@ -2,6 +2,7 @@ package detect
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -189,11 +190,30 @@ var heartbeatNetwork = Rule{
 	look: lookNetwork,
 }
 
-func lookNetwork(l *look) []Finding {
-	if l.stalled() {
-		return nil
+// rejoined resolves the alarms about nodes that were lost lately and are heard again on every link.
+func (l *look) rejoined() (out []Finding) {
+	h := &l.now.Heartbeat
+	for _, v := range l.ring.Since(5 * time.Minute) {
+		for _, p := range v.Lost {
+			heard, silent := false, false
+			for _, k := range h.Links {
+				if k.Node == p.Node {
+					heard, silent = true, silent || !k.Up || k.Silent >= h.Token/2
+				}
+			}
+			if heard && !silent && v != l.now {
+				out = append(out, Finding{Subject: p.Node, Resolved: true})
+			}
+		}
 	}
-	var out []Finding
+	return out
+}
+
+func lookNetwork(l *look) []Finding {
+	out := l.rejoined()
+	if l.stalled() {
+		return merge(out)
+	}
 	h := &l.now.Heartbeat
 	for _, p := range quiet(l.now) {
 		if p.vanished(h) {
@@ -270,6 +290,15 @@ var linkFlap = Rule{
 			for _, k := range v.Kernel {
 				if k.Kind == api.KernelLinkDown {
 					add("interface "+k.Subject, "carrier", 1)
+				}
+			}
+		}
+		for _, v := range l.ring.Since(time.Minute) { // a lost node takes all its links down, however good they are
+			for _, p := range v.Lost {
+				for _, name := range order {
+					if strings.HasSuffix(name, " to "+p.Node) {
+						flaps[name] = max(flaps[name]-1, 0)
+					}
 				}
 			}
 		}
