@@ -127,6 +127,9 @@ func setUp(ctx context.Context, s *session.Session, o options, hcs *cobra.Comman
 		if out, err := exec.CommandContext(ctx, "systemctl", "daemon-reload").CombinedOutput(); err != nil {
 			return session.Fail(api.CodeError, "the files are in place, but systemd does not read its units again: %v\n%s\nTry again with: systemctl daemon-reload", err, strings.TrimSpace(string(out)))
 		}
+		if err := reactivateNodeUnit(ctx); err != nil {
+			return err
+		}
 	}
 	if s.JSON {
 		return s.PrintJSON(done)
