@@ -97,12 +97,20 @@ func (g *Gossip) runProbe(ctx context.Context, p probe) {
 	others := slices.DeleteFunc(slices.Clone(g.nodes), func(n Node) bool {
 		return n.ID == p.Target || !slices.Contains(g.members, n.Name)
 	})
+	isMember := slices.ContainsFunc(g.nodes, func(n Node) bool {
+		return n.ID == p.Target && slices.Contains(g.members, n.Name)
+	})
 	g.mu.Unlock()
 	switch {
 	case list == nil:
 	case p.step == reached:
 		if g.cfg.Reached != nil {
 			g.cfg.Reached(p.Reach)
+		}
+		// The heartbeats stop asking after the token, but agreeing on a view without the node can take longer than the
+		// evidence stays valid. The timeout of the direct ping paces the repetition.
+		if p.From == g.cfg.Meta.ID && isMember {
+			g.Probe(p.Target)
 		}
 	case p.step == pingDirectly && len(others) > 0 && !g.ping(ctx, list, p.Target):
 		rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
