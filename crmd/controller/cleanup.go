@@ -41,7 +41,7 @@ func (m *Machine) cleanup(now time.Time, in Cleanup) {
 		}
 	}
 	if cleaned != nil {
-		m.want("Resource state removal")
+		m.want("Resource history deleted")
 		m.trigger(api.CauseAsked, r.Node, "cleanup or refresh of "+shorten(slices.Clone(cleaned)))
 	}
 	m.emit(Answer{Ticket: in.Ticket, Value: api.CleanupReply{Cleaned: cleaned}})

@@ -50,7 +50,7 @@ func (m *Machine) event(now time.Time, node string, ev api.OpEvent) {
 			Text: resultText(ev), Output: ev.Output, Hang: ev.Hang})
 	}
 	if !ok && ev.Recorded {
-		m.want("Event failed: " + ev.Op.Key)
+		m.want("Operation failed: " + ev.Op.Key)
 		m.triggerResult(node, ev)
 		m.countFailure(now, node, ev.Op, f != nil && f.ignoreFailure, ev.Fatal)
 	}
@@ -64,24 +64,24 @@ func (m *Machine) event(now time.Time, node string, ev api.OpEvent) {
 			m.want("Cancelled: " + ev.Op.Key)
 		}
 		if f.outdated {
-			m.want("Old event: " + ev.Op.Key)
+			m.want("Result of an earlier transition: " + ev.Op.Key)
 			ok = false
 		}
 		m.done(now, f.action, ok)
 	case f != nil && f.task == graph.TaskNotify && !m.plan.busy:
 		// the running plan contains the notification that is needed, if any
 	case f != nil: // also for a monitor that ends only now, because the last plan assumed that it was running
-		m.want("Old event: " + ev.Op.Key)
+		m.want("Result of an earlier transition: " + ev.Op.Key)
 	case ev.Cancelled || !ev.Recorded:
 		// nobody waits for this result any more
 	case err == nil && key.Transition < 0:
-		m.want("Unexpected event: " + ev.Op.Key)
+		m.want("Unexpected result: " + ev.Op.Key)
 	case err == nil && key.UUID != m.cfg.UUID:
-		m.want("Foreign event: " + ev.Op.Key)
+		m.want("Result of another DC's action: " + ev.Op.Key)
 	case ev.Op.IntervalMs > 0:
-		m.want("Change in recurring result: " + ev.Op.Key)
+		m.want("Monitor result changed: " + ev.Op.Key)
 	default:
-		m.want("Inactive graph: " + ev.Op.Key)
+		m.want("Result outside a transition: " + ev.Op.Key)
 	}
 }
 

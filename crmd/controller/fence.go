@@ -356,5 +356,5 @@ func (m *Machine) fencedByOther(now time.Time, ev *api.FenceEvent) {
 		_, incarnation = m.incarnation(ev.Target)
 	}
 	m.fenced(now, ev.Target, ev.Action, incarnation)
-	m.want("External Fencing Operation: " + ev.Target)
+	m.want("Fencing requested from outside: " + ev.Target)
 }

@@ -264,13 +264,13 @@ func (m *Machine) nodeReported(now time.Time, up api.Updates) {
 			if history == nil && status.Resource(m.status, node, u.Rsc) != nil && (u.Event == nil || m.flights[u.Event.Key] == nil) {
 				// The node sent this report before it received the order to delete the history. The report had put the
 				// history back, and the present plan is based on it.
-				m.want("Resource state removal")
+				m.want("Resource history deleted")
 			}
 			if history == nil {
 				m.forget(up.Node, u.Rsc)
 			} else {
 				if u.Event == nil && lastFailure(status.Resource(m.status, node, u.Rsc)) != nil && lastFailure(history) == nil {
-					m.want("Resource operation removal") // the present plan still counts with that failure
+					m.want("Operation history deleted") // the present plan still counts with that failure
 				}
 				m.status = status.SetResource(m.status, node, u.Rsc, history)
 				x.found(u.Rsc, history)

@@ -104,7 +104,7 @@ func (m *Machine) tendPlan(now time.Time) {
 	m.takeOver()
 	if p.engine == nil && !p.recheck.IsZero() && !now.Before(p.recheck) {
 		p.recheck = time.Time{}
-		m.want("PEngine Recheck Timer")
+		m.want("Recheck timer expired")
 		m.trigger(api.CauseTimer, "", "a timer has expired: a failure-timeout, a date rule or the recheck interval")
 	}
 	if !p.held.IsZero() && !now.Before(p.held) {
@@ -116,7 +116,7 @@ func (m *Machine) tendPlan(now time.Time) {
 		m.want("Every member has answered or failed")
 	}
 	if p.engine == nil && !p.busy && p.reason == "" && m.fencing.due(now) {
-		m.want("Stonith failed")
+		m.want("Fencing failed")
 	}
 	if p.reason == "" || p.busy || m.config == nil {
 		return

@@ -19,7 +19,7 @@ import (
 // historyGone asks for a new plan as soon as the running transition has deleted the history of a resource because its agent
 // was changed. The new agent must say on every node whether the resource runs there, before it is started anywhere.
 func (m *Machine) historyGone(now time.Time) {
-	m.want("Resource state removal")
+	m.want("Resource history deleted")
 	m.tendEngine(now)
 }
 

@@ -26,7 +26,7 @@ func TestChange_IsAskedOnlyIfSomebodyAsked(t *testing.T) {
 		"timer possible":       of(api.CauseTimer),
 	} {
 		s := newScript(t, "n1", true)
-		s.step(Planned{Transition: 1, Reason: "PEngine Recheck Timer", Changes: move, Triggers: triggers})
+		s.step(Planned{Transition: 1, Reason: "Recheck timer expired", Changes: move, Triggers: triggers})
 		if c := s.only(api.IncidentChange).Cause; c.Name+" "+c.Confidence != want {
 			t.Errorf("%v: cause %+v, want %s", triggers, c, want)
 		}

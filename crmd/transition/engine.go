@@ -182,7 +182,7 @@ func (e *Engine) done(in Done) {
 		return
 	}
 	e.fail(s)
-	e.aborted(Abort{Priority: s.Priority + 1, Reason: "Event failed: " + s.Action.Key})
+	e.aborted(Abort{Priority: s.Priority + 1, Reason: "Operation failed: " + s.Action.Key})
 }
 
 func (e *Engine) confirm(s *synapse) {

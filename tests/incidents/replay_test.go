@@ -170,7 +170,7 @@ func TestReplay3_AHungPrimaryIsElsewhereWithinItsBudget(t *testing.T) {
 	w.after(20, incident.Ended{Key: "m", Op: "db_monitor_10000", Task: "monitor", Resource: "db", Node: "n1", Text: "error (" + acted[1].(supervise.Fail).Reason + ")", Digests: w.digest.Last(10),
 		Hang: &api.Hang{At: w.now.UnixMilli(), Reason: acted[1].(supervise.Fail).Reason, Host: &host,
 			Processes: []api.HungProcess{{PID: 812, PPID: 1, Comm: "gaussdb", State: "T", WChan: w.last.Processes[0].WChan, Stack: []string{"do_signal_stop", "get_signal", "do_signal"}}}}},
-		incident.Planned{Transition: 12, Reason: "Event failed: db_monitor_10000", Input: "/var/lib/holdfast/crmd/pengine/pe-input-9.bz2", Changes: []incident.Change{
+		incident.Planned{Transition: 12, Reason: "Operation failed: db_monitor_10000", Input: "/var/lib/holdfast/crmd/pengine/pe-input-9.bz2", Changes: []incident.Change{
 			{Verb: "Stop", Resource: "db:0", From: "n1", Reason: "node availability"}, {Verb: "Promote", Resource: "db:1", From: "n2", To: "n2"}}},
 		incident.Decided{Transition: 12, Notes: []api.Note{{Subject: "db:0", Stage: "score", Why: "n1: -INFINITY (migration-threshold reached)"}}},
 		incident.Began{Key: "s", Task: "stop", Resource: "db", Node: "n1", Changes: true})
