@@ -35,6 +35,7 @@ const stopWithoutDependents = "--job-mode=ignore-dependencies"
 type unitState string
 
 const (
+	unitActive   unitState = "active"
 	unitInactive unitState = "inactive"
 	unitFailed   unitState = "failed"
 )

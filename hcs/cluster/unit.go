@@ -90,9 +90,10 @@ func handleCRMFailure(ctx context.Context, _ *session.Session) error {
 	return deactivateNodeUnit(ctx)
 }
 
-// deactivateNodeUnit stops holdfast.service unless it has a job: a stop would cancel the second half of a restart.
+// deactivateNodeUnit stops holdfast.service if it is active and has no job. Any other stop could cancel an
+// administrator's start, or the second half of a restart.
 func deactivateNodeUnit(ctx context.Context) error {
-	if hasJob(ctx, nodeUnit) {
+	if !isUnitIn(ctx, nodeUnit, unitActive) || hasJob(ctx, nodeUnit) {
 		return nil
 	}
 	return systemctl(ctx, "stop", "--no-block", stopWithoutDependents, nodeUnit)
