@@ -32,7 +32,7 @@ func Scores(r *sched.Result, id string) []NodeScore {
 			list = append(list, NodeScore{Node: c.Node})
 		}
 		s := &list[at]
-		c.Why = strings.Replace(c.Why, "colocation group:internal_colocation with ", "in a group with ", 1)
+		c.Why = groupWording.Replace(c.Why)
 		// Instances of a clone have the same reasons.
 		if !slices.ContainsFunc(s.Parts, func(x report.Contribution) bool { return x.Why == c.Why && x.Score == c.Score }) {
 			s.Parts = append(s.Parts, c)
@@ -61,3 +61,8 @@ func family(m *model.Model, id string) []string {
 	}
 	return names
 }
+
+// groupWording hides the id of the colocation that the scheduler creates between the members of a group.
+var groupWording = strings.NewReplacer(
+	"colocation group:internal_colocation with ", "in a group with ",
+	"which is colocated with it (group:internal_colocation)", "which is in its group")
