@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -140,6 +141,12 @@ func testStoredState(t *testing.T, baseline string) {
 			w.join(victim)
 			w.sh(w.Node("n1"), settings)
 			w.Idle()
+			const listTokens = "hcs cluster token --list --json" // a token is the last write of the settings
+			for _, n := range w.Nodes() {
+				w.Until(n.Name+" has applied every write", func(context.Context) (bool, error) {
+					return w.sh(n, listTokens) == w.sh(w.Node("n1"), listTokens), nil
+				})
+			}
 			was := w.remember()
 			if len(was.Events["n1"]) < 5 {
 				t.Fatalf("n1 remembers only %v", was.Events["n1"])
