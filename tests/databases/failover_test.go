@@ -98,6 +98,10 @@ func outlive(t *testing.T, nodes, rounds int) {
 		t.Logf("fault %d of %d: %s of %s", i+1, len(list), f.name, w.primary().Name)
 		took[f.name] = append(took[f.name], w.inject(f, writers))
 		watch.checkHandover(f.name)
+		if f.name == "frozen server" { // a server that has hung stays off its node until a cleanup
+			_, err := w.primary().Exec(w.Ctx, "hcs", "resource", "cleanup", "db")
+			w.Must(err)
+		}
 		w.repair()
 		watch.checkHandover("the end of " + f.name)
 		writers.checkNoneLost(f.name)
