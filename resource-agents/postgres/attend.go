@@ -150,7 +150,7 @@ func (x *instance) attendPrimary(ctx context.Context, c configuration, f facts, 
 	return degraded(true, alarms)
 }
 
-// tend copies the database of a replica anew where somebody wants that, or nothing else helps.
+// tend resyncs a replica on request, or when it has diverged or needs WAL that the primary has removed.
 func (x *instance) tend(ctx context.Context, f facts, m arbitration.Member, all []arbitration.Member) error {
 	i := slices.IndexFunc(all, func(o arbitration.Member) bool { return o.Primary && o.Node == f.source })
 	if i < 0 {
