@@ -46,6 +46,21 @@ func (w *world) says(n *lab.Node, command string, want ...string) {
 	})
 }
 
+// moveGroupToFirstNode retries, because hcs refuses the move until n1's copy of the status allows it.
+func (w *world) moveGroupToFirstNode() {
+	w.t.Helper()
+	n1 := w.Node("n1")
+	w.until("the group runs on n1", func(ctx contextT) (bool, error) {
+		if at := w.running(ctx); at["web"] == "n1" && at["app"] == "n1" {
+			return true, nil
+		}
+		_, err := n1.Exec(ctx, "hcs", "resource", "move", "g", "n1", "--wait")
+		return false, err
+	})
+	w.sh(n1, "hcs resource clear g")
+	w.Idle()
+}
+
 func TestDoctor_FindsPlantedFaultsAndExplainSaysWhatHappened(t *testing.T) {
 	w := start(t, holdfast.Options{Options: lab.Options{Nodes: 3, Links: 2},
 		Sections: "[detector.\"failover.at-risk\"]\nfor = \"0s\"\n"})
@@ -69,12 +84,15 @@ hcs resource enable web --wait`)
 		"recovered")
 	w.sh(n1, `hcs resource create ping ocf:pacemaker:ping host_list=10.77.0.1 --disabled
 hcs constraint location g rule score=-INFINITY pingd eq 0 --wait`)
-	w.Idle()
-	at := w.running(w.ctx)["web"]
-	w.sh(w.Node(at), "attrd_updater -n pingd -U 0")
-	w.says(n1, "hcs explain web", "connectivity (certain): pingd of "+at+" changed from unset to 0",
-		"the resource ping")
-	w.sh(w.Node(at), "attrd_updater -n pingd -D; hcs resource move g n1 --wait; hcs resource clear g")
+	w.moveGroupToFirstNode()
+	w.sh(n1, "attrd_updater -n pingd -U 0")
+	w.says(n1, "hcs explain web", "connectivity (certain): pingd of n1 changed from unset to 0", "the resource ping")
+	w.until("the group has left n1", func(ctx contextT) (bool, error) {
+		at := w.running(ctx)
+		return at["app"] != "" && at["app"] != "n1", fmt.Errorf("running: %v", at)
+	})
+	w.sh(n1, "attrd_updater -n pingd -D")
+	w.moveGroupToFirstNode()
 
 	w.sh(n1, `hcs stonith update power pcmk_host_list="n1 n2"
 ln -s /nowhere /etc/systemd/system/multi-user.target.wants/nginx.service`)

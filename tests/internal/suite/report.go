@@ -99,7 +99,7 @@ func (r *report) endTest(id testID, result string) {
 	case "skip":
 		r.skips = append(r.skips, skip{id, findSkipMessage(r.running[id])})
 	case "fail":
-		r.failures = append(r.failures, id.String())
+		r.failures = append(r.failures, id.String()+quoteMessages(r.running[id]))
 		r.failedPackages[id.pkg] = true
 		r.replay(r.running[id])
 	}
@@ -159,6 +159,24 @@ func findSkipMessage(output []string) string {
 		found = cmp.Or(found, m[1])
 	}
 	return cmp.Or(found, "no reason given")
+}
+
+// quotedLines is how much of a failed test's output the summary repeats.
+const quotedLines = 6
+
+// quoteMessages returns the first messages of a test. The logs of a cluster follow them, and CI keeps only the tail.
+func quoteMessages(output []string) string {
+	first := slices.IndexFunc(output, logLine.MatchString)
+	if first < 0 {
+		return ""
+	}
+	var text strings.Builder
+	for _, line := range output[first:min(first+quotedLines, len(output))] {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "--- ") {
+			fmt.Fprintf(&text, "\n      %.300s", line)
+		}
+	}
+	return text.String()
 }
 
 // requireRun records a failure for each test that did not run. "go test -run" passes when a name matches nothing.

@@ -56,7 +56,7 @@ func TestReport_CountsWhatGoTestDid(t *testing.T) {
 		{name: "renamed test", tests: passes, required: []testID{{"p", "TestGone"}},
 			want: "p TestGone: did not run", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "failure", tests: passes + `func TestFail(t *testing.T) { t.Error("wrong answer") }`,
-			want: "wrong answer", last: "1 passed, 1 failed, 0 skipped"},
+			want: "p TestFail\n      p_test.go:4: wrong answer", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "crash", tests: passes + `func TestCrash(t *testing.T) { go panic("boom"); select {} }`,
 			want: "panic: boom", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "compile error", tests: "func TestBroken(t *testing.T) { missing() }",
