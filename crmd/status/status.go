@@ -168,27 +168,47 @@ func attrID(set, name string) string {
 
 // SetAttr sets a transient attribute; set is the id of the attribute set, "" for the default one.
 func SetAttr(s *cibxml.Element, node Node, set, name, value string) *cibxml.Element {
+	return editAttrs(s, node, func(sets *cibxml.Element) *cibxml.Element {
+		return WithAttr(sets, node, set, name, value)
+	})
+}
+
+// WithAttr is SetAttr for a node's transient_attributes element.
+func WithAttr(sets *cibxml.Element, node Node, set, name, value string) *cibxml.Element {
 	if set == "" {
 		set = "status-" + node.ID
 	}
-	return editAttrs(s, node, func(sets *cibxml.Element) *cibxml.Element {
-		for block := range sets.Tags("instance_attributes") {
-			for nv := range block.Tags("nvpair") {
-				if nv.Get("name") == name {
-					if nv.Get("value") == value {
-						return sets
-					}
-					return sets.WithChild(block, block.WithChild(nv, nv.WithAttr("value", value)))
-				}
+	if block, nv := findAttr(sets, name); nv != nil {
+		if nv.Get("value") == value {
+			return sets
+		}
+		return sets.WithChild(block, block.WithChild(nv, nv.WithAttr("value", value)))
+	}
+	block := sets.Find("instance_attributes", set)
+	nv := cibxml.New("nvpair", "id", attrID(set, name), "name", name, "value", value)
+	if block == nil {
+		return sets.WithChild(nil, cibxml.New("instance_attributes", "id", set).Append(nv))
+	}
+	return sets.WithChild(block, block.WithChild(nil, nv))
+}
+
+// WithoutAttr is UnsetAttr for a node's transient_attributes element.
+func WithoutAttr(sets *cibxml.Element, name string) *cibxml.Element {
+	if block, nv := findAttr(sets, name); nv != nil {
+		return sets.WithChild(block, block.WithChild(nv, nil))
+	}
+	return sets
+}
+
+func findAttr(sets *cibxml.Element, name string) (block, nv *cibxml.Element) {
+	for block := range sets.Tags("instance_attributes") {
+		for nv := range block.Tags("nvpair") {
+			if nv.Get("name") == name {
+				return block, nv
 			}
 		}
-		block := sets.Find("instance_attributes", set)
-		nv := cibxml.New("nvpair", "id", attrID(set, name), "name", name, "value", value)
-		if block == nil {
-			return sets.WithChild(nil, cibxml.New("instance_attributes", "id", set).Append(nv))
-		}
-		return sets.WithChild(block, block.WithChild(nil, nv))
-	})
+	}
+	return nil, nil
 }
 
 // UnsetAttr removes a transient attribute; its set stays.
@@ -196,16 +216,7 @@ func UnsetAttr(s *cibxml.Element, node Node, name string) *cibxml.Element {
 	if Find(s, node).Child("transient_attributes") == nil {
 		return s
 	}
-	return editAttrs(s, node, func(sets *cibxml.Element) *cibxml.Element {
-		for block := range sets.Tags("instance_attributes") {
-			for nv := range block.Tags("nvpair") {
-				if nv.Get("name") == name {
-					return sets.WithChild(block, block.WithChild(nv, nil))
-				}
-			}
-		}
-		return sets
-	})
+	return editAttrs(s, node, func(sets *cibxml.Element) *cibxml.Element { return WithoutAttr(sets, name) })
 }
 
 // editAttrs changes a node's transient_attributes, which are made when they are missing.

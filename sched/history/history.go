@@ -4,6 +4,7 @@ package history
 
 import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/opconf"
 	"github.com/holdfast-ha/holdfast/sched/report"
@@ -24,6 +25,7 @@ type reader struct {
 	containers []*model.Resource
 	// recorded are the failures that have been recorded, by operation and node.
 	recorded map[string]bool
+	input    lrm.PlanInput
 }
 
 // nodeState is one node_state element. If the connection to a node is known only from the history, the node is found late.
@@ -39,6 +41,7 @@ func Read(b *unpack.Builder, conf *opconf.Resolver, status *cibxml.Element) {
 	m := b.Model()
 	r := &reader{m: m, st: m.State, b: b, conf: conf, log: m.Log, recorded: map[string]bool{}}
 	if status != nil {
+		r.input = lrm.ParsePlanInput(status)
 		for e := range status.Tags() {
 			switch e.Name {
 			case "tickets":

@@ -18,7 +18,7 @@ func (r *reader) nodeState(e *cibxml.Element) {
 		r.log.Warning("Ignoring malformed node_state entry without id")
 		return
 	}
-	s := &nodeState{xml: e, name: name, records: parseRecords(e)}
+	s := &nodeState{xml: e, name: name, records: addPlanInput(&r.input, name, parseRecords(e))}
 	r.states = append(r.states, s)
 	if !r.attach(s) {
 		r.log.ConfigWarning("Ignoring recorded node state for '%s' because it is no longer in the configuration", cmp.Or(name, e.ID()))

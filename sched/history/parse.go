@@ -15,13 +15,17 @@ import (
 func parseRecords(state *cibxml.Element) []*model.History {
 	var out []*model.History
 	for e := range state.Child("lrm").Child("lrm_resources").Tags("lrm_resource") {
-		h := &model.History{ID: e.ID(), XML: e}
-		for o := range e.Tags("lrm_rsc_op") {
-			h.Ops = append(h.Ops, parseOp(o))
-		}
-		out = append(out, h)
+		out = append(out, parseHistory(e))
 	}
 	return out
+}
+
+func parseHistory(e *cibxml.Element) *model.History {
+	h := &model.History{ID: e.ID(), XML: e}
+	for o := range e.Tags("lrm_rsc_op") {
+		h.Ops = append(h.Ops, parseOp(o))
+	}
+	return h
 }
 
 func parseOp(e *cibxml.Element) *model.Op {
