@@ -27,7 +27,7 @@ func (w *world) describe(o Output) string {
 		}
 		return text
 	case Plan:
-		return "plan " + cib.VersionOf(o.Doc).String() + " because of " + w.m.plan.reasons
+		return "plan " + cib.VersionOf(o.Doc).String() + " because of " + w.reason()
 	case Fence:
 		w.keys["fence "+o.Request.Target] = o.Request.ID
 		w.keys["fence "+o.Request.Target+strconv.FormatUint(uint64(o.Request.Incarnation), 10)] = o.Request.ID

@@ -3,8 +3,6 @@
 package controller
 
 import (
-	"cmp"
-
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -41,10 +39,6 @@ type Progress struct {
 	Index uint64 `json:"index"`
 }
 
-func (p Progress) compare(o Progress) int {
-	return cmp.Or(cmp.Compare(p.Epoch, o.Epoch), cmp.Compare(p.Term, o.Term), cmp.Compare(p.Index, o.Index))
-}
-
 // RaftChanged is a change of raft's state.
 type RaftChanged struct{ State RaftState }
 
@@ -65,6 +59,24 @@ type Mirrored struct {
 	Acting     bool
 	Committed  Progress // see Machine.Committed; zero from an older version
 	Tickets    int64    // revision of the tickets; zero from an older version
+}
+
+// Met is a member whose crmd was online, so that resources may be running there.
+type Met struct {
+	Node        string          `json:"node"`
+	Incarnation api.Incarnation `json:"incarnation"`
+}
+
+// Remembered are the members that this node knew to be online before its crmd restarted. A DC without the status must
+// hear from all of them before it starts anything.
+type Remembered struct{ Met []Met }
+
+// Tickets is a node's copy of the tickets in the status section. As an input, it is this node's from before its crmd
+// restarted.
+type Tickets struct {
+	// Revision orders the copies: the Unix ms of the last change on the DC's clock, but always above the one before.
+	Revision int64  `json:"revision"`
+	XML      string `json:"xml,omitempty"` // "" when the element was deleted
 }
 
 // EnlistResult is a node's answer to Enlist.
@@ -166,6 +178,7 @@ func (RaftChanged) input()     {}
 func (PeerProgress) input()    {}
 func (ConfigChanged) input()   {}
 func (Mirrored) input()        {}
+func (Tickets) input()         {}
 func (Remembered) input()      {}
 func (EnlistResult) input()    {}
 func (NodeReported) input()    {}

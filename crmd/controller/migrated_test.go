@@ -15,7 +15,7 @@ import (
 
 // migrate has a graph carried out. The targets of its migrations answer that they expect them.
 func (w *world) migrate(g *graph.Graph) (out []Output) {
-	for _, o := range w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}) {
+	for _, o := range w.m.Step(w.now, Planned{Run: w.run(), Graph: g}) {
 		s, ok := o.(Send)
 		if !ok || s.Order.Kind != api.OrderExpect {
 			out = append(out, o)
@@ -51,7 +51,7 @@ func TestMigration_BeginsWhenItsTargetExpectsIt(t *testing.T) {
 	}
 	g := w.graph([]string{"migrate_to:d1@n1"})
 	g.Synapses[0].Action.Attrs = append(g.Synapses[0].Action.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n2"})
-	first := orders(Planned{Run: w.m.plan.run, Graph: g})
+	first := orders(Planned{Run: w.run(), Graph: g})
 	if len(first) != 1 || first[0].Kind != api.OrderExpect {
 		t.Fatalf("at first: %+v", first)
 	}
@@ -186,7 +186,7 @@ func TestMigration_WithoutAnAnswerIsLookedForOnTheOtherNode(t *testing.T) {
 		for _, o := range w.verb(strings.Fields("result n3 d1_monitor_0 rc=7")) {
 			w.describe(o)
 		}
-		w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: w.graph(nil)})
+		w.m.Step(w.now, Planned{Run: w.run(), Graph: w.graph(nil)})
 		w.verb(strings.Fields("options a=b"))
 		g := w.graph([]string{"migrate_to:d1@n2"})
 		g.Synapses[0].Action.Attrs = append(g.Synapses[0].Action.Attrs, cibxml.Attr{Name: "CRM_meta_migrate_source", Value: "n2"}, cibxml.Attr{Name: "CRM_meta_migrate_target", Value: "n3"})

@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 )
 
@@ -78,6 +79,10 @@ type Propose struct {
 	Request  string // of the CIBCommand, "" for a change that the cluster makes itself
 }
 
+// ProposeGroup is several Propose, each based on the one before, and none with a With. A Committed follows for each, in
+// order. One must not take effect unless all before it have. See Config.MaxGroup.
+type ProposeGroup struct{ Proposals []Propose }
+
 // Recover starts raft anew with this node alone, because every missing voter is proven to be dead.
 type Recover struct{ Reason string }
 
@@ -90,12 +95,27 @@ type AddLearner struct{ Node string }
 // RemoveVoter takes a node out of raft.
 type RemoveVoter struct{ Node string }
 
-// Answer ends a client's request. What Value contains depends on the request.
+// Answer ends a client's request.
 type Answer struct {
 	Ticket int
-	Value  any
-	Err    error
+	// Write answers a CIBCommand, Cleanup a Cleanup.
+	Write   api.CIBReply
+	Cleanup *api.CleanupReply
+	// Value has the same without a type: the version that a write has committed, or else its cib.Result, or an
+	// api.CleanupReply.
+	Value any
+	Err   error
 }
+
+// ErrNotDC is the answer to a request that came when this node had just ceased to be the DC. Nothing was done.
+var ErrNotDC = proposal.ErrNotDC
+
+// Temporary is a refusal that ends in a moment. Nothing was done, so the command may be retried.
+type Temporary struct{ Err error }
+
+func (t Temporary) Error() string { return t.Err.Error() }
+
+func (t Temporary) Unwrap() error { return t.Err }
 
 // Note is an event for the log and the timeline that people read.
 type Note struct {
@@ -107,21 +127,22 @@ type Note struct {
 // Happened is an event that belongs to an incident.
 type Happened struct{ Event incident.Event }
 
-func (Campaign) output()    {}
-func (AskProgress) output() {}
-func (Enlist) output()      {}
-func (Send) output()        {}
-func (Plan) output()        {}
-func (Fence) output()       {}
-func (Proven) output()      {}
-func (LetGo) output()       {}
-func (Share) output()       {}
-func (ShareWith) output()   {}
-func (Propose) output()     {}
-func (Recover) output()     {}
-func (AddVoter) output()    {}
-func (AddLearner) output()  {}
-func (RemoveVoter) output() {}
-func (Answer) output()      {}
-func (Note) output()        {}
-func (Happened) output()    {}
+func (Campaign) output()     {}
+func (AskProgress) output()  {}
+func (Enlist) output()       {}
+func (Send) output()         {}
+func (Plan) output()         {}
+func (Fence) output()        {}
+func (Proven) output()       {}
+func (LetGo) output()        {}
+func (Share) output()        {}
+func (ShareWith) output()    {}
+func (Propose) output()      {}
+func (ProposeGroup) output() {}
+func (Recover) output()      {}
+func (AddVoter) output()     {}
+func (AddLearner) output()   {}
+func (RemoveVoter) output()  {}
+func (Answer) output()       {}
+func (Note) output()         {}
+func (Happened) output()     {}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/document"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 )
 
@@ -29,7 +31,7 @@ func newCounting(t *testing.T) *counting {
 	for _, line := range []string{"cluster n1 n1 n2 n3", "options x0=0 x1=0", "raft leader=n1", "view ring=1 members=n1,n2,n3"} {
 		c.take(c.verb(strings.Fields(line)))
 	}
-	c.log = &content.Content{Doc: stored(c.m.config)}
+	c.log = &content.Content{Doc: document.Stored(c.m.cluster.Config)}
 	return c
 }
 
@@ -50,7 +52,7 @@ func (c *counting) take(out []Output) {
 
 func (c *counting) raise(counter int) {
 	var from int
-	if _, err := fmt.Sscan(cib.Option(cib.Section(c.m.head, "crm_config"), fmt.Sprint("x", counter)), &from); err != nil {
+	if _, err := fmt.Sscan(cib.Option(cib.Section(c.m.writes.Head(), "crm_config"), fmt.Sprint("x", counter)), &from); err != nil {
 		c.t.Fatal(err)
 	}
 	ticket := len(c.asked) + 1
@@ -119,12 +121,12 @@ func TestWrite_IsNotAcknowledgedUnmadeWhileAnEarlierOneIsInDoubt(t *testing.T) {
 
 func TestWrite_IsRefusedWhenTooManyWait(t *testing.T) {
 	c := newCounting(t)
-	for len(c.m.pending) < maxProposals {
+	for len(c.m.writes.ListQueued()) < proposal.MaxQueued {
 		c.raise(0)
 	}
 	refused := func() bool {
 		out := c.verb([]string{"property", "maintenance-mode", "true"})
-		return slices.ContainsFunc(out, func(o Output) bool { a, ok := o.(Answer); return ok && errors.Is(a.Err, errBusy) })
+		return slices.ContainsFunc(out, func(o Output) bool { a, ok := o.(Answer); return ok && errors.Is(a.Err, proposal.ErrBusy) })
 	}
 	if !refused() {
 		t.Error("one more write is taken")

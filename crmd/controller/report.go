@@ -1,89 +1,130 @@
 package controller
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/crmd/transition"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
 
-// Leads reports whether this node is the DC.
-func (m *Machine) Leads() bool { return m.role.leads }
+// Document is the whole CIB as this node sees it: the committed configuration and the status.
+func (m *Machine) Document() *cibxml.Element { return m.documents.Get() }
 
-// Takes reports whether this node leads and has enlisted that session of a node's crmd. Only then do that crmd's reports
-// count.
-func (m *Machine) Takes(node, session string) bool {
-	x := m.members[node]
-	return m.role.leads && x != nil && x.state == ready && x.session == session
-}
+// DC is the name of the node that leads, "" when none is known.
+func (m *Machine) DC() string { return m.role.DC() }
+
+// Leads reports whether this node is the DC.
+func (m *Machine) Leads() bool { return m.role.Leads() }
 
 // Acting reports whether this node leads without a raft majority.
-func (m *Machine) Acting() bool { return m.role.leads && m.role.acting }
+func (m *Machine) Acting() bool { return m.role.IsActing() }
 
-// Status is the controller's part of the node's status.
-func (m *Machine) Status() api.CRMStatus {
-	s := api.CRMStatus{State: m.State(), DC: m.DC(), Acting: m.Acting(), ReadOnly: m.ReadOnly(), Transition: m.plan.number,
-		Voters: slices.Clone(m.raft.Voters), ClusterEpoch: m.raft.Epoch, Unreachable: make(map[string]string)}
-	s.DCID = m.nodeID(s.DC)
-	if m.plan.engine != nil {
-		c := m.plan.engine.Counts()
-		s.Pending = c.Pending + c.Fired + c.Incomplete
+// ReadOnly says why the configuration cannot be changed now, "" if it can.
+func (m *Machine) ReadOnly() string { return m.role.ExplainReadOnly() }
+
+// Committed is how far the raft log is committed, as far as this node knows. A DC tells its followers.
+func (m *Machine) Committed() Progress { return Progress(m.role.Committed()) }
+
+// Admit returns an error if another node asks this one to join while it hears an elected DC.
+func (m *Machine) Admit(in api.Enlist) error { return m.role.Admit(in) }
+
+// Takes reports whether that session of a node's crmd has joined this DC. Only then do its reports count.
+func (m *Machine) Takes(node, session string) bool { return m.members.Accepts(node, session) }
+
+// Met lists the members that may be running resources, for the next session of this crmd.
+func (m *Machine) Met() (list []Met) {
+	for _, x := range m.members.ListKnown() {
+		list = append(list, Met(x))
 	}
-	for name, x := range m.members {
-		if x.state != ready && x.why != "" {
-			s.Unreachable[name] = x.why
-		}
-	}
-	s.Unfenced = m.FenceFailures()
-	return s
+	return list
 }
+
+// Outsider reports whether no DC will hear of a request to shut this node down: it was removed, or has not joined yet.
+func (m *Machine) Outsider() bool { return !m.members.RemembersAny() && m.role.IsOutsider() }
+
+// AwaitsVote reports whether this node leads raft and a member is still to become a voter. Without this node, such a
+// member could run resources but not change the configuration.
+func (m *Machine) AwaitsVote() bool { return m.voters.IsVotePending() }
+
+// FenceFailures says which nodes could not be fenced, and why.
+func (m *Machine) FenceFailures() map[string]string { return m.fences.Failures() }
+
+// RunsElsewhere reports whether a resource is active on another node than this one.
+func (m *Machine) RunsElsewhere(rsc string) bool {
+	return slices.ContainsFunc(m.cluster.Status.Nodes(), func(n *livestatus.Node) bool {
+		return n.Key().Name != m.cluster.Node && slices.Contains(n.ListActive(), rsc)
+	})
+}
+
+// Attrs answers queries.
+func (m *Machine) Attrs(name, node string) ([]api.AttrValue, bool) {
+	return m.attributes.Store.Query(name, node)
+}
+
+// AttrsFor are the entries that this node repeats to a DC that it joins. The DC has forgotten them if its crmd has
+// restarted, and an agent that sets the same value again causes no change.
+func (m *Machine) AttrsFor(dc string) []attrs.Entry { return m.attributes.Store.Own(dc) }
+
+// OwnAttrs are the attributes of this node that outlast a restart of its crmd.
+func (m *Machine) OwnAttrs() []attrs.Entry { return m.attributes.Store.Own() }
+
+// OwnRevision changes with them.
+func (m *Machine) OwnRevision() uint64 { return m.attributes.Store.OwnRevision() }
+
+// AllAttrs are the entries that a joining node needs.
+func (m *Machine) AllAttrs() []attrs.Entry { return m.attributes.Store.All() }
+
+// TicketRevision is the revision of this node's copy of the tickets, 0 if it knows of none.
+func (m *Machine) TicketRevision() int64 { return m.tickets.Revision }
+
+// Tickets returns this node's copy of the tickets.
+func (m *Machine) Tickets() Tickets {
+	return Tickets{Revision: m.tickets.Revision, XML: m.tickets.XML()}
+}
+
+// ThrottleOf returns a node's throttle settings, from the cluster file and the cluster options.
+func (m *Machine) ThrottleOf(node string) throttle.Config { return m.limits.Settings(node) }
 
 // Throttle shows the limits of each node, and the actions that wait because of them.
 func (m *Machine) Throttle(now time.Time) api.ThrottleStatus {
-	limits := m.limits()
-	out := api.ThrottleStatus{BatchLimit: limits.Total, Exempt: limits.Exempt}
-	for _, name := range slices.Sorted(maps.Keys(m.members)) {
-		x := m.members[name]
-		setting := m.ThrottleOf(name).Mode
-		n := api.ThrottleNode{Node: name, Mode: setting.Apply(x.mode).String(), Setting: string(setting),
-			Limit: limits.Node[name], Maximum: limits.Maximum[name], Inputs: []api.ThrottleInput{}}
-		if e := m.plan.engine; e != nil {
-			for _, a := range e.Pending() {
-				if a.Node == name {
-					n.Running++
-				}
-			}
-			for _, h := range e.Held() {
-				if h.Action.Node == name {
-					n.Waiting = append(n.Waiting, describeWaiter(now, h, &n, &limits))
-				}
-			}
-		}
-		out.Nodes = append(out.Nodes, n)
-	}
-	return out
+	return m.limits.Describe(now, m.plans.Limits(), m.plans.Engine())
 }
 
-func describeWaiter(now time.Time, h transition.Held, n *api.ThrottleNode, l *transition.Limits) api.ThrottleWaiter {
-	w := api.ThrottleWaiter{Action: h.Action.Key, Task: transition.Class(h.Action), Since: h.Since.UnixMilli(),
-		For: now.Sub(h.Since).Milliseconds()}
-	if h.Action.Resource != nil {
-		w.Resource = h.Action.Resource.ID
+// State is Pacemaker's name for what the controller is doing.
+func (m *Machine) State() string {
+	switch {
+	case m.DC() == "":
+		return "S_PENDING"
+	case !m.role.Leads():
+		return "S_NOT_DC"
+	case !m.members.IsSettled():
+		return "S_INTEGRATION"
+	case m.plans.Engine() != nil:
+		return "S_TRANSITION_ENGINE"
+	case m.plans.IsPlanning():
+		return "S_POLICY_ENGINE"
 	}
-	switch h.Limit {
-	case transition.BatchLimit:
-		w.Reason = fmt.Sprintf("batch-limit is %d", l.Batch)
-	case transition.ClusterLimit:
-		w.Reason = fmt.Sprintf("a loaded node lowers the job limit of the whole cluster to %d (cluster_limit)", l.Total)
-	case transition.MigrationLimit:
-		w.Reason = "migration-limit is reached"
-	case transition.NodeMaximum:
-		w.Reason = fmt.Sprintf("the job limit of %s is %d", n.Node, n.Maximum)
-	case transition.NodeLimit:
-		w.Reason = fmt.Sprintf("%s is in mode %s, with a job limit of %d", n.Node, n.Mode, n.Limit)
+	return "S_IDLE"
+}
+
+// Status is the controller's part of the node's status.
+func (m *Machine) Status() api.CRMStatus {
+	c := m.cluster
+	s := api.CRMStatus{State: m.State(), DC: m.DC(), DCID: c.NodeID(m.DC()), Acting: m.Acting(), ReadOnly: m.ReadOnly(),
+		Transition: c.Transition, Voters: slices.Clone(c.Raft.Voters), ClusterEpoch: c.Raft.Epoch,
+		Unreachable: make(map[string]string), Unfenced: m.FenceFailures()}
+	if e := m.plans.Engine(); e != nil {
+		n := e.Counts()
+		s.Pending = n.Pending + n.Fired + n.Incomplete
 	}
-	return w
+	for _, name := range m.members.Names() {
+		if x := m.members.Member(name); !x.IsReady() && x.Problem != "" {
+			s.Unreachable[name] = x.Problem
+		}
+	}
+	return s
 }

@@ -59,7 +59,14 @@ type world struct {
 	keys  map[string]string // "NODE OPKEY" or "fence TARGET" -> transition key or request id
 	runs  int
 	saved *cibxml.Element
+	// Settings of the next "cluster".
+	watchdog bool
+	maxGroup int
 }
+
+func (w *world) run() int { number, _ := w.m.plans.LastRun(); return number }
+
+func (w *world) reason() string { _, reason := w.m.plans.LastRun(); return reason }
 
 func runScript(t *testing.T, text string) string {
 	w := &world{t: t, start: time.Unix(100000, 0), keys: make(map[string]string)}
@@ -103,6 +110,7 @@ func (w *world) verb(f []string) []Output {
 	case "cluster": // cluster SELF NODE...
 		w.nodes = f[2:]
 		cfg := Config{Node: f[1], ID: w.id(f[1]), UUID: "uuid", Version: "1.0", FeatureSet: "3.16.1", Throttle: ThrottleChanged{All: throttle.Default()}, Times: DefaultTimes()}
+		cfg.Watchdog, cfg.MaxGroup = w.watchdog, w.maxGroup
 		w.m = New(cfg)
 		return w.m.Step(w.now, ConfigChanged{w.config(nil)})
 	case "options": // options NAME=VALUE...
@@ -129,15 +137,15 @@ func (w *world) verb(f []string) []Output {
 		return out
 	case "mirrored": // mirrored DC [index=N]: it sends its status, and how far the log is committed
 		i, _ := strconv.ParseUint(arg(f, "index", "0"), 10, 64)
-		return w.m.Step(w.now, Mirrored{DC: f[1], Status: w.m.status, Committed: Progress{w.m.raft.Epoch, w.m.raft.Term, i}})
+		return w.m.Step(w.now, Mirrored{DC: f[1], Status: w.m.cluster.Status.XML(), Committed: Progress{w.m.cluster.Raft.Epoch, w.m.cluster.Raft.Term, i}})
 	case "met": // met NODE: it was online before crmd restarted
-		return w.m.Step(w.now, Remembered{append(w.m.met, Met{f[1], 1})})
+		return w.m.Step(w.now, Remembered{append(w.m.Met(), Met{f[1], 1})})
 	case "refused": // refused NODE WHY...
 		return w.m.Step(w.now, EnlistResult{Node: f[1], Err: fmt.Errorf("%s", strings.Join(f[2:], " "))})
 	case "crm-gone":
 		return w.m.Step(w.now, CRMGone{Node: f[1], Session: "s1", Reason: strings.Join(f[2:], " ")})
 	case "planned": // planned [batch=N] [ACTION...], ACTION = TASK:RSC@NODE[:INTERVALMS][!ONFAIL][<INPUT+INPUT], for stonith ACTION as RSC and priority-fencing-delay in s as INTERVALMS; inputs by position from 1
-		return w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: w.graph(f[1:]), Load: map[string]int{"n1": 5, "n2": 1}})
+		return w.m.Step(w.now, Planned{Run: w.run(), Graph: w.graph(f[1:]), Load: map[string]int{"n1": 5, "n2": 1}})
 	case "result": // result NODE OPKEY rc=N [status=N] [seq=N] [as=last_failure]
 		return w.m.Step(w.now, NodeReported{w.result(f)})
 	case "deleted": // deleted NODE RSC: the node confirms the end of a history
@@ -182,7 +190,7 @@ func (w *world) verb(f []string) []Output {
 		w.saved = w.m.Document()
 		return nil
 	case "restore": // restore [SECTION...]: put it back without these sections
-		doc := cib.WithAttrs(w.saved, "epoch", strconv.Itoa(cib.VersionOf(w.m.head).Epoch+10))
+		doc := cib.WithAttrs(w.saved, "epoch", strconv.Itoa(cib.VersionOf(w.m.writes.Head()).Epoch+10))
 		for _, s := range f[1:] {
 			if e := cib.Section(doc, s); s == "status" {
 				doc = cib.WithStatus(doc, nil)
@@ -192,16 +200,16 @@ func (w *world) verb(f []string) []Output {
 		}
 		return w.m.Step(w.now, CIBCommand{Ticket: 9, Command: cib.Command{Op: cib.OpReplace, Input: doc}})
 	case "nodes": // the entries of nodes in the committed configuration
-		return []Output{Note{Kind: "=", Text: w.m.config.Child("configuration").Child("nodes").Compact()}}
+		return []Output{Note{Kind: "=", Text: w.m.cluster.Config.Child("configuration").Child("nodes").Compact()}}
 	case "value": // value PROPERTY in the committed configuration
-		return []Output{Note{Kind: "=", Text: cib.Option(cib.Section(w.m.config, "crm_config"), f[1])}}
+		return []Output{Note{Kind: "=", Text: cib.Option(cib.Section(w.m.cluster.Config, "crm_config"), f[1])}}
 	case "committed": // committed [WHY]: every proposal so far is, or has failed
-		out, head, failed := []Output(nil), w.m.head, error(nil)
+		out, head, failed := []Output(nil), w.m.writes.Head(), error(nil)
 		if len(f) > 1 {
-			head, failed = w.m.config, errors.New(strings.Join(f[1:], " "))
+			head, failed = w.m.cluster.Config, errors.New(strings.Join(f[1:], " "))
 		}
-		for _, p := range slices.Clone(w.m.pending) {
-			out = append(out, w.m.Step(w.now, Committed{ID: p.ID, Err: failed})...)
+		for _, id := range w.m.writes.ListQueued() {
+			out = append(out, w.m.Step(w.now, Committed{ID: id, Err: failed})...)
 		}
 		return append(out, w.m.Step(w.now, ConfigChanged{head})...)
 	case "cleanup":
@@ -214,7 +222,7 @@ func (w *world) verb(f []string) []Output {
 		return w.pass(w.now.Add(d))
 	case "show": // show NODE...: node states
 		for _, node := range f[1:] {
-			n := w.m.status.Find("node_state", w.id(node).String())
+			n := w.m.cluster.Status.XML().Find("node_state", w.id(node).String())
 			text := "nothing is known of " + node
 			if n != nil {
 				text = strings.TrimSpace(n.Format(cibxml.Style{}))
@@ -261,7 +269,7 @@ func (w *world) config(options []string) *cibxml.Element {
 
 func (w *world) view(f []string) api.View {
 	seq, _ := strconv.ParseUint(arg(f, "ring", "1"), 10, 64)
-	v := api.View{Ring: api.RingID{Rep: 1, Seq: seq}, Local: w.m.cfg.ID, Cluster: "shop", Token: 1000, TokenInterval: 200,
+	v := api.View{Ring: api.RingID{Rep: 1, Seq: seq}, Local: w.m.cluster.ID, Cluster: "shop", Token: 1000, TokenInterval: 200,
 		Quorum: api.Quorum{Quorate: arg(f, "quorate", "yes") == "yes", Reason: "votes"}, TwoNode: arg(f, "two_node", "") != "", Stale: arg(f, "stale", "") != "", At: w.now.UnixMilli()}
 	incarnations := map[string]api.Incarnation{} // NODE:N; 1 unless it is said
 	for _, n := range w.nodes {

@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
 
 // Some actions of a plan wait for each other. What was done beside them may have changed that, so there is another plan; but not a
@@ -25,7 +23,7 @@ func TestPlan_ACircleIsPlannedAnewAfterProgress(t *testing.T) {
 		g := w.graph(actions)
 		a, b := g.Synapses[0], g.Synapses[1]
 		a.Inputs, b.Inputs = append(a.Inputs, b.Action), append(b.Inputs, a.Action)
-		for _, o := range w.m.Step(w.now, Planned{Run: w.m.plan.run, Graph: g}) {
+		for _, o := range w.m.Step(w.now, Planned{Run: w.run(), Graph: g}) {
 			w.describe(o)
 			if _, ok := o.(Plan); ok {
 				n++
@@ -55,17 +53,5 @@ func TestPlan_ACircleIsPlannedAnewAfterProgress(t *testing.T) {
 	}
 	if n := circle("stop:d1@n1", "start:d2@n1"); n != 0 {
 		t.Errorf("%d more plans, want none", n)
-	}
-}
-
-func TestGrounded_OnlyLiveMigrationsAreLeftOut(t *testing.T) {
-	doc, err := cibxml.Parse(`<cib><configuration><resources><primitive id="a"><meta_attributes id="m"><nvpair id="n" name="allow-migrate" value="true"/>` +
-		`<nvpair id="o" name="priority" value="true"/></meta_attributes></primitive><primitive id="b"/></resources></configuration><status/></cib>`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := strings.Replace(doc.Compact(), `"allow-migrate" value="true"`, `"allow-migrate" value="false"`, 1)
-	if got := grounded(doc).Compact(); got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

@@ -15,7 +15,7 @@ func TestThrottleOf_ANodesOwnNumbersWinOverTheClusterOptions(t *testing.T) {
 	own := throttle.Default()
 	own.NodeActionLimit, own.LoadThreshold = 3, 2
 	m := New(Config{Node: "n1", Throttle: ThrottleChanged{All: throttle.Default(), Nodes: map[string]throttle.Config{"n2": own}}})
-	m.config = config
+	m.cluster.Config = config
 	if c := m.ThrottleOf("n1"); c.NodeActionLimit != 7 || c.LoadThreshold != 0.5 {
 		t.Errorf("n1: %d jobs, threshold %g", c.NodeActionLimit, c.LoadThreshold)
 	}

@@ -90,14 +90,14 @@ func (c *Cluster) planned(doc *cibxml.Element) *cibxml.Element {
 	if c.mistake != forgottenFlights {
 		return doc
 	}
-	out := doc.Clone()
-	out.Child("status").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("lrm_resource") {
-			e.Children = slices.DeleteFunc(e.Children, func(op *cibxml.Element) bool { return op.Get("crm-debug-origin") == lrm.OriginUnderWay })
-		}
-		return true
-	})
-	return out
+	status := doc.Child("status")
+	in := lrm.ParsePlanInput(status)
+	in.InFlight = nil
+	next := lrm.WithoutPlanInput(status)
+	if e := in.XML(); e != nil {
+		next = next.WithChild(nil, e)
+	}
+	return doc.WithChild(status, next)
 }
 
 // addressed are orders as the worker gets them.

@@ -1,0 +1,190 @@
+// Package cluster is the state that every part of the controller reads: the membership, raft, the configuration and the
+// status section.
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/status"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// State is the cluster as this node sees it.
+type State struct {
+	// This node. They never change.
+	Node       string
+	ID         api.NodeID
+	UUID       string // of this crmd's transitions
+	FeatureSet string
+
+	// The controller copies these from its inputs.
+	View   api.View
+	Raft   Raft
+	Config *cibxml.Element // committed; nil until there is one
+
+	// Status is changed by every part on the DC, and mirrored by the other nodes.
+	Status *livestatus.Section
+	// Transition is the number of the last transition. Package plan counts it.
+	Transition int
+}
+
+// Raft is the state of the replicated log.
+type Raft struct {
+	Leader           string // "" if none is known
+	Term, Epoch      uint64
+	Voters, Learners []string
+	Last, Committed  api.LogPosition
+	Started          bool
+}
+
+// ComparePositions orders positions in the raft log.
+func ComparePositions(a, b api.LogPosition) int {
+	return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index))
+}
+
+// Member returns a node of the view, nil for any other.
+func (s *State) Member(name string) *api.Member {
+	if at := slices.IndexFunc(s.View.Members, func(x api.Member) bool { return x.Name == name }); at >= 0 {
+		return &s.View.Members[at]
+	}
+	return nil
+}
+
+// Departure returns how a node has left the view, nil if this corosyncd has not seen it leave.
+func (s *State) Departure(name string) *api.Departed {
+	if at := slices.IndexFunc(s.View.Departed, func(d api.Departed) bool { return d.Name == name }); at >= 0 {
+		return &s.View.Departed[at]
+	}
+	return nil
+}
+
+// Incarnation returns a node's id and the incarnation in which it was last seen, or zeros.
+func (s *State) Incarnation(name string) (api.NodeID, api.Incarnation) {
+	if x := s.Member(name); x != nil {
+		return x.ID, x.Incarnation
+	}
+	if d := s.Departure(name); d != nil {
+		return d.ID, d.Incarnation
+	}
+	return 0, 0
+}
+
+// NodeID returns the id of a node, 0 if the name is unknown.
+func (s *State) NodeID(name string) api.NodeID {
+	for _, n := range s.View.Nodes {
+		if n.Name == name {
+			return n.ID
+		}
+	}
+	if x := s.Member(name); x != nil {
+		return x.ID
+	}
+	return 0
+}
+
+// IsConfigured reports whether the cluster file has a node.
+func (s *State) IsConfigured(name string) bool {
+	return slices.ContainsFunc(s.View.Nodes, func(n api.ConfiguredNode) bool { return n.Name == name })
+}
+
+// IsVoter reports whether a node votes in raft.
+func (s *State) IsVoter(name string) bool { return slices.Contains(s.Raft.Voters, name) }
+
+// VotersOutside lists the voters that are not members of a view.
+func (s *State) VotersOutside(v *api.View) (names []string) {
+	for _, name := range s.Raft.Voters {
+		if !slices.ContainsFunc(v.Members, func(x api.Member) bool { return x.Name == name }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// HasRaftMajority reports whether more than half of the voters are members.
+func (s *State) HasRaftMajority() bool { return 2*len(s.VotersOutside(&s.View)) < len(s.Raft.Voters) }
+
+// StatusKey returns the key of a node in the status section.
+func (s *State) StatusKey(name string) livestatus.Key {
+	if id := s.NodeID(name); id != 0 {
+		return status.NodeOf(id, name)
+	}
+	for _, n := range s.Status.Nodes() {
+		if n.Key().Name == name {
+			return n.Key()
+		}
+	}
+	return livestatus.Key{ID: name, Name: name}
+}
+
+// StatusOf returns a node's part of the status section for reading, nil if it has none.
+func (s *State) StatusOf(name string) *livestatus.Node { return s.Status.Find(s.StatusKey(name)) }
+
+// EditStatus returns a node's part of the status section, which it adds if necessary.
+func (s *State) EditStatus(name string) *livestatus.Node { return s.Status.Ensure(s.StatusKey(name)) }
+
+// LeftCleanly reports whether the cluster had stopped a node's resources before it left. Its corosyncd's leave message
+// alone does not prove that.
+func (s *State) LeftCleanly(d api.Departed) bool {
+	st := s.Status.Find(status.NodeOf(d.ID, d.Name)).State()
+	return d.How == api.DepartureLeft &&
+		(st.Expected == livestatus.Down || st.Controller != livestatus.Online && st.Expected != livestatus.Member)
+}
+
+// TransitionKey ties a result to an action of the last transition.
+func (s *State) TransitionKey(a *graph.Action) lrm.Key {
+	rc, _ := strconv.Atoi(a.Meta("op_target_rc"))
+	return lrm.Key{Action: a.ID, Transition: s.Transition, TargetRC: lrm.RC(rc), UUID: s.UUID}
+}
+
+// Section returns a section of the committed configuration.
+func (s *State) Section(name string) *cibxml.Element {
+	return s.Config.Child("configuration").Child(name)
+}
+
+// Option returns the value of a cluster option, "" if it is not set.
+func (s *State) Option(name string) string { return cib.Option(s.Section("crm_config"), name) }
+
+// DurationOption returns a cluster option, or the fallback if it is missing or invalid. So do the next two.
+func (s *State) DurationOption(name string, fallback time.Duration) time.Duration {
+	if text := s.Option(name); text != "" {
+		if ms, err := value.Duration(text); err == nil {
+			return time.Duration(ms) * time.Millisecond
+		}
+	}
+	return fallback
+}
+
+// IntOption is DurationOption for a number.
+func (s *State) IntOption(name string, fallback int) int {
+	if text := s.Option(name); text != "" {
+		if n, err := strconv.Atoi(text); err == nil {
+			return n
+		}
+	}
+	return fallback
+}
+
+// BoolOption is DurationOption for a boolean.
+func (s *State) BoolOption(name string, fallback bool) bool {
+	if text := s.Option(name); text != "" {
+		if b, err := value.Bool(text); err == nil {
+			return b
+		}
+	}
+	return fallback
+}
+
+// IsFencingEnabled returns stonith-enabled.
+func (s *State) IsFencingEnabled() bool { return s.BoolOption("stonith-enabled", true) }
+
+// BootTimeout is how long a cold start waits for nodes that are still booting: dc-deadtime.
+func (s *State) BootTimeout() time.Duration { return s.DurationOption("dc-deadtime", 20*time.Second) }

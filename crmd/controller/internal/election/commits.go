@@ -1,0 +1,47 @@
+package election
+
+import (
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
+)
+
+// commits is what this node knows of the writes that others have acknowledged. A survivor that may lack some of them
+// does not re-bootstrap raft.
+type commits struct {
+	// current is set once a leader was heard, since crmd started and since the others had a majority without this node.
+	current bool
+	// announced is the furthest position that a DC has reported as committed.
+	announced api.LogPosition
+}
+
+func (m *Machine) noteDC(in DCHeard) {
+	m.everLed = true
+	m.noteLeader(!in.Acting)
+	if !in.Acting {
+		m.campaign.dc = in.DC
+	}
+	if cluster.ComparePositions(in.Committed, m.commits.announced) > 0 {
+		m.commits.announced = in.Committed
+	}
+}
+
+// noteLeader records a sign of a leader. With two voters that is enough, because both have every committed entry. With
+// more, the DC has to announce how far the log is committed.
+func (m *Machine) noteLeader(announced bool) {
+	m.commits.current = m.commits.current || announced || len(m.c.Raft.Voters) <= 2
+}
+
+// MayLackWrites reports whether the missing voters may have acknowledged writes that this node lacks. Without fencing
+// it does not wait to hear from them, because they may never return.
+func (m *Machine) MayLackWrites() bool {
+	current := m.commits.current && m.c.IsVoter(m.c.Node) // no commit waits for a learner
+	return !current && m.c.IsFencingEnabled() || cluster.ComparePositions(m.c.Raft.Last, m.commits.announced) < 0
+}
+
+// Committed is how far the raft log is committed, as far as this node knows.
+func (m *Machine) Committed() api.LogPosition {
+	if m.c.Raft.Leader == m.c.Node {
+		return m.c.Raft.Committed
+	}
+	return m.commits.announced
+}

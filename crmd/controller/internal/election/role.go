@@ -1,0 +1,86 @@
+package election
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
+
+// Leads reports whether this node is the DC.
+func (m *Machine) Leads() bool { return m.leads }
+
+// IsActing reports whether this node is the DC without a raft majority.
+func (m *Machine) IsActing() bool { return m.acting }
+
+// Since is when this node became the DC.
+func (m *Machine) Since() time.Time { return m.since }
+
+// Generation is the one under which members join this DC, and which its actions carry.
+func (m *Machine) Generation() api.Generation { return m.generation }
+
+// IsOutdated reports whether members must not be asked to join until there is a NewGeneration.
+func (m *Machine) IsOutdated() bool { return m.outdated }
+
+// IsMirroredDCPresent reports whether the last elected DC that has sent its status is still a member.
+func (m *Machine) IsMirroredDCPresent() bool { return m.c.Member(m.campaign.dc) != nil }
+
+// DC returns the node that leads, "" if none is known.
+func (m *Machine) DC() string {
+	switch leader := m.c.Raft.Leader; {
+	case m.leads:
+		return m.c.Node
+	case leader != m.c.Node && m.c.Member(leader) != nil:
+		return leader
+	}
+	return ""
+}
+
+// Describe says how this node leads.
+func (m *Machine) Describe() string {
+	switch {
+	case !m.acting:
+		return m.c.Node + " is the DC"
+	case m.c.HasRaftMajority():
+		return m.c.Node + " leads as acting DC: raft elects no leader, the configuration is read-only"
+	}
+	return m.c.Node + " leads as acting DC: raft has no majority in this partition, the configuration is read-only"
+}
+
+// ExplainReadOnly says why the configuration cannot be changed, "" if it can.
+func (m *Machine) ExplainReadOnly() string {
+	switch c := m.c; {
+	case m.DC() == "":
+		return "the configuration is read-only: no DC is elected"
+	case !m.acting:
+		return ""
+	case c.HasRaftMajority():
+		return "the configuration is read-only: its log elects no leader although most voters are here; are they overloaded, or their disks full?"
+	case !c.View.Quorum.Quorate:
+		return "the configuration is read-only: this partition has no quorum (" + c.View.Quorum.Reason + ")"
+	case m.MayLackWrites():
+		return "the configuration is read-only until one of the missing nodes is back (" + strings.Join(c.VotersOutside(&c.View), ", ") + "): it may have changes that are not here"
+	case c.BoolOption("maintenance-mode", false):
+		return "the configuration is read-only until the missing nodes are fenced or back. In maintenance mode the cluster fences nobody: `hcs stonith fence NODE` does"
+	}
+	return "the configuration is read-only until the missing nodes are fenced or back: raft has no majority in this partition"
+}
+
+// Admit returns an error if another node asks this one to join while it hears an elected DC. That node may have an old
+// configuration.
+func (m *Machine) Admit(in api.Enlist) error {
+	c, g := m.c, in.Generation
+	if c.Raft.Leader == in.DC || c.Member(c.Raft.Leader) == nil || !c.HasRaftMajority() || g.Epoch > c.Raft.Epoch ||
+		g.Term > c.Raft.Term {
+		return nil
+	}
+	return fmt.Errorf("%s follows %s, which is the raft leader", c.Node, c.Raft.Leader)
+}
+
+// IsOutsider reports whether this node has never had a DC, and is alone without quorum or without a vote.
+func (m *Machine) IsOutsider() bool {
+	c := m.c
+	canLead := c.View.Quorum.Quorate && c.Raft.Started && c.IsVoter(c.Node)
+	return !m.everLed && m.DC() == "" && (c.View.Ring.Seq == 0 || len(c.View.Members) == 1 && !canLead)
+}

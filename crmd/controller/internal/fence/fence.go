@@ -1,0 +1,180 @@
+// Package fence requests the fences that plans contain, retries them with a backoff, and records their confirmations.
+//
+// Nothing that may be running on a node starts elsewhere before that node is confirmed down. An unknown result is a
+// failure.
+package fence
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// Timeouts are the waits of fencing.
+type Timeouts struct {
+	MaxBackoff time.Duration
+	// RaceMargin is added to the heartbeat interval. The sum is the fence-race delay.
+	RaceMargin time.Duration
+}
+
+// Input is an event for the machine.
+type Input interface{ input() }
+
+type (
+	// Planned begins a new transition.
+	Planned struct {
+		Graph   *graph.Graph
+		Load    map[string]int    // how much each node runs
+		Reasons map[string]string // why the plan fences each node
+	}
+	// Begin is a fence action of the running transition.
+	Begin struct{ Action *graph.Action }
+	// Result is fenced's answer to a Request.
+	Result struct {
+		ID     string
+		Result api.FenceResult
+	}
+	// Observed is an event from fenced, whoever has asked for the fence.
+	Observed struct{ Event api.FenceEvent }
+	// Inherited is a confirmed fence that this node has not asked for as the DC.
+	Inherited struct{ Event api.FenceEvent }
+	// Resigned forgets the failed attempts. Requests stay open, and their results still count.
+	Resigned struct{}
+)
+
+func (Planned) input()   {}
+func (Begin) input()     {}
+func (Result) input()    {}
+func (Observed) input()  {}
+func (Inherited) input() {}
+func (Resigned) input()  {}
+
+type (
+	// Request asks fenced.
+	Request struct{ api.FenceRequest }
+	// Succeeded is the entry that the fencing history will have for a Request.
+	Succeeded struct{ Event api.FenceEvent }
+	// Confirmed says that the incarnation in which a node was last seen has ended. ID is 0 for an unknown node.
+	Confirmed struct {
+		Node        string
+		ID          api.NodeID
+		Incarnation api.Incarnation
+	}
+	// ConfirmedLate is the same for an earlier incarnation. A message on a shared disk counts only after msgwait, and
+	// the node may be back by then. Nothing that is known of it may be deleted.
+	ConfirmedLate struct {
+		Node        string
+		Incarnation api.Incarnation
+	}
+)
+
+func (Request) Effect()       {}
+func (Succeeded) Effect()     {}
+func (Confirmed) Effect()     {}
+func (ConfirmedLate) Effect() {}
+
+// request is a Request without a Result.
+type request struct {
+	key            string // of its action
+	target, action string
+	incarnation    api.Incarnation // that is to end or, for unfencing, to get access
+	// The digests of the devices with which the node is unfenced.
+	digestsAll, digestsSecure string
+}
+
+// backoff delays the next attempt to fence a node.
+type backoff struct {
+	failures int // 0 if the node only gets time to start
+	until    time.Time
+	reason   string
+}
+
+// Machine is the DC's side of fencing.
+type Machine struct {
+	c            *cluster.State
+	role         *election.Machine
+	incarnations *incarnation.Machine
+	members      *join.Machine
+	flights      *inflight.Machine
+	timeouts     Timeouts
+	out          effect.List
+
+	plan     Planned
+	requests map[string]*request // by ID
+	backoffs map[string]*backoff // by target
+	serial   int
+}
+
+// New returns a machine without requests.
+func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, members *join.Machine,
+	flights *inflight.Machine, t Timeouts) *Machine {
+	return &Machine{c: c, role: role, incarnations: incarnations, members: members, flights: flights, timeouts: t,
+		requests: make(map[string]*request), backoffs: make(map[string]*backoff)}
+}
+
+// Step takes an input and returns what follows from it.
+func (m *Machine) Step(now time.Time, in Input) []effect.Output {
+	switch in := in.(type) {
+	case Planned:
+		m.takePlan(in)
+	case Begin:
+		m.begin(now, in.Action)
+	case Result:
+		m.takeResult(now, in)
+	case Observed:
+		m.observe(in.Event)
+	case Inherited:
+		m.inherit(in.Event)
+	case Resigned:
+		clear(m.backoffs)
+	}
+	return m.out.Take()
+}
+
+func (m *Machine) takePlan(in Planned) {
+	m.plan = in
+	maps.DeleteFunc(m.backoffs, func(target string, _ *backoff) bool {
+		return !slices.ContainsFunc(in.Graph.Synapses, func(s *graph.Synapse) bool {
+			return s.Action.Task == graph.TaskFence && s.Action.Node == target
+		})
+	})
+	for _, r := range m.requests {
+		if m.hasRestarted(r) { // the confirmation will say nothing of what the node runs now
+			m.out.Add(inflight.Untrack{Key: r.key})
+		}
+	}
+}
+
+// hasRestarted reports whether a request's target has begun a new incarnation since.
+func (m *Machine) hasRestarted(r *request) bool {
+	_, incarnation := m.c.Incarnation(r.target)
+	return incarnation != 0 && incarnation != r.incarnation
+}
+
+// RetryAt is when a failed fence is retried, zero if none has failed.
+func (m *Machine) RetryAt() (next time.Time) {
+	for _, b := range m.backoffs {
+		next = deadline.Earliest(next, b.until)
+	}
+	return next
+}
+
+// Failures says which nodes could not be fenced, and why.
+func (m *Machine) Failures() map[string]string {
+	reasons := make(map[string]string)
+	for target, b := range m.backoffs {
+		reasons[target] = fmt.Sprintf("%s (%d attempts)", b.reason, b.failures)
+	}
+	return reasons
+}

@@ -1,0 +1,143 @@
+package fence
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// begin makes a request. During a backoff the action fails at once, so that nothing starts that waits for it.
+func (m *Machine) begin(now time.Time, a *graph.Action) {
+	action := cmp.Or(a.Meta("stonith_action"), "reboot")
+	if until := m.members.StartsUntil(a.Node); action != "on" && now.Before(until) {
+		m.backoffs[a.Node] = &backoff{until: until, reason: "it is back, and may still be starting"}
+		m.out.Notef("fence-waits", a.Node, "%s is back and has %s to start its crmd before it is fenced", a.Node, until.Sub(now))
+		m.out.Add(effect.Done{Action: a.ID})
+		return
+	}
+	if b := m.backoffs[a.Node]; b != nil && b.failures > 0 && now.Before(b.until) {
+		m.out.Add(effect.Done{Action: a.ID})
+		return
+	}
+	m.serial++
+	r := &request{key: m.c.TransitionKey(a).String(), target: a.Node, action: action,
+		digestsAll: a.Meta("digests_all"), digestsSecure: a.Meta("digests_secure")}
+	if why := m.explainNoUnfencing(a.Node); action == "on" && why != "" {
+		m.backOff(now, r, api.FenceResult{Status: int(lrm.Error), Reason: why})
+		m.out.Add(effect.Done{Action: a.ID})
+		return
+	}
+	_, r.incarnation = m.c.Incarnation(a.Node)
+	req := api.FenceRequest{ID: fmt.Sprintf("%s-%d-%d", m.c.UUID, m.c.Transition, m.serial), Target: a.Node,
+		Action: action, Incarnation: r.incarnation, Timeout: m.plan.Graph.StonithTimeoutMs, Client: m.clientName(),
+		Origin: m.c.Node, AllowSelf: len(m.members.Names()) <= 1, Reason: m.explain(r), Delay: m.delayMs(a)}
+	req.HeadStart = req.Delay > 0
+	if action == "on" {
+		req.Config = cib.VersionOf(m.c.Config).String()
+	}
+	m.requests[req.ID] = r
+	m.out.Add(inflight.Track{Action: inflight.Action{Node: a.Node, Task: a.Task, Work: transition.WorkOf(a),
+		Order: api.Order{Key: r.key}, ID: a.ID, Transition: m.c.Transition, Since: now}})
+	text := fmt.Sprintf("%s of %s is asked for: %s", action, a.Node, req.Reason)
+	if req.Delay > 0 {
+		text += fmt.Sprintf(" (after %d ms, so that the other side goes first if it is alive)", req.Delay)
+	}
+	m.out.Warnf("fence-asked", a.Node, "%s", text)
+	m.out.Record(incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason,
+		Delay: time.Duration(req.Delay) * time.Millisecond, Code: m.classify(r)})
+	m.out.Add(Request{req})
+}
+
+// clientName is how the fencing history names this DC.
+func (m *Machine) clientName() string { return "pacemaker-controld." + strconv.Itoa(int(m.c.ID)) }
+
+// explainNoUnfencing says why a node must not get access to shared devices, "" if it may. A fence may have revoked that
+// access. The other node relies on it, and both would write.
+func (m *Machine) explainNoUnfencing(node string) string {
+	if x := m.c.Member(node); x != nil && m.incarnations.IsFenced(*x) {
+		return node + " has been fenced in this incarnation: it is given access when its stack has been started anew"
+	}
+	if !m.c.View.TwoNode {
+		return ""
+	}
+	for _, d := range m.c.View.Departed { // both of two nodes keep quorum in a partition
+		if d.How == api.DepartureLost && m.incarnations.FenceOf(d.Name, d.Incarnation) == nil && m.c.Member(d.Name) == nil {
+			return d.Name + " was lost before " + node + " had access, and may have fenced it: access is given when " + d.Name + " is fenced or back"
+		}
+	}
+	return ""
+}
+
+func (m *Machine) explain(r *request) string {
+	if r.action == "on" {
+		return r.target + " needs access to what its resources use"
+	}
+	if d := m.c.Departure(r.target); d != nil {
+		return fmt.Sprintf("%s %s: %s", r.target, d.How, d.Reason)
+	}
+	if x := m.members.Member(r.target); x != nil && x.Problem != "" {
+		return "crmd on " + r.target + " does not answer: " + x.Problem
+	}
+	if why := m.plan.Reasons[r.target]; why != "" {
+		return "the scheduler wants " + r.target + " fenced: " + why
+	}
+	return "the scheduler wants " + r.target + " fenced"
+}
+
+// classify says why a node is fenced that was not lost, "" if the plan does not say.
+func (m *Machine) classify(r *request) api.EvidenceCode {
+	switch {
+	case r.action == "on":
+		return api.CauseUnfencing
+	case m.c.StatusOf(r.target).Attribute("terminate") != "":
+		return api.CauseAsked
+	case m.plan.Reasons[r.target] != "":
+		return api.CauseFenceRequired
+	}
+	return ""
+}
+
+// delayMs is how long a fence waits. The scheduler gives priority-fencing-delay to the fence of the node that matters
+// most, and to none if all matter the same.
+func (m *Machine) delayMs(a *graph.Action) int64 {
+	priority, _ := strconv.ParseInt(a.Meta("priority_fencing_delay"), 10, 64)
+	if m.losesFenceRace() {
+		return priority*1000 + m.c.View.TokenInterval + m.timeouts.RaceMargin.Milliseconds()
+	}
+	return priority * 1000
+}
+
+// side is one half of a partition.
+type side struct {
+	votes, load int
+	lowest      api.NodeID
+}
+
+func (s *side) add(n api.ConfiguredNode, load int) {
+	s.votes, s.load, s.lowest = s.votes+n.Votes, s.load+load, min(s.lowest, n.ID)
+}
+
+// losesFenceRace reports whether this partition lets the other go first. If the missing nodes may have as many votes,
+// both sides fence each other. The one that runs more wins, or else the one with the lowest id.
+func (m *Machine) losesFenceRace() bool {
+	ours, theirs := side{lowest: 1 << 16}, side{lowest: 1 << 16}
+	for _, n := range m.c.View.Nodes {
+		if d := m.c.Departure(n.Name); m.c.View.Has(n.ID) {
+			ours.add(n, m.plan.Load[n.Name])
+		} else if d != nil && d.How == api.DepartureLost && !m.incarnations.IsDown(*d) {
+			theirs.add(n, m.plan.Load[n.Name])
+		}
+	}
+	return theirs.votes >= ours.votes &&
+		(theirs.load > ours.load || theirs.load == ours.load && theirs.lowest <= ours.lowest)
+}

@@ -1,0 +1,110 @@
+package fence
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+)
+
+func hasSucceeded(r api.FenceResult) bool { return r.Status == int(lrm.Done) && r.RC == 0 }
+
+func durationOf(r api.FenceResult) time.Duration {
+	return time.Duration(r.Done-r.Started) * time.Millisecond
+}
+
+func (m *Machine) takeResult(now time.Time, in Result) {
+	r, result := m.requests[in.ID], in.Result
+	if r == nil {
+		return
+	}
+	delete(m.requests, in.ID)
+	action, ok := m.flights.Get(r.key), hasSucceeded(result)
+	m.out.Add(inflight.Untrack{Key: r.key})
+	if ok {
+		m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, By: result.Delegate, OK: true,
+			Took: durationOf(result)})
+		m.out.Add(Succeeded{api.FenceEvent{Target: r.target, Action: r.action, State: api.FenceDone,
+			Client: m.clientName(), Incarnation: r.incarnation, Result: result}})
+		m.out.Notef("fence-done", r.target, "%s of %s is confirmed by %s after %d ms", r.action, r.target, result.Delegate, result.Done-result.Started)
+		m.confirm(r.target, r.action, r.incarnation)
+	} else {
+		m.backOff(now, r, result)
+	}
+	if action.BelongsTo(m.c.Transition) {
+		m.out.Add(effect.Done{Action: action.ID, OK: ok})
+	} else if !m.hasRestarted(r) {
+		m.out.Replan("Fencing of " + r.target + " ended")
+	}
+	if ok && r.action == "on" {
+		m.recordUnfencing(now, r)
+	}
+}
+
+func (m *Machine) confirm(target, action string, incarnation api.Incarnation) {
+	delete(m.backoffs, target)
+	switch id, last := m.c.Incarnation(target); {
+	case action == "on":
+	case last != incarnation:
+		m.out.Notef("fence-late", target, "%s has started anew since; what it runs now is not touched by the fence of its earlier incarnation", target)
+		m.out.Add(ConfirmedLate{target, incarnation})
+	default:
+		m.out.Add(Confirmed{target, id, incarnation})
+	}
+}
+
+// recordUnfencing notes the devices, so that the scheduler unfences again only when one has changed. The record holds
+// for this incarnation, so it is a transient attribute.
+func (m *Machine) recordUnfencing(now time.Time, r *request) {
+	if x := m.c.Member(r.target); x == nil || x.Incarnation != r.incarnation {
+		return
+	}
+	for _, a := range [][2]string{{"#node-unfenced", strconv.FormatInt(now.Unix(), 10)},
+		{"#digests-all", r.digestsAll}, {"#digests-secure", r.digestsSecure}} {
+		m.out.Add(effect.SetAttribute{
+			Update: api.AttrUpdate{Op: "update", Name: a[0], Node: r.target, Value: a[1], Dampen: -1}})
+	}
+}
+
+// firstBackoff doubles with each failure.
+const firstBackoff = 250 * time.Millisecond
+
+func (m *Machine) backOff(now time.Time, r *request, result api.FenceResult) {
+	b := cmp.Or(m.backoffs[r.target], &backoff{})
+	m.backoffs[r.target] = b
+	b.failures++
+	b.reason = cmp.Or(result.Reason, lrm.Status(result.Status).String())
+	pause := min(m.timeouts.MaxBackoff, firstBackoff<<min(b.failures-1, 10))
+	if b.failures >= m.c.IntOption("stonith-max-attempts", 10) {
+		pause = m.timeouts.MaxBackoff
+	}
+	b.until = now.Add(pause)
+	m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, By: result.Delegate, Reason: b.reason,
+		Attempt: b.failures, Next: pause})
+	m.out.Warnf("fence-failed", r.target, "%s of %s failed (attempt %d): %s; next try in %s, nothing that the node may run is started elsewhere until then",
+		r.action, r.target, b.failures, b.reason, pause)
+}
+
+// observe takes the fences that other clients have asked for. This node's own come as a Result, earlier or later.
+func (m *Machine) observe(ev api.FenceEvent) {
+	own := strings.HasPrefix(ev.ID, m.c.UUID+"-")
+	isBack := m.c.Member(ev.Target) != nil && m.c.View.At > ev.Result.Done
+	if m.role.Leads() && !own && !isBack && ev.State == api.FenceDone && hasSucceeded(ev.Result) && ev.Action != "on" {
+		m.inherit(ev)
+	}
+}
+
+func (m *Machine) inherit(ev api.FenceEvent) {
+	m.out.Notef("fence-done", ev.Target, "%s was fenced by %s for %s", ev.Target, ev.Result.Delegate, ev.Client)
+	m.out.Record(incident.FenceEnded{Target: ev.Target, Action: ev.Action, By: ev.Result.Delegate, OK: true,
+		Asker: ev.Client, Took: durationOf(ev.Result)})
+	_, last := m.c.Incarnation(ev.Target)
+	m.confirm(ev.Target, ev.Action, cmp.Or(ev.Incarnation, last))
+	m.out.Replan("Fencing requested from outside: " + ev.Target)
+}

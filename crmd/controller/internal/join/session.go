@@ -1,0 +1,99 @@
+package join
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/vitals/throttle"
+)
+
+// closeRequest returns the member if it was asked to join, and may.
+func (m *Machine) closeRequest(node string) *Member {
+	x := m.members[node]
+	if x == nil || !x.asked {
+		return nil
+	}
+	if x.asked = false; m.incarnations.IsFenced(x.Member) {
+		return nil
+	}
+	return x
+}
+
+func (m *Machine) takeRefusal(now time.Time, in Refused) {
+	if x := m.closeRequest(in.Node); x != nil {
+		x.Problem, x.nextTry = in.Err.Error(), now.Add(m.timeouts.Retry)
+		m.out.Add(Rejected{})
+	}
+}
+
+func (m *Machine) takeAnswer(in Answered) {
+	x := m.closeRequest(in.Node)
+	if x == nil || x.generation != m.role.Generation() {
+		return // it is asked again, because actions must carry the present generation
+	}
+	m.remembered = append(m.remembered, in.Remembered...)
+	m.remembered = m.ListKnown()
+	same := x.HasJoined && x.Session == in.Session
+	if x.HasJoined && !same {
+		m.out.Notef("crm-restarted", in.Node, "crmd on %s restarted; its resources are probed again", in.Node)
+	}
+	if !same { // a new session has not received any earlier action
+		m.out.Replan("Node join: " + in.Node)
+		m.out.Add(effect.NodeLost{Node: in.Node})
+		if !x.HasJoined && !x.inherited && in.Node != m.c.Node {
+			m.out.Trigger(api.CauseNodeJoined, in.Node, in.Node+" has joined the cluster")
+		}
+	}
+	m.out.Add(Accepted{SameSession: same})
+}
+
+func (m *Machine) markJoined(now time.Time, in Joined) {
+	x, a := m.members[in.Node], in.Answer
+	x.phase, x.since, x.Problem, x.suspect, x.inherited = ready, now, "", false, false
+	x.HasJoined, x.Session, x.sequence = true, a.Session, a.Seq
+	x.Mode, x.Cores, x.Jobs = throttle.ParseMode(a.Mode), a.Cores, a.Jobs
+	x.LostLog = a.Fresh && m.c.IsVoter(in.Node)
+}
+
+// takeReport passes each update on once.
+func (m *Machine) takeReport(now time.Time, up api.Updates) {
+	if !m.Accepts(up.Node, up.Session) {
+		return
+	}
+	x := m.members[up.Node]
+	if mode := throttle.ParseMode(up.Mode); mode != x.Mode {
+		m.out.Notef("throttle", up.Node, "throttle mode of %s: %s (was %s)", up.Node, mode, x.Mode)
+		x.Mode = mode
+	}
+	x.Jobs = up.Jobs
+	if up.Lost {
+		m.markDisconnected(now, Disconnected{up.Node, up.Session, "it had to drop reports that nobody took"})
+		return
+	}
+	for _, u := range up.Updates {
+		if u.Seq > x.sequence {
+			x.sequence = u.Seq
+			m.out.Add(Update{up.Node, u})
+		}
+	}
+}
+
+// markDisconnected gives a member's crmd time to come back.
+func (m *Machine) markDisconnected(now time.Time, in Disconnected) {
+	x := m.members[in.Node]
+	if !x.IsReady() || in.Session != "" && x.Session != in.Session {
+		return
+	}
+	// A node that has stalled joins, but refuses actions. Without a pause that would repeat at the network's speed.
+	x.nextTry, x.goneAt = x.goneAt.Add(m.timeouts.Retry), now
+	if x.nextTry.Before(now) {
+		x.nextTry = now
+	}
+	x.phase, x.since, x.Problem = joining, now, in.Reason
+	m.out.Notef("crm-away", in.Node, "crmd on %s does not answer: %s", in.Node, in.Reason)
+	if in.Node == m.c.Node && in.Session == "" { // it follows another DC, and so may every member
+		m.rejoinAll(now, x.nextTry)
+		m.out.Replan("Another DC")
+	}
+}

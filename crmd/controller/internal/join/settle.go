@@ -1,0 +1,157 @@
+package join
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/status"
+)
+
+// Known is a member whose crmd was online, so that resources may be running there.
+type Known struct {
+	Node        string
+	Incarnation api.Incarnation
+}
+
+// ListKnown returns the members that may be running resources, for the next session of this crmd and the next DC.
+func (m *Machine) ListKnown() (known []Known) {
+	for _, x := range m.c.View.Members {
+		if m.isOnline(x) || m.remembers(x) {
+			known = append(known, Known{x.Name, x.Incarnation})
+		}
+	}
+	return known
+}
+
+// RemembersAny reports whether any member was online before this crmd started.
+func (m *Machine) RemembersAny() bool { return len(m.remembered) > 0 }
+
+func (m *Machine) isOnline(x api.Member) bool {
+	return m.c.Status.Find(status.NodeOf(x.ID, x.Name)).State().Controller == livestatus.Online
+}
+
+func (m *Machine) remembers(x api.Member) bool {
+	return slices.Contains(m.remembered, Known{x.Name, x.Incarnation}) && !m.incarnations.IsFenced(x)
+}
+
+// wasOnline reports whether a member was ever online in this cluster.
+func (m *Machine) wasOnline(x *Member) bool {
+	st := m.c.StatusOf(x.Name).State()
+	return st.Controller == livestatus.Online || st.Join == livestatus.Member || m.remembers(x.Member)
+}
+
+// mayRunResources also counts a member that was there before this DC, like a node that nobody has seen.
+func (m *Machine) mayRunResources(x *Member) bool {
+	return m.wasOnline(x) || x.inherited && m.c.BoolOption("startup-fencing", true)
+}
+
+// mayFail reports whether a member counts as failed when its crmd is silent. An acting DC that knows nothing of it may
+// have just booted behind a firewall, and would fence the healthy nodes.
+func (m *Machine) mayFail(x *Member) bool {
+	return m.wasOnline(x) || m.mayRunResources(x) && !m.role.IsActing()
+}
+
+// isBack reports whether a member was lost, and has not reported anything since.
+func (m *Machine) isBack(x *Member) bool {
+	st := m.c.StatusOf(x.Name).State()
+	return st.Expected == livestatus.Member && st.Controller != livestatus.Online
+}
+
+// isNew reports whether the DC waits for the first answer of a member's crmd.
+func (m *Machine) isNew(x *Member) bool {
+	return x != nil && x.phase == joining && !x.HasJoined && !m.incarnations.IsFenced(x.Member)
+}
+
+// HasNewMember reports whether the DC waits for the first answer of any member's crmd.
+func (m *Machine) HasNewMember() bool {
+	for _, x := range m.members {
+		if m.isNew(x) {
+			return true
+		}
+	}
+	return false
+}
+
+// StartsUntil returns until when a node that is back without a confirmed fence may take to start its crmd. Until that
+// has reported, the scheduler wants the node fenced. It is zero for any other node.
+func (m *Machine) StartsUntil(name string) time.Time {
+	if x := m.members[name]; m.isNew(x) && m.isBack(x) {
+		return x.since.Add(m.timeouts.Grace)
+	}
+	return time.Time{}
+}
+
+// ListSilent returns the members that may have followed another DC, or be one, and have not said since what they run. A
+// firewall that passes only heartbeats is enough for a view to have two DCs.
+func (m *Machine) ListSilent() []string {
+	return slices.DeleteFunc(m.Names(), func(name string) bool {
+		x := m.members[name]
+		return x.phase != joining || x.HasJoined && !x.suspect || m.incarnations.IsFenced(x.Member) ||
+			!m.mayRunResources(x)
+	})
+}
+
+// minorityFactor lengthens the grace period of an acting DC that reaches fewer than half of the members. It is probably
+// the one that is cut off, and the others have to fence first.
+const minorityFactor = 3
+
+// grace is how long a member's crmd may be silent.
+func (m *Machine) grace() time.Duration {
+	reached := 0
+	for _, x := range m.members {
+		if x.phase == ready {
+			reached++
+		}
+	}
+	if m.role.IsActing() && 2*reached < len(m.members) {
+		return minorityFactor * m.timeouts.Grace
+	}
+	return m.timeouts.Grace
+}
+
+// IsSettled reports whether a plan could be made since this node became the DC.
+func (m *Machine) IsSettled() bool { return m.settled }
+
+// checkSettled reports whether a plan can be made. Before the first one, every member must have joined or have had the
+// time for it, and every configured node the time to boot.
+func (m *Machine) checkSettled(now time.Time) (ok bool, until time.Time) {
+	if m.role.IsOutdated() {
+		return false, time.Time{} // no member has been asked yet
+	}
+	for _, x := range m.members {
+		if until := m.delaysPlanUntil(now, x); now.Before(until) {
+			return false, until
+		}
+	}
+	if m.settled {
+		return true, time.Time{}
+	}
+	boot := m.role.Since().Add(m.c.BootTimeout())
+	for _, n := range m.c.View.Nodes {
+		if !m.c.View.Has(n.ID) && m.c.Status.Find(status.NodeOf(n.ID, n.Name)) == nil && now.Before(boot) {
+			return false, boot
+		}
+	}
+	return true, time.Time{}
+}
+
+// delaysPlanUntil returns until when a plan waits for a member to join, zero if it does not.
+func (m *Machine) delaysPlanUntil(now time.Time, x *Member) time.Time {
+	if x.phase != joining || m.incarnations.IsFenced(x.Member) {
+		return time.Time{}
+	}
+	// It may be running resources of which this DC knows none. A busy node needs a while; a silent one is fenced.
+	grace := x.since.Add(m.timeouts.Grace)
+	if !x.HasJoined && m.remembers(x.Member) && !m.isOnline(x.Member) && now.Before(grace) {
+		return grace
+	}
+	// What was stopped without quorum would start without the members that have restored it, and stay where it is.
+	restoredQuorum := !x.HasJoined && now.Before(m.quorateAt.Add(m.timeouts.Plan))
+	// Another DC may have started things on a suspect member. One that is back looks as if it had to be fenced.
+	if !m.settled || restoredQuorum || x.suspect || m.isBack(x) {
+		return x.since.Add(m.timeouts.Plan)
+	}
+	return time.Time{}
+}

@@ -1,0 +1,78 @@
+package join
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/crmd/status"
+)
+
+func (m *Machine) logView(old api.View) {
+	v := &m.c.View
+	for _, x := range v.Members {
+		if !old.Has(x.ID) {
+			m.out.Notef("view", x.Name, "%s is a member of view %s", x.Name, v.Ring)
+		}
+	}
+	for _, d := range v.Departed {
+		if old.Has(d.ID) {
+			kind := map[api.Departure]string{api.DepartureLost: "lost", api.DepartureLeft: "left"}[d.How]
+			m.out.Notef(kind, d.Name, "%s %s: %s", d.Name, d.How, d.Reason)
+		}
+	}
+	if old.Ring.Seq == 0 || old.Quorum.Quorate != v.Quorum.Quorate {
+		m.out.Notef("quorum", m.c.Node, "%s", v.Quorum.Reason)
+	}
+}
+
+func (m *Machine) takeView(now time.Time, old api.View) {
+	if !m.role.Leads() {
+		m.forgetFormerRecords()
+		return
+	}
+	m.addNewMembers(now, old)
+	switch q := m.c.View.Quorum; {
+	case q.Quorate == old.Quorum.Quorate:
+		return
+	case q.Quorate:
+		m.quorateAt = now
+		m.out.Replan("Quorum gained")
+		m.out.Trigger(api.CauseQuorum, "", "quorum was regained")
+	default:
+		m.out.Replan("Quorum lost")
+		m.out.Trigger(api.CauseQuorum, "", "quorum was lost")
+	}
+	m.out.Record(incident.Quorum{Quorate: m.c.View.Quorum.Quorate, Reason: m.c.View.Quorum.Reason})
+}
+
+// forgetFormerRecords deletes what this node recorded about members while it was the DC. One that was fenced here, came
+// back under another DC and is lost again would otherwise pass for down, whatever it runs.
+func (m *Machine) forgetFormerRecords() {
+	for _, x := range m.c.View.Members {
+		key := status.NodeOf(x.ID, x.Name)
+		if m.c.Status.Find(key).State().Expected != livestatus.Member {
+			m.c.Status.Remove(key)
+		}
+	}
+}
+
+func (m *Machine) addNewMembers(now time.Time, old api.View) {
+	for _, x := range m.c.View.Members {
+		isNew := !old.Has(x.ID)
+		if isNew {
+			if !m.incarnations.IsFenced(x) {
+				m.out.Add(Grown{})
+			}
+			same := func(d api.Departed) bool { return d.ID == x.ID && d.Incarnation == x.Incarnation }
+			m.out.Record(incident.Joined{Node: x.Name, Same: slices.ContainsFunc(old.Departed, same)})
+		}
+		if known := m.members[x.Name]; known == nil || isNew && known.Incarnation != x.Incarnation {
+			m.add(now, x)
+		} else {
+			known.Member = x // a corosyncd that has restarted within the token is still the same member
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package migration
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+)
+
+func isPending(op *lrm.Op) bool { return op != nil && op.Status == lrm.Pending }
+
+// findInterrupted records what a fenced node was migrating away. The running transition may have stopped it on the
+// target before it arrived, so nothing more of that transition begins.
+func (m *Machine) findInterrupted(node string) {
+	maps.DeleteFunc(m.orphaned, func(_, target string) bool { return target == node })
+	for _, r := range m.c.StatusOf(node).Resources() {
+		if op := r.MigrateTo(); isPending(op) {
+			m.orphaned[r.ID()] = op.MigrateTarget
+			m.out.Add(effect.Replan{Reason: "A migration was interrupted", Urgent: true}, effect.Abort{})
+		}
+	}
+}
+
+// findUndelivered records what has migrated to a node that never got its migrate_from, and so does not know.
+func (m *Machine) findUndelivered(node string, a *api.Enlisted) {
+	maps.Copy(m.orphaned, a.Sent)
+	for _, r := range m.c.StatusOf(a.Node).Resources() {
+		op := r.MigrateFrom()
+		if !isPending(op) {
+			continue
+		}
+		key := op.Transition.String()
+		if !slices.ContainsFunc(a.Running, func(o api.Order) bool { return o.Key == key }) &&
+			!slices.ContainsFunc(a.History, func(text string) bool { return strings.Contains(text, key) }) {
+			m.orphaned[r.ID()] = node
+		}
+	}
+}
+
+func (m *Machine) reprobe() {
+	for _, resource := range slices.Sorted(maps.Keys(m.orphaned)) {
+		node := m.orphaned[resource]
+		here := m.flights.List(node, resource)
+		// What arrives after a stop has begun stays, so the probe comes after the stop.
+		if !m.members.Member(node).IsReady() || slices.ContainsFunc(here, isTask("stop")) {
+			continue
+		}
+		delete(m.orphaned, resource)
+		n := m.c.StatusOf(node)
+		if r := n.Resource(resource); r == nil || r.IsActive() || len(here) > 0 ||
+			slices.ContainsFunc(m.flights.List("", resource), isTask("migrate_to")) {
+			continue
+		}
+		n.DeleteResource(resource)
+		m.out.Add(effect.Send{Node: node, Order: api.Order{Kind: api.OrderDelete, Rsc: resource}})
+		m.out.Notef("sent", resource, "%s may have been sent to %s, and is looked for there", resource, node)
+	}
+}
+
+func isTask(task string) func(*inflight.Action) bool {
+	return func(a *inflight.Action) bool { return a.Task == task }
+}
+
+// IsUnresolved reports whether a resource is migrating outside the running transition. A stop on one of the two nodes
+// might leave it on the other.
+func (m *Machine) IsUnresolved(node, resource string) bool {
+	for a := range m.flights.All() {
+		if a.Order.Rsc == resource && a.IsMigration() {
+			return a.ID == 0 || a.Outdated
+		}
+	}
+	return isPending(m.c.StatusOf(node).Resource(resource).MigrateTo())
+}
+
+// IsTarget reports whether a resource is migrating to a node.
+func (m *Machine) IsTarget(node string) bool {
+	return m.flights.Has(func(a *inflight.Action) bool {
+		return a.Task == "migrate_to" && a.Order.Meta["migrate_target"] == node
+	})
+}
+
+// NeedsProbeAfter reports whether an action is a stop after which an interrupted migration has to be probed.
+func (m *Machine) NeedsProbeAfter(a *inflight.Action) bool {
+	return a.Task == "stop" && m.orphaned[a.Order.Rsc] == a.Node
+}
+
+// AddToPlanInput adds what the scheduler cannot conclude from the operation history.
+func (m *Machine) AddToPlanInput(in *lrm.PlanInput) {
+	for _, resource := range slices.Sorted(maps.Keys(m.sent)) {
+		meta := m.sent[resource].Meta
+		if op := m.c.StatusOf(meta["migrate_source"]).Resource(resource).MigrateTo(); op != nil && op.LastRCChange != 0 {
+			in.Migrations = append(in.Migrations,
+				lrm.Migration{Target: lrm.Place{Node: meta["migrate_target"], Resource: resource}, Sent: op.LastRCChange})
+		}
+	}
+	for _, n := range m.c.Status.Nodes() {
+		for _, r := range n.Resources() {
+			if hasStaleArrival(r) {
+				in.StaleArrivals = append(in.StaleArrivals, lrm.Place{Node: n.Key().Name, Resource: r.ID()})
+			}
+		}
+	}
+}
+
+func hasStaleArrival(r *livestatus.Resource) bool {
+	arrival := r.MigrateFrom()
+	if arrival == nil {
+		return false
+	}
+	last := r.Last()
+	return last != nil && last.Task == "stop" && last.RC == lrm.RCOK && arrival.CallID < last.CallID
+}

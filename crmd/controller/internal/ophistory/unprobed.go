@@ -1,0 +1,165 @@
+package ophistory
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// unprobed are the resources that a node may be running although the status does not show them: its crmd has started
+// them before it restarted, or their history was deleted.
+type unprobed struct {
+	resources map[string]*livestatus.Resource
+	since     time.Time // when a plan first probed one of them
+}
+
+func (m *Machine) addUnprobed(node string, r *livestatus.Resource) {
+	u := m.unprobed[node]
+	if u == nil || len(u.resources) == 0 {
+		u = &unprobed{resources: make(map[string]*livestatus.Resource)}
+		m.unprobed[node] = u
+	}
+	if u.resources[r.ID()] == nil {
+		u.resources[r.ID()] = r
+	}
+}
+
+// markProbed takes a node's report of a resource. A pending operation says nothing.
+func (m *Machine) markProbed(node string, r *livestatus.Resource) {
+	u := m.unprobed[node]
+	if u != nil && u.resources[r.ID()] != nil && r.HasOp(func(op lrm.Op) bool { return op.Status != lrm.Pending }) {
+		delete(u.resources, r.ID())
+	}
+}
+
+// probeTimeout is how long everything else waits for such probes. Most end within a second.
+const probeTimeout = 5 * time.Second
+
+// Probes says what a transition has to find out first. Until then it takes running resources for stopped: it would
+// restart what depends on them, and move others to where there seems to be room.
+type Probes struct {
+	// Nodes are those on which it probes unprobed resources. None may shut down before it has answered.
+	Nodes map[string]bool
+	// Until is how long it may only probe, zero if it may do everything.
+	Until time.Time
+}
+
+// Probes returns them for the last Planned.
+func (m *Machine) Probes() Probes { return m.probes }
+
+func (m *Machine) findProbes(now time.Time, g *graph.Graph) Probes {
+	p := Probes{Nodes: make(map[string]bool)}
+	note := func(node, resource string) {
+		u := m.unprobed[node]
+		if u == nil || u.resources[resource] == nil || m.members.Member(node) == nil {
+			return
+		}
+		if p.Nodes[node] = true; u.since.IsZero() {
+			u.since = now
+		}
+		if end := u.since.Add(probeTimeout); now.Before(end) && end.After(p.Until) {
+			p.Until = end
+		}
+	}
+	for _, s := range g.Synapses {
+		if IsProbe(s.Action) {
+			note(s.Action.Node, s.Action.Resource.ID)
+		}
+	}
+	for a := range m.flights.All() { // a plan does not repeat an in-flight probe
+		if a.IsProbe() {
+			note(a.Node, a.Order.Rsc)
+		}
+	}
+	return p
+}
+
+// IsProbe reports whether an action is a monitor that does not recur.
+func IsProbe(a *graph.Action) bool { return a.Resource != nil && transition.Class(a) == "probe" }
+
+func (m *Machine) showRemoved() {
+	var configured *catalogue
+	for _, node := range m.members.Names() {
+		u := m.unprobed[node]
+		if u == nil {
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(u.resources)) {
+			if configured == nil {
+				configured = newCatalogue(m.c.Config)
+			}
+			if m.c.StatusOf(node).Resource(id) == nil && !configured.has(id) {
+				m.c.EditStatus(node).SetResource(u.resources[id])
+				m.out.Notef("removed", id, "%s was started on %s, and is not in the configuration any more", id, node)
+			}
+		}
+	}
+}
+
+// catalogue finds the top-level resource of a primitive.
+type catalogue struct {
+	config  *cibxml.Element
+	tops    map[string]*cibxml.Element
+	bundles []string
+}
+
+func newCatalogue(config *cibxml.Element) *catalogue {
+	c := &catalogue{config: config, tops: make(map[string]*cibxml.Element)}
+	for top := range cib.Section(config, "resources").Tags() {
+		if top.Name == "bundle" {
+			c.bundles = append(c.bundles, top.ID())
+		}
+		top.Walk(func(e *cibxml.Element) bool {
+			if e.IsTag("primitive") {
+				c.tops[e.ID()] = top
+			}
+			return !e.IsTag("primitive")
+		})
+	}
+	return c
+}
+
+// has reports whether the configuration contains what the history knows under a name. Only instances of a globally
+// unique clone have numbers there, so what has become one, or ceased to be one, is not probed under its old name.
+func (c *catalogue) has(historyName string) bool {
+	name, number, _ := strings.Cut(historyName, ":")
+	top := c.tops[name]
+	switch {
+	case top == nil:
+		return slices.ContainsFunc(c.bundles, func(id string) bool { return strings.HasPrefix(name, id+"-") })
+	case top.Name == "bundle":
+		return true
+	case !c.isGloballyUnique(top):
+		return number == ""
+	}
+	instances, err := strconv.Atoi(cib.CloneMeta(c.config, top)["clone-max"])
+	if err != nil {
+		instances = len(slices.Collect(cib.Section(c.config, "nodes").Tags("node")))
+	}
+	n, err := strconv.Atoi(number)
+	return err == nil && n < instances
+}
+
+// isGloballyUnique reports whether a clone's instances differ. Only OCF agents and fence agents can tell theirs apart.
+func (c *catalogue) isGloballyUnique(top *cibxml.Element) bool {
+	if top.Name != "clone" && top.Name != "master" {
+		return false
+	}
+	unique := value.IsTrue(cib.CloneMeta(c.config, top)["globally-unique"])
+	top.Walk(func(e *cibxml.Element) bool {
+		class := strings.ToLower(e.Get("class"))
+		unique = unique && (class == "" || class == "ocf" || class == "stonith")
+		return unique
+	})
+	return unique
+}

@@ -1,0 +1,64 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+)
+
+// maxTriggersOfAKind bounds the triggers with one code, so that a flood of attribute changes hides no other trigger.
+const maxTriggersOfAKind = 4
+
+// causes are what the incident log is told about plans.
+type causes struct {
+	// triggers may explain the next plan that changes something. The first scheduled came before the last run.
+	triggers    []incident.Trigger
+	scheduled   int
+	duplicates  []string // resources that the last plan has found active on several nodes
+	idlePending bool     // a transition has ended, and the cluster has not been reported idle since
+}
+
+func (c *causes) add(in Trigger) {
+	t, alike := incident.Trigger(in), 0
+	for _, x := range c.triggers {
+		if x.Code == t.Code {
+			alike++
+		}
+	}
+	if alike < maxTriggersOfAKind && !slices.Contains(c.triggers, t) {
+		c.triggers = append(c.triggers, t)
+	}
+}
+
+func (c *causes) markScheduled() { c.scheduled = len(c.triggers) }
+
+// take returns the triggers that came before the last run. A plan that changes nothing leaves them for the next one.
+func (c *causes) take(changes []incident.Change) []incident.Trigger {
+	before := slices.Clone(c.triggers[:c.scheduled])
+	if slices.ContainsFunc(changes, func(x incident.Change) bool { return !x.Blocked }) {
+		c.triggers, c.scheduled = slices.Clone(c.triggers[c.scheduled:]), 0
+	}
+	return before
+}
+
+// reportDuplicates announces the resources that a plan is the first to find active on several nodes.
+func (m *Machine) reportDuplicates(found []incident.MultiplyActive) {
+	known := m.causes.duplicates
+	m.causes.duplicates = nil
+	for _, d := range found {
+		m.causes.duplicates = append(m.causes.duplicates, d.Resource)
+		if !slices.Contains(known, d.Resource) {
+			m.out.Warnf("multiple-active", d.Resource, "%s", d.Text())
+			m.out.Record(d)
+		}
+	}
+}
+
+// reportIdle reports once. A recovery is not over while its starts wait for the probes of a joining node.
+func (m *Machine) reportIdle() {
+	if c := &m.causes; c.idlePending && m.current.engine == nil && !m.IsPlanning() &&
+		!(m.current.leavesStopped && m.parts.Members.HasNewMember()) {
+		c.idlePending, c.triggers, c.scheduled = false, nil, 0
+		m.out.Record(incident.Idle{})
+	}
+}

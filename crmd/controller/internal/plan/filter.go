@@ -1,0 +1,72 @@
+package plan
+
+import (
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// A filter defers actions of a plan that was made without something that is known now, or will be soon. A later plan
+// decides again. Fences are never deferred.
+type filter struct {
+	reason string
+	defers func(*facts, *graph.Action) bool
+}
+
+// filters are all the ways in which a transition differs from its plan.
+var filters = []filter{
+	{"the resource has reported since the plan was made", func(f *facts, a *graph.Action) bool {
+		return f.wanted.reason != "" && a.Resource != nil && f.run.changed[a.Resource.ID]
+	}},
+	{"resources that may be running have not been probed", func(f *facts, a *graph.Action) bool {
+		return !f.current.probesUntil.IsZero() && !ophistory.IsProbe(a)
+	}},
+	{"a member has not said what it runs", func(f *facts, a *graph.Action) bool {
+		// A resource is not stopped for a start that cannot follow, but without quorum it stops in any case.
+		if f.parts.Cluster.View.Quorum.Quorate {
+			return f.current.hasSilentMembers && !ophistory.IsProbe(a)
+		}
+		return f.current.hasSilentMembers && livestatus.Activates(a.Task)
+	}},
+	{"it is not known yet what the node runs", func(f *facts, a *graph.Action) bool {
+		probing := func(x *inflight.Action) bool { return x.Node == a.Node && x.IsProbe() }
+		return a.Task == graph.TaskShutdown && (f.parts.Histories.Probes().Nodes[a.Node] ||
+			f.parts.Flights.Has(probing) || !f.parts.Members.Member(a.Node).IsReady())
+	}},
+	{"a resource is migrating to the node", func(f *facts, a *graph.Action) bool {
+		return a.Task == graph.TaskShutdown && f.parts.Migrations.IsTarget(a.Node)
+	}},
+	{"the resource is migrating, and may be on either node", func(f *facts, a *graph.Action) bool {
+		return a.Task == "stop" && a.Resource != nil && f.parts.Migrations.IsUnresolved(a.Node, a.Resource.ID)
+	}},
+	{"it is not known yet where the resource is", func(f *facts, a *graph.Action) bool {
+		return a.Task == "start" && a.Resource != nil && f.unlocated[a.Resource.ID]
+	}},
+}
+
+// facts are what the filters read.
+type facts struct {
+	*Machine
+	// unlocated are the resources with a probe or a migration in flight that the transition does not wait for, or with
+	// a stop after which they have to be probed.
+	unlocated map[string]bool
+}
+
+func (m *Machine) applyFilters() {
+	f := &facts{Machine: m, unlocated: make(map[string]bool)}
+	for a := range m.parts.Flights.All() {
+		switch {
+		case a.ID == 0 && (a.IsProbe() || a.IsMigration()):
+			f.unlocated[a.Order.Rsc] = true
+		case m.parts.Migrations.NeedsProbeAfter(a):
+			f.unlocated[a.Order.Rsc] = true
+			if a.ID != 0 { // otherwise its result makes a new plan
+				m.current.replanAfter = "A migration was interrupted"
+			}
+		}
+	}
+	for _, row := range filters {
+		m.current.engine.Leave(func(a *graph.Action) bool { return row.defers(f, a) })
+	}
+}

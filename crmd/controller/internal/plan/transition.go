@@ -1,0 +1,187 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// current is the last transition.
+type current struct {
+	graph     *graph.Graph
+	engine    *transition.Engine // nil when it has ended
+	source    string
+	abortedAt time.Time
+	// replanAfter is the reason for a new plan once it has ended.
+	replanAfter string
+	// probesUntil is how long it may only probe, zero if it may do everything.
+	probesUntil      time.Time
+	hasSilentMembers bool
+	leavesStopped    bool // a resource stays stopped
+}
+
+func (t *current) hasAction(matches func(*graph.Action) bool) bool {
+	return t.graph != nil && slices.ContainsFunc(t.graph.Synapses, func(s *graph.Synapse) bool { return matches(s.Action) })
+}
+
+func (t *current) shutsDown(node string) bool {
+	return t.hasAction(func(a *graph.Action) bool { return a.Task == graph.TaskShutdown && a.Node == node })
+}
+
+func (m *Machine) load(now time.Time, in Scheduled) {
+	c, t := m.parts.Cluster, &m.current
+	c.Transition++
+	probes, silent := m.parts.Histories.Probes(), m.parts.Members.ListSilent()
+	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter, probesUntil: probes.Until,
+		hasSilentMembers: len(silent) > 0,
+		leavesStopped:    slices.ContainsFunc(in.Changes, func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
+	m.reportDuplicates(in.Duplicates)
+	m.recheck = m.nextRecheck(now, in.Graph.RecheckBy)
+	m.recovery = m.recovery.update(in.Graph, in.Changes)
+	if len(probes.Nodes) > 0 {
+		t.replanAfter = "Resources were probed"
+	}
+	if !t.probesUntil.IsZero() {
+		in.Changes = nil
+	}
+	if t.hasSilentMembers && len(in.Changes) > 0 {
+		m.out.Warnf("transition", c.Node, "nothing is started or moved until it is known what runs on %s", strings.Join(silent, ", "))
+		in.Changes = nil
+	}
+	if n := len(in.Graph.Synapses); n > 0 {
+		m.out.Notef("transition", c.Node, "transition %d: %d actions, because of: %s", c.Transition, n, m.run.reason)
+		m.out.Record(incident.Planned{Transition: c.Transition, Reason: m.run.reason, Input: in.Source,
+			Changes: in.Changes, Triggers: m.causes.take(in.Changes)})
+	}
+	var inFlight []transition.Work
+	for a := range m.parts.Flights.All() {
+		inFlight = append(inFlight, a.Work)
+	}
+	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
+	t.engine.Refused(attribute.FindFailedStarts(c.Status))
+	t.engine.Prioritize(m.recovery.includes)
+	m.out.Add(Loaded{t.engine.Adopted()})
+}
+
+// nextRecheck is when time alone may change the plan: by a rule or an expiry, or else after the recheck interval.
+func (m *Machine) nextRecheck(now time.Time, by int64) (next time.Time) {
+	if every := m.parts.Cluster.DurationOption("cluster-recheck-interval", 15*time.Minute); every > 0 {
+		next = now.Add(every)
+	}
+	if by <= 0 {
+		return next
+	}
+	at := time.Unix(by, 0)
+	if !at.After(now) {
+		at = now.Add(500 * time.Millisecond)
+	}
+	return deadline.Earliest(next, at)
+}
+
+// restoreTimeouts has the timeouts of adopted actions count from their dispatch, and not from each new plan.
+func (m *Machine) restoreTimeouts() {
+	for a := range m.parts.Flights.All() {
+		if a.BelongsTo(m.parts.Cluster.Transition) {
+			m.current.engine.Ordered(a.ID, a.Since)
+		}
+	}
+	m.prolongTimeouts()
+}
+
+// prolongTimeouts tells the engine of timeouts that are longer than the configured ones.
+func (m *Machine) prolongTimeouts() {
+	for a := range m.parts.Flights.All() {
+		if m.current.engine != nil && a.BelongsTo(m.parts.Cluster.Transition) {
+			m.current.engine.Prolong(a.ID, a.Since.Add(time.Duration(a.Order.Timeout)*time.Millisecond))
+		}
+	}
+}
+
+func (m *Machine) advance(now time.Time) {
+	switch t := &m.current; {
+	case t.engine == nil:
+	case m.wanted.reason != "" && t.abortedAt.IsZero():
+		t.abortedAt = now
+		m.stepEngine(now, transition.Abort{Priority: graph.Infinity, Reason: m.wanted.reason})
+	default:
+		m.stepEngine(now, transition.SetLimits{Limits: m.Limits()})
+	}
+}
+
+func (m *Machine) stepEngine(now time.Time, in transition.Input) {
+	if m.current.engine == nil {
+		return
+	}
+	for _, o := range m.current.engine.Step(now, in) {
+		switch o := o.(type) {
+		case transition.Run:
+			m.out.Add(Run(o))
+		case transition.Expired:
+			m.out.Add(Expired(o))
+		case transition.Finished:
+			m.out.Add(Finished(o))
+		}
+	}
+}
+
+// takeResult passes a result to the transition that waits for it. Any other result needs a new plan.
+func (m *Machine) takeResult(now time.Time, in Result) {
+	a, ev, c := in.Action, in.Event, m.parts.Cluster
+	m.run.changed[ev.Rsc] = true
+	switch key, err := lrm.ParseKey(ev.Key); {
+	case a.BelongsTo(c.Transition) && m.current.engine != nil:
+		if ev.Cancelled && !in.OK {
+			m.replan("Cancelled: " + ev.Op.Key)
+		}
+		if a.Outdated {
+			m.replan("Result of an earlier transition: " + ev.Op.Key)
+		}
+		m.stepEngine(now, transition.Done{Action: a.ID, OK: in.OK && !a.Outdated})
+	case a != nil && a.Task == graph.TaskNotify && !m.run.busy:
+		// The running transition contains the notification that is needed, if any.
+	case a != nil: // even a monitor, because the last plan assumed that it was running
+		m.replan("Result of an earlier transition: " + ev.Op.Key)
+	case ev.Cancelled || !ev.Recorded:
+		// Nobody waits for it any more.
+	case err == nil && key.Transition < 0:
+		m.replan("Unexpected result: " + ev.Op.Key)
+	case err == nil && key.UUID != c.UUID:
+		m.replan("Result of another DC's action: " + ev.Op.Key)
+	case ev.Op.IntervalMs > 0:
+		m.replan("Monitor result changed: " + ev.Op.Key)
+	default:
+		m.replan("Result outside a transition: " + ev.Op.Key)
+	}
+}
+
+func (m *Machine) finish(s transition.Summary) {
+	c, t := m.parts.Cluster, &m.current
+	if len(t.graph.Synapses) > 0 {
+		m.out.Notef("transition", c.Node, "%s", s.Log(c.Transition, t.source))
+	}
+	deadlocked, progressed := s.Text() == "Terminated", len(m.run.changed) > 0
+	if deadlocked {
+		m.out.Warnf("transition", c.Node, "transition %d cannot be completed: %d actions wait for something that will not happen", c.Transition, s.Incomplete)
+	}
+	// Progress may have broken the cycle. Without any, the same plan would come again.
+	m.noLiveMigration = deadlocked && !progressed &&
+		t.hasAction(func(a *graph.Action) bool { return a.Task == "migrate_to" })
+	if fenceBackoff := !m.parts.Fences.RetryAt().IsZero(); !fenceBackoff {
+		if deadlocked && (m.noLiveMigration || progressed) {
+			m.replan("The last plan could not be completed")
+		}
+		if s.AbortPriority > 0 && t.abortedAt.IsZero() { // by a failed action
+			m.replan(s.Reason)
+		}
+	}
+	m.replan(t.replanAfter)
+	t.engine, t.abortedAt, t.probesUntil = nil, time.Time{}, time.Time{}
+	m.causes.idlePending = true
+}

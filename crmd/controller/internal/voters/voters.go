@@ -1,0 +1,177 @@
+// Package voters makes raft's voters match the cluster: members get a vote, removed nodes lose theirs, and the
+// survivors of a confirmed loss of the majority re-bootstrap raft.
+package voters
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
+)
+
+const (
+	// maxVoters is how many nodes vote; the others are learners.
+	maxVoters = 7
+	// retryInterval is the pause before a change that had no effect is requested again.
+	retryInterval = 5 * time.Second
+)
+
+// Input is an event for the machine.
+type Input interface{ input() }
+
+// Wake requests the changes that are due.
+type Wake struct{}
+
+// Joined says that a node has joined the DC. It may have lost its raft log since its vote was last requested.
+type Joined struct{ Node string }
+
+func (Wake) input()   {}
+func (Joined) input() {}
+
+type (
+	// AddVoter gives a node a vote once it has the raft log.
+	AddVoter struct{ Node string }
+	// AddLearner has a node follow the raft log without a vote.
+	AddLearner struct{ Node string }
+	// Remove takes a node out of raft. With LostLog it is a member that has to begin again as a learner.
+	Remove struct {
+		Node    string
+		LostLog bool
+	}
+	// Rebootstrap starts raft again with this node as the only voter.
+	Rebootstrap struct{ Reason string }
+)
+
+func (AddVoter) Effect()    {}
+func (AddLearner) Effect()  {}
+func (Remove) Effect()      {}
+func (Rebootstrap) Effect() {}
+
+// Machine is the DC's view of raft's membership.
+type Machine struct {
+	c            *cluster.State
+	role         *election.Machine
+	incarnations *incarnation.Machine
+	members      *join.Machine
+	out          effect.List
+
+	requested   map[string]time.Time // when a change of each node's vote was last requested
+	rebootstrap time.Time            // until when a Rebootstrap is in progress
+	next        time.Time
+}
+
+// New returns a machine that has requested nothing.
+func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, members *join.Machine) *Machine {
+	return &Machine{c: c, role: role, incarnations: incarnations, members: members,
+		requested: make(map[string]time.Time)}
+}
+
+// Step takes an input and returns what follows from it.
+func (m *Machine) Step(now time.Time, in Input) []effect.Output {
+	switch in := in.(type) {
+	case Joined:
+		delete(m.requested, in.Node)
+	case Wake:
+		if m.role.IsActing() {
+			m.next = time.Time{}
+			if m.recover(now); m.IsRebootstrapping(now) {
+				m.next = m.rebootstrap
+			}
+		} else if m.c.Raft.Leader == m.c.Node {
+			m.next = time.Time{}
+			m.reconcile(now)
+		}
+	}
+	return m.out.Take()
+}
+
+// Deadline is when Step needs a Wake, zero for never.
+func (m *Machine) Deadline() time.Time { return m.next }
+
+// IsRebootstrapping reports whether raft is about to be writable again.
+func (m *Machine) IsRebootstrapping(now time.Time) bool { return now.Before(m.rebootstrap) }
+
+// IsVotePending reports whether this node leads raft, and a member is still to become a voter.
+func (m *Machine) IsVotePending() bool {
+	return m.c.Raft.Leader == m.c.Node && len(m.c.Raft.Voters) < maxVoters &&
+		slices.ContainsFunc(m.c.View.Members, func(x api.Member) bool {
+			return !m.c.IsVoter(x.Name) && !m.incarnations.IsFenced(x)
+		})
+}
+
+func (m *Machine) reconcile(now time.Time) {
+	raft := &m.c.Raft
+	for _, name := range m.members.Names() {
+		switch x, votes := m.members.Member(name), m.c.IsVoter(name); {
+		case !x.IsReady():
+		case votes && x.LostLog:
+			m.out.Add(Remove{Node: name, LostLog: true})
+		case !votes && len(raft.Voters) < maxVoters:
+			m.request(now, name, AddVoter{name})
+		case !votes && !slices.Contains(raft.Learners, name):
+			m.request(now, name, AddLearner{name})
+		}
+	}
+	for _, name := range slices.Concat(raft.Voters, raft.Learners) {
+		if !m.c.IsConfigured(name) && m.c.Member(name) == nil {
+			m.request(now, name, Remove{Node: name})
+		}
+	}
+}
+
+func (m *Machine) request(now time.Time, node string, change effect.Output) {
+	if !now.Before(m.requested[node].Add(retryInterval)) {
+		m.requested[node] = now
+		m.out.Add(change)
+	}
+	m.next = deadline.Earliest(m.next, m.requested[node].Add(retryInterval))
+}
+
+// canElect reports whether more than half of the voters are members and have the raft log, as far as is known.
+func (m *Machine) canElect() bool {
+	able := 0
+	for _, name := range m.c.Raft.Voters {
+		if x := m.members.Member(name); m.c.Member(name) != nil && (x == nil || !x.LostLog) {
+			able++
+		}
+	}
+	return 2*able > len(m.c.Raft.Voters)
+}
+
+// recover re-bootstraps raft when every missing voter is confirmed down. Otherwise they could have a majority, and
+// accept changes that this node does not know. It also does so when all voters are members, but too many have new disks.
+func (m *Machine) recover(now time.Time) {
+	c := m.c
+	if !c.View.Quorum.Quorate || m.canElect() || m.IsRebootstrapping(now) {
+		return
+	}
+	for _, name := range c.VotersOutside(&c.View) {
+		if !c.IsConfigured(name) {
+			continue
+		}
+		if c.HasRaftMajority() || m.role.MayLackWrites() {
+			return // its disk may have what the members lack
+		}
+		d := c.Departure(name)
+		if d == nil || !c.LeftCleanly(*d) && !m.incarnations.IsDown(*d) && c.IsFencingEnabled() {
+			return
+		}
+	}
+	m.rebootstrap = now.Add(retryInterval)
+	reason := fmt.Sprintf("every missing voter of %v is fenced or left", c.Raft.Voters)
+	if c.HasRaftMajority() {
+		reason = fmt.Sprintf("too many voters of %v have lost their log", c.Raft.Voters)
+	}
+	if !c.IsFencingEnabled() {
+		reason = fmt.Sprintf("fencing is disabled, so the missing voters of %v COUNT AS FENCED although nothing proves it", c.Raft.Voters)
+		m.out.Warnf("raft", c.Node, "%s", reason)
+	}
+	m.out.Add(Rebootstrap{reason})
+}

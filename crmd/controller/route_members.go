@@ -1,0 +1,124 @@
+package controller
+
+import (
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fence"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/notification"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/voters"
+)
+
+func (m *Machine) routeView(v api.View) {
+	old := m.cluster.View
+	m.cluster.View, m.hadQuorum = v, m.hadQuorum || v.Quorum.Quorate
+	tell[election.Input](m, m.role, election.ViewChanged{Old: old})
+	tell[join.Input](m, m.members, join.LogView{Old: old})
+	tell[incarnation.Input](m, m.incarnations, incarnation.ViewChanged{})
+	tell[attribute.Input](m, m.attributes, attribute.ViewChanged{Old: old, HasDC: m.role.IsMirroredDCPresent()})
+	if m.role.Leads() {
+		m.routeDepartures()
+	}
+	tell[join.Input](m, m.members, join.ViewChanged{Old: old})
+	if m.role.Leads() && v.Stale { // the others may have gone on without this node, so no further action may begin
+		m.route(effect.Replan{Reason: "The view was not confirmed"})
+		tell[inflight.Input](m, m.flights, inflight.Stalled{})
+		m.route(effect.Abort{})
+	}
+}
+
+func (m *Machine) routeDepartures() {
+	for _, n := range m.cluster.View.Nodes {
+		tell[join.Input](m, m.members, join.Absent{Node: n})
+	}
+	for _, d := range m.cluster.View.Departed {
+		tell[join.Input](m, m.members, join.Departed{Departed: d})
+	}
+}
+
+func (m *Machine) routeMembers(o effect.Output) bool {
+	switch o := o.(type) {
+	case join.Request:
+		m.emit(Enlist{Node: o.Node, Generation: m.role.Generation()})
+	case join.Added:
+		tell[ophistory.Input](m, m.histories, ophistory.Added(o))
+	case join.Grown:
+		tell[election.Input](m, m.role, election.Grown{})
+	case join.Rejected:
+		tell[election.Input](m, m.role, election.Refused{})
+	case join.Update:
+		tell[ophistory.Input](m, m.histories, ophistory.Update(o))
+	case join.Ended:
+		tell[incarnation.Input](m, m.incarnations, incarnation.Ended(o))
+	case join.LeftCleanly:
+		tell[plan.Input](m, m.plans, plan.NodeLeft(o))
+	case join.FencedEarlier:
+		tell[fence.Input](m, m.fences, fence.Inherited(o))
+	case join.Settled:
+		if o.OK {
+			tell[proposal.Input](m, m.writes, proposal.Maintain{})
+		}
+		tell[plan.Input](m, m.plans, plan.Settled(o))
+	default:
+		return false
+	}
+	return true
+}
+
+func (m *Machine) routeJoinResult(in EnlistResult) {
+	if in.Err != nil {
+		tell[join.Input](m, m.members, join.Refused{Node: in.Node, Err: in.Err})
+		return
+	}
+	answered := join.Answered{Node: in.Node, Session: in.Answer.Session, Remembered: toKnown(in.Met)}
+	for _, o := range m.members.Step(m.now, answered) {
+		if accepted, ok := o.(join.Accepted); ok {
+			m.routeJoin(&in, accepted.SameSession)
+		} else {
+			m.route(o)
+		}
+	}
+}
+
+// routeJoin gives each part its share of a node's answer.
+func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
+	node, a := in.Node, &in.Answer
+	m.adoptTickets(node, in.Tickets)
+	tell[plan.Input](m, m.plans, plan.Joined{Node: node})
+	tell[join.Input](m, m.members, join.Joined{Node: node, Answer: a})
+	tell[voters.Input](m, m.voters, voters.Joined{Node: node})
+	tell[notification.Input](m, m.notifications, notification.Joined{Node: node, Open: a.Told})
+	tell[migration.Input](m, m.migrations, migration.Joined{Node: node, Answer: a})
+	tell[ophistory.Input](m, m.histories, ophistory.Joined{Node: node, Answer: a})
+	tell[attribute.Input](m, m.attributes, attribute.Received{Entries: in.Attributes})
+	tell[attribute.Input](m, m.attributes, attribute.Set{
+		Update: api.AttrUpdate{Op: "update", Name: "#feature-set", Node: node, Value: a.FeatureSet, Dampen: -1}})
+	tell[inflight.Input](m, m.flights, inflight.Inherit{Node: node, Running: a.Running})
+	for _, ev := range a.Unsent {
+		m.routeResult(node, ev)
+	}
+	if sameSession {
+		tell[inflight.Input](m, m.flights, inflight.Resend{Node: node, Running: a.Running})
+		tell[migration.Input](m, m.migrations, migration.Reconnected{Node: node})
+	}
+	tell[inflight.Input](m, m.flights, inflight.Reported{Node: node})
+	if node != m.cluster.Node {
+		m.emit(ShareWith{node, m.attributes.Store.All()})
+	}
+	m.note("joined", node, node+" takes orders from "+m.cluster.Node)
+}
+
+func toKnown(list []Met) (known []join.Known) {
+	for _, x := range list {
+		known = append(known, join.Known(x))
+	}
+	return known
+}
