@@ -207,8 +207,8 @@ token = 1
 		`cluster.toml:6: totem.token: is "1s", must be a number of milliseconds without a unit: 1000`,
 		`cluster.toml:7: totem.consensus: is 10 ms, must be from 30 to 3600000 ms`,
 		`cluster.toml:13: node[0].links: "db.example.com" is not an IP address. Host names are not allowed here, because DNS may fail when the cluster needs it`,
-		`cluster.toml:16: node[1].name: "n1" is the name of the node in line 10 too`,
-		`cluster.toml:17: node[1].id: 1 is the id of the node in line 10 too (n1)`,
+		`cluster.toml:16: node[1].name: "n1" is already the name of the node in line 10`,
+		`cluster.toml:17: node[1].id: 1 is already the id of the node in line 10 (n1)`,
 		`cluster.toml:19: node[1].vots: unknown key; did you mean "votes"?`,
 		`cluster.toml:22: quorum.two_node: is "yes", must be true or false`,
 		`cluster.toml:23: quorum.auto_tie_breaker_node: "7" is neither "lowest", "highest" nor the id of a node`,
@@ -278,16 +278,16 @@ func TestParse_RefusesWhatWouldSplitOrBlockTheCluster(t *testing.T) {
 		{"tie-breaker without halves", head + three + "[quorum]\nauto_tie_breaker=true\n", "needs an even number"},
 		{"last man that does not wait", head + three + "[quorum]\nlast_man_standing=true\nwait_for_all=false\n", "wait_for_all: must not be false with last_man_standing"},
 		{"downscale that does not wait", head + three + "[quorum]\nallow_downscale=true\nwait_for_all=false\n", "wait_for_all: must not be false with allow_downscale"},
-		{"votes for two partitions", head + two + node("3", "") + node("4", "") + "[quorum]\nexpected_votes=3\n", "two parts of the cluster could each have the 2 votes that are needed"},
-		{"last man with votes", head + two + node("3", "votes=2") + "[quorum]\nlast_man_standing=true\n", "one has 2"},
+		{"votes for two partitions", head + two + node("3", "") + node("4", "") + "[quorum]\nexpected_votes=3\n", "two partitions could each reach the quorum of 2 votes"},
+		{"last man with votes", head + two + node("3", "votes=2") + "[quorum]\nlast_man_standing=true\n", "a node has 2"},
 		{"quorum device", head + two + "[quorum.device]\nmodel='net'\n", "host: is missing"},
 		{"no votes", head + node("1", "votes=0"), "no node has a vote"},
-		{"no nodes", head, "there is no node"},
+		{"without any node", head, "there is no node"},
 		{"links differ", head + node("1", "") + "[[node]]\nname='x'\nid=2\nlinks=['10.0.0.8','10.0.0.9']\n", "every node must be on every link"},
-		{"families differ", head + node("1", "") + "[[node]]\nname='x'\nid=2\nlinks=['fe80::1']\n", "one kind of address"},
-		{"same address", head + node("1", "") + "[[node]]\nname='x'\nid=2\nlinks=['10.0.0.1']\n", "is an address of the node in line 3 too"},
+		{"families differ", head + node("1", "") + "[[node]]\nname='x'\nid=2\nlinks=['fe80::1']\n", "one address family"},
+		{"same address", head + node("1", "") + "[[node]]\nname='x'\nid=2\nlinks=['10.0.0.1']\n", "is already an address of the node in line 3"},
 		{"ports equal", "[cluster]\nname='c'\nport=5420\n" + two, "must differ"},
-		{"too many heartbeats", head + two + "[totem]\ntoken=100\ntoken_retransmits_before_loss_const=50\n", "not reliable"},
+		{"too many heartbeats", head + two + "[totem]\ntoken=100\ntoken_retransmits_before_loss_const=50\n", "unreliable"},
 		{"token 0", head + two + "[totem]\ntoken=0\n", "is 0 ms"},
 		{"a list of clusters", "[[cluster]]\nname='c'\n" + two, "write [cluster], not [[cluster]]"},
 		{"not TOML", "[cluster\nname='c'\n", "syntax:"},
@@ -379,8 +379,8 @@ func TestParse_NamesWhatCannotHaveAnEffect(t *testing.T) {
 	for _, i := range f.Ignored {
 		got = append(got, i.Key+": "+i.Why)
 	}
-	want := []string{got[0], "metrics.crmd_port: the daemons use port 5420 to talk to each other; take another one",
-		"totem.interface[0].linknumber: there is no link 2; the nodes have 2, counted from 0"}
+	want := []string{got[0], "metrics.crmd_port: the daemons use port 5420 to talk to each other; choose another one",
+		"totem.interface[0].linknumber: there is no link 2; the nodes have 2, numbered from 0"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}

@@ -67,9 +67,9 @@ func readDevice(quorum *Section, nodes []Node) *Device {
 	switch model := s.Str("model", ""); model {
 	case "net":
 	case "":
-		s.Problem("model", "is missing; the only one is \"net\"")
+		s.Problem("model", "is missing; the only model is \"net\"")
 	default:
-		s.Problem("model", "is %q, the only one is \"net\"", model)
+		s.Problem("model", "is %q, the only model is \"net\"", model)
 	}
 	d.Net = readDeviceNet(s, d.Timeout, nodes)
 	d.Heuristics = readHeuristics(s, d)
@@ -96,7 +96,7 @@ func deviceVotes(s *Section, d *Device, nodes []Node) int {
 	case d.Net.Algorithm == AlgorithmFFSplit && !even:
 		s.Problem("", "the algorithm ffsplit needs nodes with one vote each")
 	case !s.Has("votes") && !even:
-		s.Problem("votes", "must be said when not all nodes have one vote")
+		s.Problem("votes", "is required unless every node has exactly one vote")
 	}
 	return votes
 }
@@ -123,7 +123,8 @@ func readDeviceNet(device *Section, timeout time.Duration, nodes []Node) DeviceN
 		s.Problem("algorithm", "2nodelms is for a cluster of two nodes, the file has %d", len(nodes))
 	}
 	if n.Algorithm == "test" && !s.Bool("test_algorithm_enabled", false) {
-		s.Problem("algorithm", "with \"test\" every part of the cluster wins; set test_algorithm_enabled = true if this is a cluster for tests")
+		s.Problem("algorithm",
+			"\"test\" gives the vote to every partition; set test_algorithm_enabled = true only in a test cluster")
 	}
 	s.use("test_algorithm_enabled")
 	n.TieBreaker, n.TieBreakerNode = readDeviceTieBreaker(s, nodes)
@@ -166,7 +167,8 @@ func readHeuristics(device *Section, d *Device) Heuristics {
 		Interval:    s.Millis("interval", max(d.Timeout*3, minDeviceTimer), minDeviceTimer, maxTimer),
 	}
 	if h.SyncTimeout >= d.SyncTimeout {
-		s.Problem("sync_timeout", "is %d ms, must be less than that of the device, which is %d ms", h.SyncTimeout.Milliseconds(), d.SyncTimeout.Milliseconds())
+		s.Problem("sync_timeout", "is %d ms, must be less than the device's, which is %d ms",
+			h.SyncTimeout.Milliseconds(), d.SyncTimeout.Milliseconds())
 	}
 	for _, key := range s.Keys() {
 		name, ok := strings.CutPrefix(key, "exec_")
@@ -185,7 +187,7 @@ func readHeuristics(device *Section, d *Device) Heuristics {
 	}
 	switch {
 	case len(h.Commands) > maxCommands:
-		s.Problem("", "there are %d commands, at most %d are possible", len(h.Commands), maxCommands)
+		s.Problem("", "there are %d commands, the limit is %d", len(h.Commands), maxCommands)
 	case h.Mode != "off" && len(h.Commands) == 0:
 		s.Problem("mode", "is %q, but there is no command: write exec_NAME = \"/path/of/program arguments\"", h.Mode)
 	}
@@ -222,7 +224,7 @@ func SplitCommand(line string) (words []string, problem string) {
 		return nil, "a double quote is not closed"
 	}
 	if escaped {
-		return nil, "there is nothing behind the last backslash"
+		return nil, "it ends with a backslash"
 	}
 	if inWord {
 		words = append(words, word.String())

@@ -56,7 +56,7 @@ func readFencing(root *Section, totem Totem) Fencing {
 		IOFence:    s.Word("io_fence", IOFenceOff, IOFenceOff, IOFenceFirst, IOFenceSufficient),
 	}
 	if f.Probe > 0 && f.Probe < minProbe {
-		s.Problem("probe", "is %s, must be 0 (never) or at least %s: management cards have few sessions", f.Probe, minProbe)
+		s.Problem("probe", "is %s, must be 0 (never) or at least %s: BMCs allow only a few sessions", f.Probe, minProbe)
 	}
 	if s.Has("drivers") {
 		sub := s.Table("drivers")
@@ -90,7 +90,8 @@ func (f *Fencing) check(s *Section, totem Totem) {
 		}
 	}
 	if f.Budget > 0 && f.Budget <= in.Detection() {
-		s.Problem("budget", "is %s, must be more than the %s after which the loss of a node is noticed: raise it, or lower token", f.Budget, budget.Text(in.Detection()))
+		s.Problem("budget", "is %s, must exceed the %s needed to detect a lost node: raise it, or lower token",
+			f.Budget, budget.Text(in.Detection()))
 	}
 }
 
@@ -104,7 +105,7 @@ func (s *Section) Span(key string, fallback, lo, hi time.Duration) time.Duration
 	d := time.Duration(ms) * time.Millisecond
 	switch {
 	case err != nil || text == "":
-		s.Problem(key, "must be a time span in quotes, such as \"30s\"")
+		s.Problem(key, "must be a duration in quotes, such as \"30s\"")
 		return fallback
 	case d < lo || ms > hi.Milliseconds(): // d may have become too long for its type
 		s.Problem(key, "is %s, must be from %s to %s", text, lo, hi)

@@ -48,10 +48,10 @@ func TestFencing_ContradictionsAreRefusedWithTheInequality(t *testing.T) {
 	for text, want := range map[string]string{
 		`sbd = { watchdog = "10s", msgwait = "8s" }`: "msgwait = 8s must be more than watchdog = 10s",
 		`sbd = { watchdog = "4s", io = "3s" }`:       "watchdog = 4s must be more than I/O timeout + loop = 4s",
-		`budget = "1s"`:                              "must be more than the 4.2s after which the loss of a node is noticed",
-		`probe = "1s"`:                               "management cards have few sessions",
+		`budget = "1s"`:                              "must exceed the 4.2s needed to detect a lost node",
+		`probe = "1s"`:                               "BMCs allow only a few sessions",
 		`driver = "fence_ipmilan"`:                   `must be one of ["native" "legacy"]`,
-		`budget = 30`:                                "must be a time span in quotes",
+		`budget = 30`:                                "must be a duration in quotes",
 		`io_fence = "yes"`:                           "must be one of",
 		`drivers = { fence_sbd = "x" }`:              "must be one of",
 		`nosuch = 1`:                                 "nosuch",

@@ -21,7 +21,8 @@ func readHealthCheck(root *Section, c Cluster, m Metrics) HealthCheck {
 	h := HealthCheck{Listen: s.Str("listen", ""), Port: s.Int("port", DefaultHealthCheckPort, 1, 65535),
 		Resource: s.Str("resource", ""), Configured: root.IsTable("health_check")}
 	if _, err := netip.ParseAddr(h.Listen); err != nil && h.Listen != "" && h.Listen != "node" {
-		s.Problem("listen", `is %q, must be an address such as "0.0.0.0", or "node" for each node's own`, h.Listen)
+		s.Problem("listen", `is %q, must be an address such as "0.0.0.0", or "node" for each node's own address`,
+			h.Listen)
 	}
 	if h.Listen == "" && len(s.Keys()) > 0 {
 		s.Ignore(s.Keys()[0], `health checks are off without an address in listen, such as "node"`)

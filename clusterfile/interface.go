@@ -53,14 +53,15 @@ func (t Totem) Interface(link int) Interface {
 
 // noUseOfLink are the keys that Corosync has for a link and that have no meaning here.
 var noUseOfLink = map[string]string{
-	"knet_ping_interval":  "every heartbeat is a ping: there are token_retransmits_before_loss_const + 1 of them in the token time",
-	"knet_ping_precision": "round trips are averaged as TCP does",
-	"knet_transport":      "there is one transport: encrypted UDP",
+	"knet_ping_interval": "heartbeats serve as pings: token_retransmits_before_loss_const + 1 are sent per token " +
+		"timeout",
+	"knet_ping_precision": "round-trip times are averaged as in TCP",
+	"knet_transport":      "the only transport is encrypted UDP",
 	"bindnetaddr":         "the addresses are [[node]] links",
-	"broadcast":           "heartbeats go to each node",
-	"mcastaddr":           "heartbeats go to each node",
+	"broadcast":           "heartbeats are unicast",
+	"mcastaddr":           "heartbeats are unicast",
 	"mcastport":           "the port is [cluster] port",
-	"ttl":                 "heartbeats go to each node",
+	"ttl":                 "heartbeats are unicast",
 }
 
 // readInterfaces reads the settings of links. links is how many each node has.
@@ -80,7 +81,8 @@ func readInterfaces(s *Section, links int) map[int]Interface {
 			section.Problem("linknumber", "there are two sections for link %d", number)
 		}
 		if number >= links && links > 0 {
-			section.Ignore("linknumber", fmt.Sprintf("there is no link %d; the nodes have %d, counted from 0", number, links))
+			section.Ignore("linknumber", fmt.Sprintf("there is no link %d; the nodes have %d, numbered from 0",
+				number, links))
 		}
 		for key, why := range noUseOfLink {
 			section.Ignore(key, why)
@@ -97,7 +99,8 @@ var linkModes = map[string]LinkMode{"passive": Passive, "active": Active, "rr": 
 func (t *Totem) checkInterfaces(s *Section) {
 	for number, i := range t.Interfaces {
 		if i.PingTimeout > 0 && i.PingTimeout < 2*t.Interval() {
-			s.Problem("interface", "knet_ping_timeout of link %d is %d ms, must be at least %d ms: heartbeats come every %d ms",
+			s.Problem("interface",
+				"knet_ping_timeout of link %d is %d ms, must be at least %d ms: heartbeats are sent every %d ms",
 				number, i.PingTimeout.Milliseconds(), 2*t.Interval().Milliseconds(), t.Interval().Milliseconds())
 		}
 	}

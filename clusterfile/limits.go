@@ -34,7 +34,8 @@ func checkLimits(name, text string) error {
 			dots = 0
 		}
 		if open+dots > maxDepth {
-			return Problems{{File: name, Line: s.line, Message: fmt.Sprintf("is nested more deeply than %d levels", maxDepth)}}
+			return Problems{{File: name, Line: s.line, Message: fmt.Sprintf("is nested more than %d levels deep",
+				maxDepth)}}
 		}
 		s.next()
 	}

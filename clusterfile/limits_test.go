@@ -22,7 +22,7 @@ func TestParse_RefusesAbsurdNestingAtOnce(t *testing.T) {
 	} {
 		begin := cpu(t)
 		_, err := Parse("c.toml", []byte("# [[[[\n"+text))
-		if err == nil || !strings.Contains(err.Error(), "nested more deeply than 32 levels") || !strings.HasPrefix(err.Error(), "c.toml:") {
+		if err == nil || !strings.Contains(err.Error(), "nested more than 32 levels deep") || !strings.HasPrefix(err.Error(), "c.toml:") {
 			t.Errorf("%s: %.200v", name, err)
 		}
 		if took := cpu(t) - begin; took > 5*time.Second {
@@ -54,7 +54,7 @@ func TestParse_AnswersAtOnceWhereEverythingIsTooMuch(t *testing.T) {
 		fmt.Fprintf(&keys, "k%d = 1\n", i)
 		fmt.Fprintf(&nodes, "[[node]]\nname = \"n%d\"\n", i)
 	}
-	for text, want := range map[string]string{keys.String(): "c.toml: has 49", nodes.String(): "there are 50000 nodes, at most 384 are possible"} {
+	for text, want := range map[string]string{keys.String(): "c.toml: has 49", nodes.String(): "there are 50000 nodes, the limit is 384"} {
 		begin := cpu(t)
 		_, err := Parse("c.toml", []byte(text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "\n") > 1100 {

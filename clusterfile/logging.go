@@ -11,9 +11,9 @@ func readLogging(root *Section) Logging {
 	l := Logging{Level: s.Word("level", "info", "debug", "info", "warn", "error")}
 	for _, key := range []string{"to_stderr", "to_logfile", "to_syslog", "logfile", "logfile_priority", "syslog_priority",
 		"syslog_facility", "timestamp", "fileline", "function_name", "blackbox", "logger_subsys"} {
-		s.Ignore(key, "the log goes to standard error, which systemd puts into its journal")
+		s.Ignore(key, "logs go to standard error, which systemd writes to the journal")
 	}
-	s.Ignore("debug", `more is logged with level = "debug"`)
+	s.Ignore("debug", `use level = "debug" for more detail`)
 	s.Done()
 	return l
 }

@@ -21,18 +21,19 @@ func readMetrics(root *Section, c Cluster) Metrics {
 		Corosyncd: s.Int("corosyncd_port", 9665, 1, 65535), Fenced: s.Int("fenced_port", 9666, 1, 65535)}
 	if m.Listen != "" && m.Listen != "node" {
 		if _, err := netip.ParseAddr(m.Listen); err != nil {
-			s.Problem("listen", "is %q, must be an address such as \"0.0.0.0\" or \"127.0.0.1\", or \"node\" for each node's own on its first link", m.Listen)
+			s.Problem("listen", "is %q, must be an address such as \"0.0.0.0\" or \"127.0.0.1\", or \"node\" for "+
+				"each node's address on its first link", m.Listen)
 		}
 	}
 	if m.Crmd == m.Corosyncd || m.Crmd == m.Fenced || m.Corosyncd == m.Fenced {
-		s.Problem("", "each daemon needs a port of its own, have %d, %d and %d", m.Crmd, m.Corosyncd, m.Fenced)
+		s.Problem("", "each daemon needs its own port, but they are %d, %d and %d", m.Crmd, m.Corosyncd, m.Fenced)
 	}
 	for _, x := range []struct {
 		key  string
 		port *int
 	}{{"crmd_port", &m.Crmd}, {"corosyncd_port", &m.Corosyncd}, {"fenced_port", &m.Fenced}} {
 		if m.Listen != "" && (*x.port == c.Port || *x.port == c.CRMPort || *x.port == c.FencedPort) {
-			s.Ignore(x.key, fmt.Sprintf("the daemons use port %d to talk to each other; take another one", *x.port))
+			s.Ignore(x.key, fmt.Sprintf("the daemons use port %d to talk to each other; choose another one", *x.port))
 			*x.port = 0
 		}
 	}

@@ -31,7 +31,7 @@ func readNodes(root *Section) []Node {
 		root.Problem("node", "there is no node; write a section [[node]] with name, id and links for each")
 	}
 	if len(sections) > maxNodes {
-		root.Problem("node", "there are %d nodes, at most %d are possible", len(sections), maxNodes)
+		root.Problem("node", "there are %d nodes, the limit is %d", len(sections), maxNodes)
 		return nil // comparing each with each would take long
 	}
 	nodes := make([]Node, len(sections))
@@ -53,23 +53,23 @@ func readNode(s *Section) Node {
 	}
 	switch {
 	case !s.Has("name") || n.Name == "":
-		s.Problem("name", "is missing; write what uname -n prints on the node")
+		s.Problem("name", "is missing; use the output of uname -n on the node")
 	case !PlainName(n.Name):
 		s.Problem("name", "is %q, must be 1 to %d letters, digits, dots, dashes and underscores", n.Name, maxName)
 	}
 	if !s.Has("id") {
-		s.Problem("id", "is missing; each node needs a number of its own, such as 1")
+		s.Problem("id", "is missing; each node needs a unique number, such as 1")
 	}
 	links := s.Strings("links")
 	switch {
 	case !s.Has("links"):
 		s.Problem("links", "is missing; write the node's address on each network, such as [\"10.0.0.1\"]")
 	case len(links) > maxLinks:
-		s.Problem("links", "has %d addresses, at most %d links are possible", len(links), maxLinks)
+		s.Problem("links", "has %d addresses, the limit is %d links", len(links), maxLinks)
 	}
 	for i, text := range links {
 		if text == "" {
-			s.Problem("links", "the address of link %d is missing; write the one that the node has there", i)
+			s.Problem("links", "the address of link %d is missing; fill in the node's address on that network", i)
 			continue
 		}
 		a, err := netip.ParseAddr(text)
@@ -92,20 +92,21 @@ func checkUnique(sections []*Section, nodes []Node) {
 		for j, m := range nodes[:i] {
 			first := sections[j].Line("")
 			if n.Name != "" && n.Name == m.Name {
-				sections[i].Problem("name", "%q is the name of the node in line %d too", n.Name, first)
+				sections[i].Problem("name", "%q is already the name of the node in line %d", n.Name, first)
 			}
 			if n.ID != 0 && n.ID == m.ID {
-				sections[i].Problem("id", "%d is the id of the node in line %d too (%s)", n.ID, first, m.Name)
+				sections[i].Problem("id", "%d is already the id of the node in line %d (%s)", n.ID, first, m.Name)
 			}
 			for _, a := range n.Links {
 				if slices.Contains(m.Links, a) {
-					sections[i].Problem("links", "%s is an address of the node in line %d too (%s)", a, first, m.Name)
+					sections[i].Problem("links", "%s is already an address of the node in line %d (%s)",
+						a, first, m.Name)
 				}
 			}
 		}
 		for at, a := range n.Links {
 			if slices.Contains(n.Links[:at], a) {
-				sections[i].Problem("links", "%s is there twice", a)
+				sections[i].Problem("links", "%s is listed twice", a)
 			}
 		}
 	}
@@ -125,7 +126,8 @@ func checkLinks(sections []*Section, nodes []Node) {
 		}
 		for at, a := range n.Links {
 			if a.Is4() != first.Links[at].Is4() {
-				sections[i].Problem("links", "link %d is %s here and %s on node %s; one link has one kind of address", at, a, first.Links[at], first.Name)
+				sections[i].Problem("links", "link %d is %s here and %s on node %s; a link must use one address family",
+					at, a, first.Links[at], first.Name)
 			}
 		}
 	}

@@ -62,10 +62,10 @@ func readQuorum(root *Section, nodes []Node) Quorum {
 	q.WaitOnce = q.Device != nil && !s.Has("wait_for_all")
 	q.TieBreaker, q.TieBreakerNodes = readTieBreaker(s, nodes)
 	if provider := s.Str("provider", "corosync_votequorum"); provider != "corosync_votequorum" {
-		s.Problem("provider", "is %q, there is only corosync_votequorum", provider)
+		s.Problem("provider", "is %q, the only provider is corosync_votequorum", provider)
 	}
-	s.Ignore("votes", "votes are [[node]] votes")
-	s.Ignore("leaving_timeout", "a node has left as soon as it says so")
+	s.Ignore("votes", "votes are set in [[node]] votes")
+	s.Ignore("leaving_timeout", "a node's leave message takes effect at once")
 	checkQuorum(s, q, nodes)
 	s.Done()
 	return q
@@ -99,10 +99,11 @@ func checkQuorum(s *Section, q Quorum, nodes []Node) {
 		checkDevice(s, q, nodes)
 	}
 	if q.TwoNode && q.AutoTieBreaker {
-		s.Problem("auto_tie_breaker", "cannot be combined with two_node: both decide which half goes on")
+		s.Problem("auto_tie_breaker", "cannot be combined with two_node: both break ties")
 	}
 	if q.AutoTieBreaker && expected%2 == 1 {
-		s.Problem("auto_tie_breaker", "needs an even number of expected votes, there are %d: an odd number has no halves", expected)
+		s.Problem("auto_tie_breaker",
+			"needs an even number of expected votes, but there are %d: an odd number cannot tie", expected)
 	}
 	for _, x := range []struct {
 		on  bool
@@ -114,7 +115,7 @@ func checkQuorum(s *Section, q Quorum, nodes []Node) {
 	}
 	checkExpected(s, q, sum)
 	if q.LastManStanding && most > 1 {
-		s.Problem("last_man_standing", "needs nodes with one vote each, one has %d", most)
+		s.Problem("last_man_standing", "needs exactly one vote per node, but a node has %d", most)
 	}
 	if len(nodes) > 0 && sum == 0 {
 		s.Problem("", "no node has a vote, so no partition could ever be quorate")
@@ -129,7 +130,8 @@ func checkExpected(s *Section, q Quorum, sum int) {
 		sum += q.Device.Votes
 	}
 	if need := q.ExpectedVotes/2 + 1; q.ExpectedVotes > 0 && !q.AllowDownscale && 2*need <= sum {
-		s.Problem("expected_votes", "is %d, but there are %d votes: two parts of the cluster could each have the %d votes that are needed; leave it out", q.ExpectedVotes, sum, need)
+		s.Problem("expected_votes", "is %d, but there are %d votes: two partitions could each reach the quorum of "+
+			"%d votes; remove the setting", q.ExpectedVotes, sum, need)
 	}
 }
 
@@ -139,10 +141,10 @@ func checkDevice(s *Section, q Quorum, nodes []Node) {
 		on       bool
 		key, why string
 	}{
-		{q.TwoNode, "two_node", "both decide what a node that is alone may do; the device does it better"},
-		{q.AutoTieBreaker, "auto_tie_breaker", "both decide which half goes on"},
-		{q.LastManStanding, "last_man_standing", "the algorithm lms of the device does that"},
-		{q.AllowDownscale, "allow_downscale", "the votes of the device would not follow"},
+		{q.TwoNode, "two_node", "both decide whether a single node keeps quorum; use only the device"},
+		{q.AutoTieBreaker, "auto_tie_breaker", "both break ties"},
+		{q.LastManStanding, "last_man_standing", "use the device's lms algorithm instead"},
+		{q.AllowDownscale, "allow_downscale", "the device's votes would not be recalculated"},
 	} {
 		if x.on {
 			s.Problem(x.key, "cannot be combined with a quorum device: %s", x.why)
@@ -153,12 +155,14 @@ func checkDevice(s *Section, q Quorum, nodes []Node) {
 		sum += n.Votes
 	}
 	if q.ExpectedVotes > 0 && q.ExpectedVotes-q.Device.Votes < 2 {
-		s.Problem("expected_votes", "is %d with the %d votes of the quorum device: the nodes must have at least two of them", q.ExpectedVotes, q.Device.Votes)
+		s.Problem("expected_votes", "is %d, including the quorum device's %d votes: at least two votes must belong "+
+			"to nodes", q.ExpectedVotes, q.Device.Votes)
 	}
 	if len(nodes) == 1 {
-		s.Problem("device", "arbitrates between nodes, and there is only one")
+		s.Problem("device", "needs at least two nodes")
 	} else if q.Device.Votes >= sum && sum > 0 && q.Device.Net.Algorithm != "test" {
-		s.Table("device").Problem("votes", "the quorum device has %d votes and all nodes together %d: it could make a cluster of no nodes quorate, give it at most %d", q.Device.Votes, sum, sum-1)
+		s.Table("device").Problem("votes", "the quorum device has %d votes and all nodes together %d, so it would "+
+			"be quorate without any node; give it at most %d", q.Device.Votes, sum, sum-1)
 	}
 }
 
@@ -177,7 +181,7 @@ func readTieBreaker(s *Section, nodes []Node) (TieBreaker, []api.NodeID) {
 		for _, item := range v {
 			n, ok := item.(int64)
 			if !ok {
-				s.Problem(key, "holds %s, must hold node ids only", kind(item))
+				s.Problem(key, "contains %s, must contain only node ids", kind(item))
 				return TieBreakerLowest, nil
 			}
 			words = append(words, strconv.FormatInt(n, 10))

@@ -19,16 +19,16 @@ type Restart struct {
 }
 
 // stopAndStart describes how to restart the stack of a node without interrupting the cluster's services.
-const stopAndStart = "on one node after the other: hcs cluster stop, then hcs cluster start"
+const stopAndStart = "do a rolling restart: on each node in turn, hcs cluster stop, then hcs cluster start"
 
 // Restarts lists the keys that differ from the file in force and do not take effect by themselves.
 func (f *File) Restarts(now *File) []Restart {
 	var list []Restart
 	if f.System.Realtime != now.System.Realtime {
-		list = append(list, Restart{"system.sched_rr", "corosyncd asks for its priority when it starts; " + stopAndStart})
+		list = append(list, Restart{"system.sched_rr", "corosyncd sets its priority at startup; " + stopAndStart})
 	}
 	if f.System.Nice != now.System.Nice {
-		list = append(list, Restart{"system.priority", "corosyncd asks for its priority when it starts; " + stopAndStart})
+		list = append(list, Restart{"system.priority", "corosyncd sets its priority at startup; " + stopAndStart})
 	}
 	return append(list, f.Quorum.restarts(now.Quorum)...)
 }
@@ -49,12 +49,12 @@ func (q Quorum) restarts(now Quorum) []Restart {
 		{"expected_votes_tracking", q.ExpectedTracking != now.ExpectedTracking},
 	} {
 		if x.changed {
-			list = append(list, Restart{"quorum." + x.key, "corosyncd reads it when it starts; " + stopAndStart})
+			list = append(list, Restart{"quorum." + x.key, "corosyncd reads it at startup; " + stopAndStart})
 		}
 	}
 	// The others bring their wait_for_all along. two_node and a quorum device do so at once.
 	if len(list) == 0 && q.WaitForAll != now.WaitForAll && q.TwoNode == now.TwoNode && (q.Device == nil) == (now.Device == nil) {
-		list = append(list, Restart{"quorum.wait_for_all", "corosyncd reads it when it starts; " + stopAndStart})
+		list = append(list, Restart{"quorum.wait_for_all", "corosyncd reads it at startup; " + stopAndStart})
 	}
 	return list
 }
@@ -63,15 +63,17 @@ func (q Quorum) restarts(now Quorum) []Restart {
 func (f *File) Follows(now *File, members []api.Member) error {
 	var errs []error
 	if f.Cluster.Name != now.Cluster.Name {
-		errs = append(errs, fmt.Errorf("cluster.name: the name of a cluster, %s, cannot be changed. For another name make a new cluster: hcs cluster destroy on every node, then hcs cluster init", now.Cluster.Name))
+		errs = append(errs, fmt.Errorf("cluster.name: the name of cluster %s cannot be changed. To rename it, "+
+			"create a new cluster: hcs cluster destroy on every node, then hcs cluster init", now.Cluster.Name))
 	}
 	for _, p := range []struct {
 		key       string
 		now, next int
 	}{{"port", now.Cluster.Port, f.Cluster.Port}, {"crmd_port", now.Cluster.CRMPort, f.Cluster.CRMPort}, {"fenced_port", now.Cluster.FencedPort, f.Cluster.FencedPort}} {
 		if p.now != p.next {
-			errs = append(errs, fmt.Errorf("cluster.%s: nodes with different ports do not hear each other, so it stays %d while any node runs; "+
-				"stop every node (hcs cluster stop), change it in /etc/holdfast/cluster.toml on each, and start them again", p.key, p.now))
+			errs = append(errs, fmt.Errorf("cluster.%s: nodes with different ports cannot communicate, so it stays "+
+				"%d while any node runs; stop every node (hcs cluster stop), change it in "+
+				"/etc/holdfast/cluster.toml on each, and start them again", p.key, p.now))
 		}
 	}
 	return errors.Join(append(errs, f.KeepsMembers(members), f.KeepsQuorum(now, members))...)
@@ -83,8 +85,9 @@ func (f *File) KeepsQuorum(now *File, members []api.Member) error {
 	if had, needed := now.votes(members); have >= need || had < needed {
 		return nil
 	}
-	return fmt.Errorf("quorum: the cluster would lose its quorum, and with it every resource: %d votes are here, %d would be needed. "+
-		"Start or join the missing nodes first, or correct quorum.expected_votes and the votes of the nodes", have, need)
+	return fmt.Errorf("quorum: the cluster would lose quorum and stop every resource: %d votes are present, %d "+
+		"would be needed. Start or join the missing nodes first, or correct quorum.expected_votes and the nodes' "+
+		"votes", have, need)
 }
 
 // votes are those that members have by the file, and how many they need. A quorum device is taken to be on their side.
@@ -119,7 +122,8 @@ func (f *File) KeepsMembers(members []api.Member) error {
 		n := f.Node(m.Name)
 		switch {
 		case n == nil:
-			errs = append(errs, fmt.Errorf("node %s is missing although it is a member: stop it before it is removed", m.Name))
+			errs = append(errs, fmt.Errorf(
+				"node %s is missing from the file but is still a member: stop it before you remove it", m.Name))
 		case n.ID != m.ID:
 			errs = append(errs, fmt.Errorf("node %s is a member with id %d and cannot get id %d while it runs", m.Name, m.ID, n.ID))
 		}

@@ -191,10 +191,10 @@ func TestFollows_KeepsTheQuorumOfThoseWhoAreThere(t *testing.T) {
 		members         int
 		want            string
 	}{
-		{"too many expected votes", three, three + "[quorum]\nexpected_votes = 9\n", 3, "3 votes are here, 5 would be needed"},
+		{"too many expected votes", three, three + "[quorum]\nexpected_votes = 9\n", 3, "3 votes are present, 5 would be needed"},
 		{"as many as there may be", three, three + "[quorum]\nexpected_votes = 5\n", 3, ""},
-		{"the votes of a node that is off", three, node(1, 1) + node(2, 1) + node(3, 3), 2, "2 votes are here, 3 would be needed"},
-		{"more new nodes than old ones", three, three + node(4, 1) + node(5, 1) + node(6, 1), 3, "3 votes are here, 4 would be needed"},
+		{"the votes of a node that is off", three, node(1, 1) + node(2, 1) + node(3, 3), 2, "2 votes are present, 3 would be needed"},
+		{"more new nodes than old ones", three, three + node(4, 1) + node(5, 1) + node(6, 1), 3, "3 votes are present, 4 would be needed"},
 		{"a new node", three, three + node(4, 1), 3, ""},
 		{"a second node", node(1, 1), node(1, 1) + node(2, 1), 1, ""},
 		{"there is no quorum anyway", three, three + "[logging]\nlevel = \"debug\"\n", 1, ""},

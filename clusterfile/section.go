@@ -189,7 +189,7 @@ func (s *Section) Scalar(key string) (text string, ok bool) {
 	case bool:
 		return strconv.FormatBool(v), true
 	}
-	s.Problem(key, "is %s, must be a text, a number, true or false", kind(v))
+	s.Problem(key, "is %s, must be a string, a number, true or false", kind(v))
 	return "", false
 }
 
@@ -208,7 +208,7 @@ func (s *Section) Strings(key string) []string {
 	for _, item := range list {
 		text, ok := item.(string)
 		if !ok {
-			s.Problem(key, "holds %s, must hold strings in quotes only", show(item))
+			s.Problem(key, "contains %s, must contain only quoted strings", show(item))
 			return nil
 		}
 		texts = append(texts, text)
@@ -250,7 +250,7 @@ func (s *Section) Tables(key string) []*Section {
 			}
 		}
 		if len(list) != len(v) {
-			s.Problem(key, "must hold tables only")
+			s.Problem(key, "must contain only tables")
 			return nil
 		}
 	default:

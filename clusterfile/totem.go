@@ -44,12 +44,12 @@ func (t Totem) Interval() time.Duration { return t.Effective() / time.Duration(t
 // noUse are keys of Corosync that have no meaning here, because every node sends its heartbeats to every other node. Each
 // has its reason.
 var noUse = map[string]string{
-	"version":                         "there is one format",
+	"version":                         "there is only one file format",
 	"cluster_name":                    "the name is [cluster] name",
-	"config_version":                  "the cluster agrees on the file by itself",
-	"transport":                       "there is one transport: encrypted UDP",
+	"config_version":                  "the cluster replicates the file automatically",
+	"transport":                       "the only transport is encrypted UDP",
 	"ip_version":                      "links are addresses, not names",
-	"ip_dscp":                         "heartbeats are not marked",
+	"ip_dscp":                         "heartbeats carry no DSCP mark",
 	"crypto_model":                    "every packet is encrypted with AES-256-GCM",
 	"crypto_cipher":                   "every packet is encrypted with AES-256-GCM",
 	"crypto_hash":                     "every packet is encrypted with AES-256-GCM",
@@ -59,23 +59,23 @@ var noUse = map[string]string{
 	"netmtu":                          "heartbeats fit into every MTU",
 	"nodeid":                          "the id is [[node]] id",
 	"clear_node_high_bit":             "ids are never generated",
-	"threads":                         "there is nothing to thread",
-	"token_retransmit":                "there is no token that could be sent again",
-	"hold":                            "there is no token that could be held",
-	"send_join":                       "there are no join storms to spread",
-	"merge":                           "every heartbeat is a chance to merge",
-	"downcheck":                       "links are checked by their heartbeats",
-	"fail_recv_const":                 "there is no token",
-	"seqno_unchanged_const":           "there is no token",
-	"heartbeat_failures_allowed":      "the detector is a heartbeat",
-	"max_network_delay":               "round trips are measured",
-	"window_size":                     "there is no message ring",
-	"max_messages":                    "there is no message ring",
-	"miss_count_const":                "there is no message ring",
-	"cancel_token_hold_on_retransmit": "there is no token that could be held",
+	"threads":                         "Holdfast has no such threads",
+	"token_retransmit":                "Holdfast has no token ring, so no token is retransmitted",
+	"hold":                            "Holdfast has no token ring, so no token is held",
+	"send_join":                       "joins need no random delay",
+	"merge":                           "partitions are detected and merged on every heartbeat",
+	"downcheck":                       "links are monitored with heartbeats",
+	"fail_recv_const":                 "Holdfast has no token ring",
+	"seqno_unchanged_const":           "Holdfast has no token ring",
+	"heartbeat_failures_allowed":      "failure detection always uses heartbeats",
+	"max_network_delay":               "round-trip times are measured",
+	"window_size":                     "Holdfast has no message ring",
+	"max_messages":                    "Holdfast has no message ring",
+	"miss_count_const":                "Holdfast has no message ring",
+	"cancel_token_hold_on_retransmit": "Holdfast has no token ring, so no token is held",
 	"block_unlisted_ips":              "packets from unlisted addresses are always dropped",
-	"knet_pmtud_interval":             "the path MTU is looked for every 30 s",
-	"knet_mtu":                        "the path MTU is found out",
+	"knet_pmtud_interval":             "the path MTU is probed every 30 s",
+	"knet_mtu":                        "the path MTU is discovered automatically",
 	"knet_compression_model":          "heartbeats are too small to compress",
 	"knet_compression_threshold":      "heartbeats are too small to compress",
 	"knet_compression_level":          "heartbeats are too small to compress",
@@ -112,7 +112,8 @@ func readTotem(root *Section, nodes []Node) Totem {
 		s.Problem("consensus", "is %d ms, must not be less than join, which is %d ms", t.Consensus.Milliseconds(), t.Join.Milliseconds())
 	}
 	if t.Interval() < minInterval {
-		s.Problem("token", "%d ms with %d heartbeats is one every %.1f ms; below %d ms they are not reliable: raise token or lower token_retransmits_before_loss_const",
+		s.Problem("token", "%d ms with %d heartbeats gives an interval of %.1f ms; intervals below %d ms are "+
+			"unreliable: raise token or lower token_retransmits_before_loss_const",
 			t.Effective().Milliseconds(), t.Retransmits+1, float64(t.Interval().Microseconds())/1000, minInterval.Milliseconds())
 	}
 	t.checkInterfaces(s)

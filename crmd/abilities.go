@@ -110,7 +110,8 @@ func (a *abilities) ask(ctx context.Context, node string) bool {
 		return false
 	}
 	if err := a.note(node, !older); err != nil {
-		a.log.Warn("the version of a node is not saved; if this node restarts while that one is down, the cluster file and the CIB are changed one after the other until it is back", "node", node, "err", err)
+		a.log.Warn("cannot save a node's version; if this node restarts while that node is down, changes to the "+
+			"cluster file and the CIB are not atomic until it returns", "node", node, "err", err)
 	}
 	return true
 }

@@ -71,9 +71,10 @@ func (a *arrivals) tryAgain(now time.Time, arrived []string) {
 	}
 	tried := a.worker.TryAgain(now.Unix(), a.control.machine.RunsElsewhere)
 	for _, rsc := range tried {
-		text := fmt.Sprintf("%s is tried again on %s, where it was refused: what was missing may have come since then", rsc, a.node)
+		text := fmt.Sprintf("retrying %s on %s, where it could not run: the missing prerequisite may be available now",
+			rsc, a.node)
 		if come != "" {
-			text += ", last came " + come
+			text += "; most recently appeared: " + come
 		}
 		a.timeline.note(now, controller.Note{Kind: "try-again", Subject: rsc, Text: text})
 		a.control.step(now, controller.AttrRequest{Update: api.AttrUpdate{Op: "delete", Node: a.node, Dampen: -1,

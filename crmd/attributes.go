@@ -50,7 +50,8 @@ func (a *attributes) recall(now time.Time) {
 		err = json.Unmarshal(text, &f)
 	}
 	if err != nil {
-		a.log.Warn("the attributes that this node had before crmd restarted cannot be read; the other nodes are asked for them", "file", a.path, "err", err)
+		a.log.Warn("cannot read this node's saved attributes after a crmd restart; fetching them from the other nodes",
+			"file", a.path, "err", err)
 		return
 	}
 	if f.Version == attributesVersion && f.Boot == proc.BootID() {
@@ -74,7 +75,8 @@ func (a *attributes) keep() {
 		err = atomicfile.Replace(a.path, text, 0o600)
 	}
 	if err != nil {
-		a.log.Warn("the attributes of this node are not saved; if the crmds of all nodes restart at once they are lost", "err", err)
+		a.log.Warn("cannot save this node's attributes; they are lost if crmd restarts on all nodes at once",
+			"err", err)
 		if newTickets {
 			a.drop() // the old file would grant a revoked ticket again
 		}
@@ -84,7 +86,8 @@ func (a *attributes) keep() {
 // drop ends the attributes, because the node has left the cluster.
 func (a *attributes) drop() {
 	if err := os.Remove(a.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		a.log.Warn("the attributes of this node do not end although it has left the cluster: they come back with it", "file", a.path, "err", err)
+		a.log.Warn("cannot clear this node's transient attributes after leaving the cluster; they reappear when it "+
+			"rejoins", "file", a.path, "err", err)
 	}
 }
 

@@ -35,14 +35,15 @@ const renewRetry = time.Minute
 
 func (c *certificates) run(ctx context.Context) {
 	if err := pki.Settle(c.dir); err != nil {
-		c.log.Error("a renewal of this node's certificate was interrupted and cannot be completed", "err", err)
+		c.log.Error("cannot complete an interrupted renewal of this node's certificate", "err", err)
 	}
 	c.keeper.Every(ctx, c.log, func() {
 		if !c.due() {
 			return
 		}
 		if err := c.renew(ctx); err != nil && ctx.Err() == nil {
-			c.log.Error("this node's certificate is not renewed; it is tried again every minute", "ends", c.keeper.Identity().Ends().Format(time.DateOnly), "err", err)
+			c.log.Error("cannot renew this node's certificate; retrying every minute",
+				"ends", c.keeper.Identity().Ends().Format(time.DateOnly), "err", err)
 		}
 	})
 }
@@ -97,10 +98,10 @@ func (c *certificates) elsewhere(ctx context.Context, csrPEM []byte) (pki.Signed
 		if err == nil {
 			return out, nil
 		}
-		refused = append(refused, fmt.Sprintf("%s does not sign: %v", m.Name, err))
+		refused = append(refused, fmt.Sprintf("%s did not sign the certificate: %v", m.Name, err))
 	}
 	if len(refused) == 0 {
-		refused = []string{"no other node is there to sign"}
+		refused = []string{"no other node is online to sign the certificate"}
 	}
 	return pki.Signed{}, fmt.Errorf("%s. %w", strings.Join(refused, "; "), pki.ErrNoKey)
 }
@@ -119,7 +120,7 @@ func (c *certificates) ask(ctx context.Context, node, path string, in, out any) 
 	defer cancel()
 	err := c.client(node).Call(ctx, http.MethodPost, path, in, out)
 	if err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusNotFound)) {
-		return errors.New("its version does not renew certificates; upgrade it")
+		return errors.New("its version cannot renew certificates; upgrade it")
 	}
 	return err
 }
@@ -150,7 +151,7 @@ func (c *certificates) answer(r *http.Request) (any, error) {
 	}
 	v := c.latest()
 	if len(v.Nodes) == 0 {
-		return nil, ipc.Errorf(api.CodeNotConnected, "this node does not know the others yet; try again")
+		return nil, ipc.Errorf(api.CodeNotConnected, "this node does not know the cluster membership yet; try again")
 	}
 	return onEach(v, func(node string) api.Renewal { return c.of(r.Context(), v, node) }), nil
 }
@@ -170,7 +171,7 @@ func (c *certificates) of(ctx context.Context, v *api.View, node string) api.Ren
 		return c.own(ctx)
 	}
 	if !hasMember(v, node) {
-		return api.Renewal{Node: node, Error: "it is not there; it renews its certificate itself when it starts"}
+		return api.Renewal{Node: node, Error: "it is offline; it renews its certificate when it starts"}
 	}
 	var list []api.Renewal
 	err := c.ask(ctx, node, pathClient+api.PathRenew, api.RenewRequest{}, &list)

@@ -144,7 +144,7 @@ func TestCertificates_AnOlderNode(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	c.view = func() *api.View { return v }
-	if _, err := c.elsewhere(t.Context(), nil); !errors.Is(err, pki.ErrNoKey) || !strings.Contains(err.Error(), "n2 does not sign: its version") {
+	if _, err := c.elsewhere(t.Context(), nil); !errors.Is(err, pki.ErrNoKey) || !strings.Contains(err.Error(), "n2 did not sign the certificate: its version") {
 		t.Error(err)
 	}
 }
@@ -162,7 +162,7 @@ func TestCertificates_RenewalSaysWhyItFails(t *testing.T) {
 	if err := n1.client.Call(t.Context(), http.MethodPost, api.PathRenew, api.RenewRequest{All: true}, &list); err != nil {
 		t.Fatal(err)
 	}
-	if len(list) != 2 || !strings.Contains(list[0].Error, "no other node is there to sign") || !strings.Contains(list[0].Error, "hcs cluster renew ADDRESS") ||
+	if len(list) != 2 || !strings.Contains(list[0].Error, "no other node is online to sign the certificate") || !strings.Contains(list[0].Error, "hcs cluster renew ADDRESS") ||
 		!strings.Contains(list[1].Error, "when it starts") {
 		t.Errorf("%+v", list)
 	}

@@ -68,7 +68,7 @@ func (c *clusterFile) load() *config { return c.now.Load() }
 // keep saves a cluster file that the cluster has given up, and returns its name.
 func (c *clusterFile) keep(text string) string {
 	if err := atomicfile.Write(c.givenUp, []byte(text), 0o640); err != nil {
-		c.log.Error("the cluster file that is given up cannot be kept", "file", c.givenUp, "err", err)
+		c.log.Error("cannot back up the discarded cluster file", "file", c.givenUp, "err", err)
 	}
 	return c.givenUp
 }
@@ -113,7 +113,8 @@ func (c *clusterFile) run(ctx context.Context) {
 				again = fileRetry
 				if err.Error() != failed && ctx.Err() == nil {
 					failed = err.Error()
-					c.log.Error("the cluster's new cluster file is not in effect on this node yet; it is tried again", "version", f.Version, "err", err)
+					c.log.Error("cannot apply the new cluster file on this node yet; will retry",
+						"version", f.Version, "err", err)
 				}
 			}
 		}
@@ -136,14 +137,15 @@ const fileRetry = time.Second
 // that are stopped, and those of who leads are meant. Nobody takes a file with others.
 func (c *clusterFile) keepPorts(ctx context.Context, f content.File, next string) {
 	if c.store.Leader() != c.node {
-		c.log.Debug("the cluster's file has other ports than this node was started with; the node that leads decides", "version", f.Version)
+		c.log.Debug("the ports in the replicated cluster file differ from those this node started with; the DC "+
+			"decides which apply", "version", f.Version)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	change := content.SetFile{File: content.File{Version: f.Version + 1, Text: next}}
 	if err := c.store.ProposeFor(ctx, clusterRequest(c.node, "adopt changed ports"), change); err != nil {
-		c.log.Warn("the cluster has not taken over the ports with which this node was started", "err", err)
+		c.log.Warn("the cluster has not adopted the ports that this node started with", "err", err)
 	}
 }
 
@@ -173,7 +175,8 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 	if written := err == nil && string(old) == f.Text; !written || c.load().Text != f.Text {
 		parsed, err := readFile(c.path, []byte(f.Text))
 		if err != nil {
-			c.log.Error("the cluster agreed on a cluster file that this node cannot read; it keeps its own", "version", f.Version, "err", err)
+			c.log.Error("cannot parse the replicated cluster file; keeping the local one",
+				"version", f.Version, "err", err)
 			return nil
 		}
 		if !written {
@@ -199,7 +202,7 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := c.corosync.Call(ctx, "POST", api.PathReload, nil, nil); err != nil {
-		return fmt.Errorf("corosyncd has not read it: %w", err)
+		return fmt.Errorf("corosyncd has not reloaded it: %w", err)
 	}
 	c.behind = false
 	return nil

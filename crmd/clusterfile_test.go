@@ -129,10 +129,10 @@ func TestFile_RefusesWhatCannotComeIntoEffect(t *testing.T) {
 		return n.client.Call(t.Context(), "GET", api.PathFile, nil, &have) == nil && have.Text != ""
 	})
 	for _, x := range []struct{ name, old, new, want string }{
-		{"the name of a running node", `name = "n2"`, `name = "n9"`, "node n2 is missing although it is a member"},
-		{"a port", `[cluster]`, "[cluster]\nport = 9999", "cluster.port: nodes with different ports do not hear each other"},
+		{"the name of a running node", `name = "n2"`, `name = "n9"`, "node n2 is missing from the file but is still a member"},
+		{"a port", `[cluster]`, "[cluster]\nport = 9999", "cluster.port: nodes with different ports cannot communicate"},
 		{"a section that only crmd reads", `[cluster]`, "[vitals]\ndisks = [\"srv\"]\n[cluster]", "vitals.disks: \"srv\" must be the absolute path"},
-		{"the cluster's name", `name = "test"`, `name = "best"`, "cluster.name: the name of a cluster, test, cannot be changed"},
+		{"the cluster's name", `name = "test"`, `name = "best"`, "cluster.name: the name of cluster test cannot be changed"},
 	} {
 		text := strings.Replace(have.Text, x.old, x.new, 1)
 		if text == have.Text {

@@ -20,7 +20,7 @@ func (c *clusterFile) tellOthers() {
 	if err := c.writeCorosyncConf(); err != nil {
 		why = err.Error()
 		if why != c.untold {
-			c.log.Warn("corosync.conf, from which programs such as pcs take the nodes, is not written", "err", err)
+			c.log.Warn("cannot write corosync.conf, from which programs such as pcs read the node list", "err", err)
 		}
 	}
 	c.untold = why

@@ -180,7 +180,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 		g.Go(func() error { run(ctx); return nil })
 	}
 	_ = os.WriteFile(d.cfg.Dirs.Joined(), nil, 0o644) // without it, commands do not wait for a restart
-	d.log.Info("crmd runs", "version", version.Number, "node", d.node, "id", d.id, "cluster", d.file.load().Cluster.Name)
+	d.log.Info("crmd started",
+		"version", version.Number, "node", d.node, "id", d.id, "cluster", d.file.load().Cluster.Name)
 	err := g.Wait()
 	d.tasks.all.Wait()
 	d.corosync.Close()

@@ -70,7 +70,8 @@ func unanswered(doubt error) *ipc.Error {
 	if doubt == nil {
 		return nil
 	}
-	return ipc.Errorf(api.CodeTimeout, "the DC was lost before it answered, and no other one could tell what it has done. The change may have been made: look before you repeat it (%v)", doubt)
+	return ipc.Errorf(api.CodeTimeout, "the DC was lost before it answered, and the outcome is unknown. The change "+
+		"may have been made: check before you retry (%v)", doubt)
 }
 
 // ending is how a try has ended.
@@ -98,7 +99,7 @@ func (t toDC) try(r *http.Request, s *snapshot, body, out any, here func(ctx con
 		return v, settled, err
 	}
 	if t.forwarded {
-		return nil, undone, fmt.Errorf("%s is not the DC any more", t.node)
+		return nil, undone, fmt.Errorf("%s is no longer the DC", t.node)
 	}
 	ctx, cancel := t.snaps.whileMember(r.Context(), s.dc)
 	defer cancel()

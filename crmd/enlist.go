@@ -81,7 +81,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 	v := e.view()
 	switch peer := mesh.Peer(r.Context()); {
 	case peer != in.DC:
-		return nil, ipc.Errorf(api.CodePermission, "%s cannot enlist nodes for %s", peer, in.DC)
+		return nil, ipc.Errorf(api.CodePermission, "%s cannot send join offers on behalf of %s", peer, in.DC)
 	case v == nil || !hasMember(v, in.DC):
 		return nil, ipc.Errorf(api.CodeError, "%s does not see %s as a member yet", e.node, in.DC)
 	}

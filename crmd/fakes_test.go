@@ -71,7 +71,7 @@ func (n *testNode) corosyncd() http.Handler {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if n.reloads++; n.reloads <= n.unready {
-			ipc.Fail(w, ipc.Errorf(api.CodeConfig, "node n9 is missing although it is a member"))
+			ipc.Fail(w, ipc.Errorf(api.CodeConfig, "node n9 is missing from the file but is still a member"))
 			return
 		}
 		ok(w, r)

@@ -26,7 +26,8 @@ func (d *Daemon) tellProven(ctx context.Context, n api.FencedNode) {
 	one, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := d.corosync.Call(one, http.MethodPost, api.PathFencedNode, n, nil); err != nil && ctx.Err() == nil {
-		d.log.Warn("corosyncd does not know that a node is fenced; the node cannot join until corosyncd restarts here", "node", n.ID, "err", err)
+		d.log.Warn("cannot tell corosyncd that a node was fenced; that node cannot rejoin until corosyncd restarts "+
+			"here", "node", n.ID, "err", err)
 	}
 }
 

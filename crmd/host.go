@@ -110,10 +110,10 @@ func (h *host) alarm(now time.Time, out detect.Output) {
 		text = fmt.Sprintf("alarm %s (%s): %s", a.Name, a.Severity, a.Summary)
 	case detect.Changed:
 		a, task = out.Alarm, "changed"
-		text = fmt.Sprintf("alarm %s is %s now: %s", a.Name, a.Severity, a.Summary)
+		text = fmt.Sprintf("alarm %s is now %s: %s", a.Name, a.Severity, a.Summary)
 	case detect.Cleared:
 		a, task = out.Alarm, "cleared"
-		text = fmt.Sprintf("alarm %s is over after %s", a.Name, time.Duration(a.Cleared-a.Raised)*time.Millisecond)
+		text = fmt.Sprintf("alarm %s cleared after %s", a.Name, time.Duration(a.Cleared-a.Raised)*time.Millisecond)
 	default:
 		return
 	}

@@ -96,7 +96,8 @@ func (d *departure) ifOutsider(c *control) {
 // markLeft tells the sbd watcher that this node shuts down cleanly.
 func (d *departure) markLeft() {
 	if err := os.WriteFile(d.marker, nil, 0o644); err != nil {
-		d.log.Warn("the guard (sbd) cannot be told that this node leaves in order; without shared disks it takes the node for failed and resets it", "err", err)
+		d.log.Warn("cannot notify the sbd watcher of this clean shutdown; diskless sbd will treat the node as "+
+			"failed and reset it", "err", err)
 	}
 }
 
@@ -122,7 +123,7 @@ func (d *departure) goodbye(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := d.corosync.Call(ctx, "POST", api.PathLeave, nil, nil); err != nil {
-		d.log.Warn("corosyncd has not said goodbye to the other nodes, which take this one for lost", "err", err)
+		d.log.Warn("corosyncd did not send its leave message; the other nodes will treat this node as lost", "err", err)
 	}
 }
 

@@ -47,7 +47,7 @@ type operations struct {
 // obey gives the worker orders and carries out what it says. Only the loop calls it.
 func (o *operations) obey(orders api.Orders) error {
 	if v := o.view(); v != nil && v.Stale {
-		return fmt.Errorf("%s starts nothing: its view of the cluster may be out of date", o.node)
+		return fmt.Errorf("%s refuses to start resources: its membership view may be stale", o.node)
 	}
 	out, err := o.worker.Orders(orders)
 	o.act(out)
@@ -88,7 +88,7 @@ func (o *operations) submit(s worker.Submit) {
 		Rsc: x.Rsc, Class: x.Class, Provider: x.Provider, Type: x.Type, Task: x.Task, IntervalMs: x.Interval, TimeoutMs: x.Timeout,
 		StartDelayMs: x.Delay, Params: x.Params, Meta: x.Meta, Secrets: s.Secrets, BlockOnFail: x.Meta["on_fail"] == "block", Tag: x.Key})
 	if err != nil {
-		o.log.Warn("the executor does not take an operation", "op", x.Rsc+" "+x.Task, "err", err)
+		o.log.Warn("the executor rejected an operation", "op", x.Rsc+" "+x.Task, "err", err)
 		o.act(o.worker.Result(worker.Result{Order: x, CallID: -1, Status: lrm.Error, RC: lrm.RCError, ExitReason: err.Error()}))
 	}
 }
@@ -154,11 +154,13 @@ func (o *operations) judge(now time.Time, in confirm.Input) {
 		case confirm.Again:
 			o.submit(worker.Submit{Order: x.Result.Order})
 		case confirm.Held:
-			text := fmt.Sprintf("no answer from the monitor of %s (%d of at most %d tries) on a starved host: %s; it is tried again before it counts as failed",
+			text := fmt.Sprintf("no answer from the monitor of %s (attempt %d of at most %d) on an overloaded host: "+
+				"%s; retrying before it counts as failed",
 				x.Result.Order.Rsc, x.Tries, x.Of, x.Starved)
 			o.held(now, x.Result, text, false)
 		case confirm.Answered:
-			o.held(now, x.Result, fmt.Sprintf("the monitor of %s answered %d ms after its first silence", x.Result.Order.Rsc, x.After.Milliseconds()), true)
+			o.held(now, x.Result, fmt.Sprintf("the monitor of %s answered %d ms after its first timeout",
+				x.Result.Order.Rsc, x.After.Milliseconds()), true)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (p *policy) tell(ctx context.Context) {
 				if err := access.Tell(p.dirs, now); err == nil {
 					told = &now
 				} else {
-					p.log.Error("corosyncd and fenced do not hear of a change of access control", "err", err)
+					p.log.Error("cannot notify corosyncd and fenced of an access control change", "err", err)
 					last, retry = nil, time.After(time.Second)
 				}
 			}

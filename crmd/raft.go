@@ -90,7 +90,7 @@ func (r *raft) askProgress(nodes []string) {
 			defer cancel()
 			var p controller.Progress
 			if err := r.client(node).Call(ctx, "GET", pathProgress, nil, &p); err != nil {
-				r.log.Debug("a member does not say how much of the configuration log it has", "node", node, "err", err)
+				r.log.Debug("cannot get the raft log position of a member", "node", node, "err", err)
 				return
 			}
 			r.control.report(controller.PeerProgress{Node: node, Progress: p})
@@ -113,13 +113,15 @@ func (r *raft) perform(o controller.Output) {
 		if o.Ask {
 			stand = r.store.Stand
 		}
-		r.task("stand for election", campaignTimeout, stand)
+		r.task("start an election", campaignTimeout, stand)
 	case controller.Recover:
 		epoch := content.NextEpoch(r.store.Epoch(), uint16(r.id))
-		r.log.Warn("starting the configuration log anew with this node alone", "epoch", content.EpochText(epoch), "because", o.Reason)
-		r.task("start the configuration log anew", recoverTimeout, func(ctx context.Context) error { return r.store.Recover(ctx, epoch) })
+		r.log.Warn("re-bootstrapping raft with this node as the only voter",
+			"epoch", content.EpochText(epoch), "because", o.Reason)
+		r.task("re-bootstrap the log",
+			recoverTimeout, func(ctx context.Context) error { return r.store.Recover(ctx, epoch) })
 	case controller.AddVoter:
-		r.task("let "+o.Node+" vote", voterTimeout, func(ctx context.Context) error {
+		r.task("promote "+o.Node+" to voter", voterTimeout, func(ctx context.Context) error {
 			if err := r.store.AddLearner(ctx, o.Node); err != nil {
 				return err
 			}
@@ -128,7 +130,8 @@ func (r *raft) perform(o controller.Output) {
 	case controller.AddLearner:
 		r.task("add learner "+o.Node, voterTimeout, func(ctx context.Context) error { return r.store.AddLearner(ctx, o.Node) })
 	case controller.RemoveVoter:
-		r.task("take the vote of "+o.Node, voterTimeout, func(ctx context.Context) error { return r.store.Remove(ctx, o.Node) })
+		r.task("demote voter "+o.Node,
+			voterTimeout, func(ctx context.Context) error { return r.store.Remove(ctx, o.Node) })
 	}
 }
 

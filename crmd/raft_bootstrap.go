@@ -32,20 +32,20 @@ func (r *raft) bootstrap(ctx context.Context, dirs paths.Dirs) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("begin the cluster: %w", err)
+		return fmt.Errorf("cannot bootstrap the cluster: %w", err)
 	}
 	if err := r.storeRuns(ctx); err != nil {
 		return nil // the daemon ends
 	}
 	if r.store.Status().Fresh {
 		if err := r.store.Bootstrap(ctx, strings.Fields(string(raw))...); err != nil {
-			return fmt.Errorf("begin the cluster: %w", err)
+			return fmt.Errorf("cannot bootstrap the cluster: %w", err)
 		}
 	}
 	for r.store.Document() == nil || r.store.File().Text == "" {
 		if r.store.Status().Ready {
 			if err := r.firstContent(ctx, dirs); err != nil {
-				r.log.Warn("the first configuration is not written yet", "err", err)
+				r.log.Warn("cannot write the initial configuration yet", "err", err)
 			}
 		}
 		select {

@@ -73,7 +73,7 @@ func (r *raft) leftBehind(have, epoch uint64, doc *cibxml.Element) []string {
 func (r *raft) since(base *cibxml.Element, file uint64, doc *cibxml.Element) []string {
 	list := changes(base, doc)
 	if f := r.store.File(); f.Version > file {
-		list = append(list, fmt.Sprintf("cluster file version %d, which is kept in %s", f.Version, r.keepFile(f.Text)))
+		list = append(list, fmt.Sprintf("cluster file version %d, which is saved in %s", f.Version, r.keepFile(f.Text)))
 	}
 	return list
 }
@@ -86,25 +86,27 @@ const forkTimeout = time.Second
 func (r *raft) parting(have, epoch uint64) string {
 	doc := r.store.Document()
 	if doc == nil {
-		return fmt.Sprintf("the cluster went on without %s: the configuration is fetched anew", r.node)
+		return fmt.Sprintf("the cluster continued without %s: fetching the configuration again", r.node)
 	}
-	kept := fmt.Sprintf("version %s%s, is kept in %s", content.Version(doc), writer(doc), r.keep(doc))
+	kept := fmt.Sprintf("version %s%s, is saved in %s", content.Version(doc), writer(doc), r.keep(doc))
 	if content.Number(have) != content.Number(epoch) {
 		if list := r.leftBehind(have, epoch, doc); len(list) > 0 {
 			kept += "; its last changes did not reach the others and are LOST: " + strings.Join(list, ", ")
 		}
-		return fmt.Sprintf("the cluster went on without %s (epoch %s, here %s): the configuration is fetched anew; the copy of this node, %s",
+		return fmt.Sprintf("the cluster continued without %s (epoch %s, here %s): fetching the configuration again; "+
+			"this node's copy, %s",
 			r.node, content.EpochText(epoch), content.EpochText(have), kept)
 	}
 	// Both epochs have the same number and began apart: whatever was written since is in one of them only.
-	lost := "what was changed in it since is LOST"
+	lost := "its later changes are LOST"
 	if b := r.branch.Load(); b != nil && b.epoch == have && b.base != nil {
-		lost = "nothing was changed in it since version " + content.Version(b.base)
+		lost = "it had no changes since version " + content.Version(b.base)
 		if list := r.since(b.base, b.file, doc); len(list) > 0 {
 			lost = fmt.Sprintf("its changes since version %s are LOST: %s", content.Version(b.base), strings.Join(list, ", "))
 		}
 	}
-	return fmt.Sprintf("two parts of the cluster went on alone, and that of %s counts: the configuration log that %s began is discarded, %s; its configuration, %s",
+	return fmt.Sprintf("two partitions continued independently, and the one with %s wins: the raft log that %s "+
+		"bootstrapped is discarded, %s; its configuration, %s",
 		r.nodeNamed(content.BegunBy(epoch)), r.nodeNamed(content.BegunBy(have)), lost, kept)
 }
 

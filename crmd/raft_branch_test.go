@@ -91,13 +91,13 @@ func TestCluster_HalvesThatWentOnAloneAgreeAndSayWhatIsLost(t *testing.T) {
 	c := halves(t)
 	c.meet(c.node("n2"), c.node("n1"))
 	text := c.node("n1").told()
-	for _, want := range []string{"that of n2 counts: the configuration log that n1 began is discarded, its changes since version ",
+	for _, want := range []string{"the one with n2 wins: the raft log that n1 bootstrapped is discarded, its changes since version ",
 		"LOST: create crm_config/cluster_property_set[@id='o']/nvpair[@id='o-on-n1']"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("n1 does not say %q:\n%s", want, text)
 		}
 	}
-	_, kept, _ := strings.Cut(text, "cluster file version 2, which is kept in ")
+	_, kept, _ := strings.Cut(text, "cluster file version 2, which is saved in ")
 	if raw, err := os.ReadFile(strings.FieldsFunc(kept+";", func(r rune) bool { return r == ';' })[0]); err != nil || !strings.HasSuffix(string(raw), "# by n1\n") {
 		t.Errorf("the cluster file of n1 is not kept: %v\n%s", err, text)
 	}
@@ -111,7 +111,7 @@ func TestCluster_TheHalfWithMoreLivesCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.meet(n1, c.node("n2"))
-	if text := c.node("n2").told(); !strings.Contains(text, "the cluster went on without n2 (epoch 3 (begun by node 1), here 2 (begun by node 2))") {
+	if text := c.node("n2").told(); !strings.Contains(text, "the cluster continued without n2 (epoch 3 (bootstrapped by node 1), here 2 (bootstrapped by node 2))") {
 		t.Errorf("n2 does not say it:\n%s", text)
 	}
 }

@@ -40,7 +40,7 @@ func (r *raft) catchUp(dc string, epoch uint64) error {
 	var offer snapshotOffer
 	err := r.client(dc).Call(ctx, http.MethodGet, pathSnapshot, nil, &offer)
 	if err != nil && !ipc.IsUnknownRoute(err) {
-		return fmt.Errorf("fetch the configuration from %s: %w", dc, err)
+		return fmt.Errorf("cannot fetch the configuration from %s: %w", dc, err)
 	}
 	// The note describes the old log, so it comes first.
 	note := controller.Note{Kind: "raft", Subject: r.node, Text: r.parting(have, epoch), Loud: true}

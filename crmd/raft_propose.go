@@ -75,7 +75,7 @@ func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error
 		case r.node:
 			err = r.store.ProposeFor(ctx, clusterRequest(r.node, admitNode), change)
 		case "":
-			err = ipc.Errorf(api.CodeNotConnected, "the configuration log has no leader at the moment")
+			err = ipc.Errorf(api.CodeNotConnected, "raft has no leader at the moment")
 		default:
 			there, cancel := r.snaps.whileMember(ctx, leader)
 			err = r.client(leader).Call(there, http.MethodPost, pathPropose, content.Encode(change), nil)

@@ -42,7 +42,7 @@ func validateAgent(ctx context.Context, e *executor.Executor, n readiness.Need) 
 		return ""
 	}
 	lines := strings.Split(strings.TrimSpace(a.Stderr), "\n")
-	return "validate-all of " + n.Name + " says: " + cmp.Or(a.ExitReason, lines[len(lines)-1], a.RC.String())
+	return "validate-all of " + n.Name + " reports: " + cmp.Or(a.ExitReason, lines[len(lines)-1], a.RC.String())
 }
 
 // listNeeds returns what the configuration and the detectors' hooks need on a node.

@@ -32,7 +32,8 @@ type reconfiguration struct {
 func (r *reconfiguration) nextFile(ctx context.Context, in api.ClusterFile, file *clusterfile.File) (next content.File, err error) {
 	have := r.store.File()
 	if in.Base != 0 && in.Base != have.Version {
-		return next, ipc.Errorf(api.CodeOld, "the cluster file has changed meanwhile: it is version %d, not %d", have.Version, in.Base)
+		return next, ipc.Errorf(api.CodeOld, "the cluster file was changed concurrently: it is version %d, not %d",
+			have.Version, in.Base)
 	}
 	now, err := clusterfile.Parse("cluster.toml", []byte(have.Text))
 	if err != nil {
@@ -46,7 +47,8 @@ func (r *reconfiguration) nextFile(ctx context.Context, in api.ClusterFile, file
 	}
 	if relinks(now, file) {
 		if names := r.abilities.older(ctx, true); len(names) > 0 {
-			return next, ipc.Errorf(api.CodeConfig, "links change while nodes run only when every node has this version of Holdfast; upgrade %s first", strings.Join(names, ", "))
+			return next, ipc.Errorf(api.CodeConfig, "cannot change links online until every node runs this version "+
+				"of Holdfast; upgrade %s first", strings.Join(names, ", "))
 		}
 	}
 	return content.File{Version: have.Version + 1, Text: in.Text}, nil
@@ -69,7 +71,9 @@ func (r *reconfiguration) apply(ctx context.Context, cmd *cib.Command, t togethe
 	if cmd != nil && len(t.changes) > 0 || t.trial != nil {
 		switch names := r.abilities.older(ctx, false); {
 		case len(names) > 0 && t.trial != nil:
-			return nil, ipc.Errorf(api.CodeError, "a change can wait for its confirmation only when every node has this version of Holdfast, as far as the cluster knows: upgrade or start %s first, or remove what does not come back (hcs node remove)", strings.Join(names, ", "))
+			return nil, ipc.Errorf(api.CodeError, "--confirm-within needs every node to run this version of "+
+				"Holdfast: upgrade or start %s first, or remove nodes that will not return (hcs node remove)",
+				strings.Join(names, ", "))
 		case len(names) > 0:
 			if err := r.store.ProposeFor(ctx, "file-"+request, t.changes[0]); err != nil {
 				return nil, err

@@ -75,7 +75,7 @@ func TestApply_IsTakenBackWhenNobodyConfirms(t *testing.T) {
 		}
 		return true
 	})
-	if _, err := n.apply(nil, "\n# more\n", 0); err == nil || !strings.Contains(err.Error(), "waits to be confirmed") {
+	if _, err := n.apply(nil, "\n# more\n", 0); err == nil || !strings.Contains(err.Error(), "awaits confirmation") {
 		t.Errorf("another change meanwhile: %v", err)
 	}
 	if err := n.client.Call(t.Context(), "PUT", api.PathApply, nil, nil); err != nil {
@@ -99,7 +99,7 @@ func TestApply_IsTakenBackWhenNobodyConfirms(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range c.nodes {
-		c.until("it is taken back", func() bool {
+		c.until("rolling it back", func() bool {
 			cib, file := n.has("trial", "# trial")
 			return n.status().Unconfirmed == nil && !cib && !file
 		})

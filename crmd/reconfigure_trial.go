@@ -33,9 +33,9 @@ func (r *reconfiguration) run(ctx context.Context) {
 		s, wait := r.snaps.load(), time.Hour
 		if t := r.store.Content().Trial; t != nil && s.leads && !s.acting {
 			if wait = time.Until(time.UnixMilli(t.Until)); wait <= 0 {
-				r.log.Warn("nobody has confirmed the last change in time; it is taken back", "by", t.By)
+				r.log.Warn("the last change was not confirmed in time; rolling it back", "by", t.By)
 				if err := r.takeBack(ctx, t, clusterRequest(r.node, "roll back an unconfirmed change")); err != nil {
-					r.log.Error("a change that nobody has confirmed is not taken back yet", "err", err)
+					r.log.Error("cannot roll back an unconfirmed change yet", "err", err)
 				}
 				wait = revertRetry
 			}

@@ -103,7 +103,7 @@ func (r *reports) take(ctx context.Context, in api.Updates) error {
 		return true
 	})
 	if err == nil && !ok {
-		err = ipc.Errorf(api.CodeError, "%s is not the DC, or has not enlisted %s", r.node, in.Node)
+		err = ipc.Errorf(api.CodeError, "%s is not the DC, or %s has not joined it", r.node, in.Node)
 	}
 	return err
 }

@@ -122,7 +122,7 @@ func (c cibRoutes) write(ctx context.Context, cmd cib.Command, request string) (
 	case string:
 		return &api.CIBReply{Version: v}, nil
 	}
-	return nil, fmt.Errorf("write to the CIB: the controller answered %v", v)
+	return nil, fmt.Errorf("cannot write to the CIB: the controller answered %v", v)
 }
 
 // visible is how long a command waits for its change to reach this node's copy, so that what it reads next
@@ -153,14 +153,14 @@ func command(req api.CIBRequest) (cib.Command, error) {
 	if req.Input != "" {
 		e, err := cibxml.Parse(req.Input)
 		if err != nil {
-			return cmd, ipc.Errorf(api.CodeConfig, "the XML of the request cannot be read: %v", err)
+			return cmd, ipc.Errorf(api.CodeConfig, "invalid XML in the request: %v", err)
 		}
 		cmd.Input = e
 	}
 	if req.Base != "" {
 		v, err := cib.ParseVersion(req.Base)
 		if err != nil {
-			return cmd, ipc.Errorf(api.CodeUsage, "base version: %v", err)
+			return cmd, ipc.Errorf(api.CodeUsage, "invalid base version: %v", err)
 		}
 		cmd.Base = &v
 	}
@@ -181,7 +181,8 @@ func (c cibRoutes) watch(w http.ResponseWriter, r *http.Request) {
 		return view
 	}
 	if doc := c.dc.snaps.doc(); doc != nil && view(doc) == nil {
-		ipc.Fail(w, ipc.Errorf(api.CodePermission, "Permission denied: user %s may see nothing of the CIB", who.User))
+		ipc.Fail(w, ipc.Errorf(api.CodePermission, "Permission denied: user %s may not read any part of the CIB",
+			who.User))
 		return
 	}
 	stream := ipc.NewStream(w)

@@ -69,7 +69,7 @@ func (f fileRoutes) apply(r *http.Request) (any, error) {
 	}
 	within := time.Duration(in.ConfirmWithin) * time.Millisecond
 	if within < 0 || within > maxConfirm {
-		return nil, ipc.Errorf(api.CodeUsage, "a change can wait for its confirmation for up to %s, not %s", maxConfirm, within)
+		return nil, ipc.Errorf(api.CodeUsage, "the confirmation timeout can be at most %s, not %s", maxConfirm, within)
 	}
 	req := api.CIBRequest{}
 	var cmd *cib.Command
@@ -92,7 +92,7 @@ func (f fileRoutes) apply(r *http.Request) (any, error) {
 	var before *cibxml.Element
 	if in.Before != "" {
 		if before, err = cibxml.Parse(in.Before); err != nil || !before.IsTag("configuration") {
-			return nil, ipc.Errorf(api.CodeConfig, "the configuration that is to be brought back is not one: %v", err)
+			return nil, ipc.Errorf(api.CodeConfig, "invalid rollback configuration: %v", err)
 		}
 	}
 	var out api.ApplyReply

@@ -92,7 +92,8 @@ func (i incidentRoutes) one(r *http.Request) (any, error) {
 		err = fs.ErrNotExist
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = ipc.Errorf(api.CodeNoSuchObject, "there is no incident %q here; hcs incidents lists them", r.URL.Query().Get("id"))
+		err = ipc.Errorf(api.CodeNoSuchObject, "there is no incident %q on this node; hcs incidents lists them",
+			r.URL.Query().Get("id"))
 	}
 	return nil, err
 }
@@ -107,7 +108,8 @@ func (i incidentRoutes) planInput(r *http.Request) (any, error) {
 	}
 	in, err := i.archive.Get(r.URL.Query().Get("id"))
 	if err != nil || len(in.Decision) == 0 {
-		return nil, ipc.Errorf(api.CodeNoSuchObject, "there is no incident %q here for which a plan was made", r.URL.Query().Get("id"))
+		return nil, ipc.Errorf(api.CodeNoSuchObject, "there is no incident %q with a scheduler plan on this node",
+			r.URL.Query().Get("id"))
 	}
 	transition := in.Decision[len(in.Decision)-1].Transition
 	if t := r.URL.Query().Get("transition"); t != "" {
@@ -118,7 +120,8 @@ func (i incidentRoutes) planInput(r *http.Request) (any, error) {
 	name := archive.InputName(in.ID, transition)
 	data, err := i.archive.Input(name)
 	if err != nil {
-		return nil, ipc.Errorf(api.CodeNoSuchObject, "the scheduler's input of incident %s, transition %d, is not kept here", in.ID, transition)
+		return nil, ipc.Errorf(api.CodeNoSuchObject,
+			"the scheduler input of incident %s, transition %d, is not stored on this node", in.ID, transition)
 	}
 	return api.PlanInput{Name: name, Data: data}, nil
 }

@@ -20,9 +20,10 @@ import (
 func joinHandler(dirs paths.Dirs, r *raft) http.Handler {
 	authority := func() (*pki.Authority, error) { return pki.LoadAuthority(dirs.PKI()) }
 	if _, err := authority(); err != nil {
-		r.log.Warn("this node cannot admit others: it has no key of the cluster's CA", "err", err)
+		r.log.Warn("this node cannot admit new nodes: it lacks the key of the cluster's CA", "err", err)
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			ipc.Fail(w, ipc.Errorf(api.CodeError, "%s has no key of the cluster's CA: join through another node", r.node))
+			ipc.Fail(w, ipc.Errorf(api.CodeError, "%s lacks the key of the cluster's CA: join through another node",
+				r.node))
 		})
 	}
 	return admission.NewServer(admission.Config{
@@ -41,7 +42,7 @@ func joinHandler(dirs paths.Dirs, r *raft) http.Handler {
 func gossipKey(file string) (string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return "", fmt.Errorf("give the cluster key to a new node: %w", err)
+		return "", fmt.Errorf("cannot send the cluster key to a new node: %w", err)
 	}
 	key, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
 	return strings.TrimSpace(key), nil
@@ -61,11 +62,11 @@ func (t tokenRoutes) make(r *http.Request) (any, error) {
 	}
 	ttl := time.Duration(req.TTL) * time.Millisecond
 	if ttl <= 0 || ttl > maxTokenTTL {
-		return nil, ipc.Errorf(api.CodeUsage, "a token is valid for up to %s, not %s", maxTokenTTL, ttl)
+		return nil, ipc.Errorf(api.CodeUsage, "a token can be valid for at most %s, not %s", maxTokenTTL, ttl)
 	}
 	token, change := admission.NewToken(time.Now(), ttl)
 	if err := t.raft.proposeAnywhere(r.Context(), change); err != nil {
-		return nil, fmt.Errorf("make a join token: %w", err)
+		return nil, fmt.Errorf("cannot create a join token: %w", err)
 	}
 	token.CAHash = pki.Hash(t.identity.Identity().CA)
 	return token, nil

@@ -94,10 +94,10 @@ func (n nodeRoutes) fail(r *http.Request) (any, error) {
 func (n nodeRoutes) remove(r *http.Request) (any, error) {
 	name := r.URL.Query().Get("name")
 	if v := n.operations.view(); v != nil && hasMember(v, name) {
-		return nil, ipc.Errorf(api.CodeUnsafe, "%s is a member of the cluster: stop it before it is removed", name)
+		return nil, ipc.Errorf(api.CodeUnsafe, "%s is a member of the cluster: stop it before you remove it", name)
 	}
 	if strings.Contains(name, "'") {
-		return nil, ipc.Errorf(api.CodeUsage, "%q is not the name of a node", name) // it would end the text in the XPath
+		return nil, ipc.Errorf(api.CodeUsage, "invalid node name %q", name) // it would end the text in the XPath
 	}
 	// One command: a node that is configured, and of which nothing is known, would be fenced.
 	cmd := cib.Command{Op: cib.OpDelete, All: true, Client: "crmd", User: "hacluster", Origin: n.dc.origin(r), Now: time.Now().Unix(),

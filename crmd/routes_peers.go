@@ -50,7 +50,7 @@ func (d *Daemon) peerHandler() http.Handler {
 			return
 		}
 		if peer := mesh.Peer(r.Context()); peer != in.DC {
-			ipc.Fail(w, ipc.Errorf(api.CodePermission, "%s cannot give orders for %s", peer, in.DC))
+			ipc.Fail(w, ipc.Errorf(api.CodePermission, "%s cannot send actions on behalf of %s", peer, in.DC))
 			return
 		}
 		err, stopping := loop.Ask(r.Context(), d.calls, func() error { return d.operations.obey(in) })
@@ -63,7 +63,7 @@ func (d *Daemon) peerHandler() http.Handler {
 			return
 		}
 		if peer := mesh.Peer(r.Context()); peer != in.Node {
-			ipc.Fail(w, ipc.Errorf(api.CodePermission, "%s cannot report for %s", peer, in.Node))
+			ipc.Fail(w, ipc.Errorf(api.CodePermission, "%s cannot report on behalf of %s", peer, in.Node))
 			return
 		}
 		finish(w, nil, d.reports.take(r.Context(), in))

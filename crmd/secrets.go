@@ -33,7 +33,7 @@ func (s secretRoutes) change(r *http.Request) (any, error) {
 	}
 	v := s.view()
 	if v == nil || len(v.Nodes) == 0 {
-		return nil, ipc.Errorf(api.CodeNotConnected, "this node does not know the others yet; try again")
+		return nil, ipc.Errorf(api.CodeNotConnected, "this node does not know the cluster membership yet; try again")
 	}
 	return onEach(v, func(node string) api.SecretsReply { return s.on(r.Context(), v, node, in.Secrets) }), nil
 }
@@ -70,7 +70,7 @@ func (s secretRoutes) on(ctx context.Context, v *api.View, node string, secrets 
 	case err != nil:
 		return api.SecretsReply{Node: node, Error: err.Error()}
 	case len(list) != 1:
-		return api.SecretsReply{Node: node, Error: "it did not say what became of them"}
+		return api.SecretsReply{Node: node, Error: "it did not report a result for the secrets"}
 	}
 	return list[0]
 }

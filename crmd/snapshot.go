@@ -97,7 +97,7 @@ func (s *snapshots) whileMember(ctx context.Context, node string) (context.Conte
 		}
 		select {
 		case <-time.After(lastWord):
-			cancel(fmt.Errorf("%s is not a member any more", node))
+			cancel(fmt.Errorf("%s is no longer a member", node))
 		case <-ctx.Done():
 		}
 	}()

@@ -205,7 +205,8 @@ func (d *Daemon) wireConfiguration(file *config) {
 	d.reconfiguration = reconfiguration{node: d.node, store: d.store, control: &d.control, snaps: &d.snaps, abilities: &d.abilities, log: d.log}
 	d.abilities = abilities{path: d.cfg.Dirs.State("crmd") + "/abilities.json", node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks, log: d.log}
 	if err := d.abilities.load(); err != nil {
-		d.log.Warn("the versions of the other nodes cannot be read; they are asked again", "file", d.abilities.path, "err", err)
+		d.log.Warn("cannot read the saved versions of the other nodes; querying them again",
+			"file", d.abilities.path, "err", err)
 	}
 }
 

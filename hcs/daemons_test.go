@@ -81,7 +81,7 @@ func (f *fake) crmd() *http.ServeMux {
 		list := []api.Renewal{{Node: "n1", Ends: fixedNow.UnixMilli() + 5*year, CAEnds: fixedNow.UnixMilli() + 20*year}}
 		if in.All {
 			list = append(list, api.Renewal{Node: "n2", Ends: fixedNow.UnixMilli() + 5*year, CAEnds: fixedNow.UnixMilli() + 20*year},
-				api.Renewal{Node: "n3", Error: "it is not there; it renews its certificate itself when it starts"})
+				api.Renewal{Node: "n3", Error: "it is offline; it renews its certificate when it starts"})
 		}
 		return list
 	}))
@@ -113,7 +113,7 @@ func (f *fake) applyBoth(r *http.Request) (any, error) {
 
 func (f *fake) endTrial(r *http.Request) error {
 	if f.crm.Unconfirmed == nil {
-		return ipc.Errorf(api.CodeNoSuchObject, "no change waits to be confirmed")
+		return ipc.Errorf(api.CodeNoSuchObject, "no change awaits confirmation")
 	}
 	f.crm.Unconfirmed = nil
 	f.call(r, nil)

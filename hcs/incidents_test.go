@@ -20,7 +20,7 @@ func (f *fake) tellIncidents(mux *http.ServeMux) {
 				return in, nil
 			}
 		}
-		return api.Incident{}, ipc.Errorf(api.CodeNoSuchObject, "there is no incident %q here; hcs incidents lists them", id)
+		return api.Incident{}, ipc.Errorf(api.CodeNoSuchObject, "there is no incident %q on this node; hcs incidents lists them", id)
 	}
 	f.handle(mux, "GET "+api.PathIncidents, func(r *http.Request) (any, error) {
 		q := r.URL.Query()

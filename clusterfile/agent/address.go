@@ -22,13 +22,13 @@ var (
 func wrongAddress(name, text string) string {
 	named := addressName().MatchString(name)
 	if _, err := netip.ParseAddr(text); named && err != nil && brokenQuad().MatchString(text) && strings.Contains(text, ".") {
-		return fmt.Sprintf("is %q, which is no IPv4 address", text)
+		return fmt.Sprintf("is %q, which is not an IPv4 address", text)
 	}
 	if almostMAC().MatchString(text) && strings.ContainsAny(text, "oOlI") {
-		return fmt.Sprintf("is %q, which has a letter where a hardware address has a digit", text)
+		return fmt.Sprintf("is %q, which is not a valid MAC address: it has a letter in place of a digit", text)
 	}
 	if maskName().MatchString(name) && !isMask(strings.TrimSpace(text)) {
-		return fmt.Sprintf("is %q, which is no netmask; write 24 or 255.255.255.0", text)
+		return fmt.Sprintf("is %q, which is not a netmask; use a form such as 24 or 255.255.255.0", text)
 	}
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,;", r) }) {
 		if _, rest, ok := strings.Cut(word, "://"); ok {
@@ -39,11 +39,11 @@ func wrongAddress(name, text string) string {
 		ip, err := netip.ParseAddr(address)
 		switch {
 		case err != nil && almostQuad().MatchString(address) && (named || mixed(address)):
-			return fmt.Sprintf("is %q, but %s is no IPv4 address", text, address)
+			return fmt.Sprintf("is %q, but %s is not an IPv4 address", text, address)
 		case err == nil && almostNumber().MatchString(port) && mixed(port):
-			return fmt.Sprintf("is %q, but %s is no port", text, port)
+			return fmt.Sprintf("is %q, but %s is not a port number", text, port)
 		case named && err == nil && ip.Is4() && wrongPrefix().MatchString(length):
-			return fmt.Sprintf("is %q, but the length of an IPv4 address's prefix is a number up to 32", text)
+			return fmt.Sprintf("is %q, but an IPv4 prefix length must be a number up to 32", text)
 		}
 	}
 	return ""

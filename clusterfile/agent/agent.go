@@ -31,7 +31,7 @@ func ParseRef(text string) (Ref, error) {
 		return Ref{}, fmt.Errorf("%q is not the full name of an agent, such as ocf:heartbeat:IPaddr2, systemd:nginx or lsb:postfix", text)
 	}
 	if !slices.Contains(Classes, class) {
-		msg := fmt.Sprintf("%q: there is no class %q of agents, only %s", text, class, strings.Join(Classes, ", "))
+		msg := fmt.Sprintf("%q: unknown agent class %q; use one of %s", text, class, strings.Join(Classes, ", "))
 		if near := option.Nearest(class, Classes); near != "" {
 			msg += fmt.Sprintf("; did you mean %q?", near+":"+rest)
 		}

@@ -68,7 +68,7 @@ func checkParam(ref Ref, a *metadata.Agent, name, text string) string {
 	// The types in metadata are not reliable. If an agent's own default does not fit the type, the type is ignored. So it is for a word
 	// that the description explains, such as force_unmount=safe of Filesystem.
 	if !fits(p.Type, text) && (p.Default == "" || fits(p.Type, p.Default)) && !(justLetters().MatchString(text) && hasWord(p.Long, text)) {
-		return fmt.Sprintf("is %q, agent %s wants %s here", text, ref, p.Type)
+		return fmt.Sprintf("is %q, but agent %s expects %s", text, ref, p.Type)
 	}
 	return slip(p, text)
 }

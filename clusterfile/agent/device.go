@@ -12,7 +12,8 @@ import (
 func checkDevice(a *metadata.Agent, params map[string]string) []Finding {
 	var found []Finding
 	if part := noDelay(params["pcmk_delay_base"]); part != "" {
-		found = append(found, Finding{"pcmk_delay_base", fmt.Sprintf("is %q, but %s is no time span such as 5s", params["pcmk_delay_base"], part)})
+		found = append(found, Finding{"pcmk_delay_base", fmt.Sprintf("is %q, but %s is not a duration such as 5s",
+			params["pcmk_delay_base"], part)})
 	}
 	actions := make([]string, len(a.Actions))
 	for i, x := range a.Actions {

@@ -29,14 +29,14 @@ func slip(p *metadata.Param, text string) string {
 	}
 	if _, err := strconv.Atoi(p.Default); (err == nil || numberName().MatchString(p.Name)) && almostNumber().MatchString(text) {
 		if _, err := strconv.Atoi(text); err != nil {
-			return fmt.Sprintf("is %q, which has a letter where a number has a digit", text)
+			return fmt.Sprintf("is %q, which is not a number: it has a letter in place of a digit", text)
 		}
 	}
 	if _, err := strconv.Atoi(p.Default); err == nil && portName().MatchString(p.Name) && almostPort().MatchString(text) {
-		return fmt.Sprintf("is %q, which is no port", text)
+		return fmt.Sprintf("is %q, which is not a port number", text)
 	}
 	if deviceName().MatchString(p.Name) && almostDevice().MatchString(text) {
-		return fmt.Sprintf("is %q, which has a letter where an interface has a digit", text)
+		return fmt.Sprintf("is %q, which looks like an interface name with a letter in place of a digit", text)
 	}
 	for _, word := range truths[:4] {
 		if p.Default != word || len(text) < 3 || contains(truths, strings.ToLower(text)) {

@@ -43,7 +43,7 @@ const reasonPrefix = "ocf-exit-reason:"
 // values on this machine, or "".
 func Judge(a Answer, params map[string]string) (refused []Finding, unsure string) {
 	if !a.Ran {
-		return nil, "it gave no answer"
+		return nil, "it did not respond"
 	}
 	if a.Code == 0 {
 		return nil, ""
@@ -73,12 +73,12 @@ func Judge(a Answer, params map[string]string) (refused []Finding, unsure string
 		}
 		return refused, unsure
 	}
-	why := "it ended with exit code " + strconv.Itoa(a.Code) + " and gave no reason"
+	why := "it exited with status " + strconv.Itoa(a.Code) + " and gave no reason"
 	if said := complaints(a.Said); len(said) > 0 {
 		why = said[0]
 	}
 	if a.Code == wrongEverywhere && len(params) > 0 { // SysInfo refuses its own defaults, and runs with them
-		return []Finding{{strings.Join(sorted(params), ", "), "the agent refuses this: " + why}}, ""
+		return []Finding{{strings.Join(sorted(params), ", "), "rejected by the agent: " + why}}, ""
 	}
 	return nil, why
 }
@@ -157,7 +157,8 @@ func NodeAddress(ref Ref, params, nodes map[string]string) []Finding {
 	}
 	address, _, _ := strings.Cut(params["ip"], "/")
 	if node := nodes[address]; node != "" {
-		return []Finding{{"ip", "is " + address + ", the own address of node " + node + ", which the cluster would take from it"}}
+		return []Finding{{"ip",
+			"is " + address + ", the static address of node " + node + "; the cluster would remove it from that node"}}
 	}
 	return nil
 }

@@ -46,7 +46,8 @@ func Convert(src Source) (*Result, error) {
 	}
 	c := &converter{src: src, lines: lines, used: map[*cibxml.Element]bool{}, told: map[*cibxml.Element]bool{}, ids: build.NewIDs(nil), conf: cib.Empty("").Child("configuration")}
 	if root.Name != "cluster" {
-		return nil, clusterfile.Problems{{File: src.Name, Line: lines[root], Message: "is not a cluster.conf: its element is <" + root.Name + ">"}}
+		return nil, clusterfile.Problems{{File: src.Name, Line: lines[root], Message: "is not a cluster.conf: its " +
+			"root element is <" + root.Name + ">"}}
 	}
 	membership := c.membership(root)
 	c.fencing(root)
@@ -74,8 +75,12 @@ var known = []string{"cman", "totem", "clusternodes", "clusternode", "fencedevic
 
 // daemons are elements for daemons that there are none of here.
 var daemons = map[string]string{
-	"logging": "the log goes to the journal", "dlm": "there is no lock manager", "gfs_controld": "there is no lock manager",
-	"group": "every node has the same daemons", "clvmd": "there is no lock manager", "rrp": "links are checked by their heartbeats",
+	"logging": "logs go to the journal", "dlm": "Holdfast has no lock manager (DLM)",
+	"gfs_controld": "Holdfast has no " +
+		"lock manager (DLM)",
+	"group": "all nodes run the same daemons", "clvmd": "Holdfast has no lock manager (DLM)",
+	"rrp": "links are monitored " +
+		"with heartbeats",
 }
 
 type converter struct {
@@ -122,7 +127,7 @@ func label(e *cibxml.Element) string {
 func (c *converter) membership(root *cibxml.Element) string {
 	name := root.Get("name")
 	if !clusterfile.PlainName(name) {
-		c.problem(root, "%q cannot be the name of a cluster here: letters, digits, dots, dashes and underscores can", name)
+		c.problem(root, "invalid cluster name %q: use only letters, digits, dots, dashes and underscores", name)
 	}
 	var list []*cibxml.Element
 	var old []uint64
@@ -139,17 +144,17 @@ func (c *converter) membership(root *cibxml.Element) string {
 	for i, id := range export.NodeIDs(old) {
 		n := list[i]
 		if !clusterfile.PlainName(n.Get("name")) {
-			c.problem(n, "%q cannot be the name of a node here: letters, digits, dots, dashes and underscores can", n.Get("name"))
+			c.problem(n, "invalid node name %q: use only letters, digits, dots, dashes and underscores", n.Get("name"))
 		}
 		if old[i] != uint64(id) {
 			c.options = append(c.options, corosyncconf.Option{Line: c.lines[n], Key: "clusternode.nodeid", Value: n.Get("nodeid"), Fate: corosyncconf.Added, Why: fmt.Sprintf("id = %d", id)})
 		}
 		for j, o := range list[:i] {
 			if old[i] != 0 && old[i] == old[j] {
-				c.problem(n, "%d is the nodeid of the clusternode in line %d too", old[i], c.lines[o])
+				c.problem(n, "%d is already the nodeid of the clusternode in line %d", old[i], c.lines[o])
 			}
 			if n.Get("name") == o.Get("name") {
-				c.problem(n, "%q is the name of the clusternode in line %d too", n.Get("name"), c.lines[o])
+				c.problem(n, "%q is already the name of the clusternode in line %d", n.Get("name"), c.lines[o])
 			}
 		}
 		c.nodes = append(c.nodes, n.Get("name"))
@@ -185,7 +190,8 @@ func (c *converter) links(nodes []*cibxml.Element) [][]string {
 		for i, a := range found {
 			if a == "" {
 				a = export.Blank(i+1, link, v4)
-				c.report(nodes[i], corosyncconf.Missing, fmt.Sprintf("%q has no address that this machine can find; fill in that of link %d at [[node]] links", hosts[i], link))
+				c.report(nodes[i], corosyncconf.Missing, fmt.Sprintf("cannot resolve %q on this machine; fill in "+
+					"the address of link %d at [[node]] links", hosts[i], link))
 			}
 			links[i] = append(links[i], export.Quote(a))
 		}
@@ -229,11 +235,11 @@ func (c *converter) totem(t *cibxml.Element, links int) string {
 				mode = "link_mode = " + export.Quote(a.Value) + "\n"
 				c.attribute(t, a.Name, corosyncconf.Mapped, "link_mode")
 			case a.Name == "rrp_mode":
-				c.attribute(t, a.Name, corosyncconf.NoMeaning, "one link has no mode")
+				c.attribute(t, a.Name, corosyncconf.NoMeaning, "a link mode needs more than one link")
 			case ignored:
 				c.attribute(t, a.Name, corosyncconf.NoMeaning, why)
 			default:
-				c.attribute(t, a.Name, corosyncconf.NoMeaning, "it follows from the token")
+				c.attribute(t, a.Name, corosyncconf.NoMeaning, "it is derived from the token timeout")
 			}
 		}
 	}
@@ -247,7 +253,8 @@ func (c *converter) totem(t *cibxml.Element, links int) string {
 func (c *converter) quorum(root *cibxml.Element, nodes int) string {
 	cman, disk := root.Child("cman"), root.Child("quorumd")
 	if disk != nil {
-		c.report(disk, corosyncconf.Left, "there are no quorum disks. A quorum device decides instead (hcs quorum device add), and sbd fences over a disk")
+		c.report(disk, corosyncconf.Left, "quorum disks are not supported. Use a quorum device (hcs quorum device "+
+			"add), and sbd for disk-based fencing")
 	}
 	if cman != nil {
 		for _, a := range cman.Attrs {
@@ -255,7 +262,7 @@ func (c *converter) quorum(root *cibxml.Element, nodes int) string {
 				c.attribute(cman, a.Name, corosyncconf.Mapped, "[quorum] two_node")
 				continue
 			}
-			c.attribute(cman, a.Name, corosyncconf.NoMeaning, "votes are those of the nodes, and links are their addresses")
+			c.attribute(cman, a.Name, corosyncconf.NoMeaning, "votes and link addresses are set in each [[node]]")
 		}
 	}
 	switch {

@@ -152,7 +152,7 @@ func TestConvert_GivesTheReasonOfEachOptionOfTotem(t *testing.T) {
 			got[o.Key] = string(o.Fate) + ", " + o.Why
 		}
 	}
-	want := map[string]string{"totem.token": "used, ", "totem.rrp_mode": "mapped, link_mode", "totem.consensus": "no meaning, it follows from the token",
+	want := map[string]string{"totem.token": "used, ", "totem.rrp_mode": "mapped, link_mode", "totem.consensus": "no meaning, it is derived from the token timeout",
 		"totem.secauth": "no meaning, every packet is encrypted with AES-256-GCM"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
@@ -161,8 +161,8 @@ func TestConvert_GivesTheReasonOfEachOptionOfTotem(t *testing.T) {
 
 func TestConvert_NamesLineAndCause(t *testing.T) {
 	for name, c := range map[string]struct{ old, new, want string }{
-		"id":     {`nodeid="2"`, `nodeid="1"`, `cluster.conf:18: clusternode: 1 is the nodeid of the clusternode in line 6 too`},
-		"name":   {`name="shop"`, `name="my shop"`, `cluster.conf:2: cluster: "my shop" cannot be the name of a cluster here`},
+		"id":     {`nodeid="2"`, `nodeid="1"`, `cluster.conf:18: clusternode: 1 is already the nodeid of the clusternode in line 6`},
+		"name":   {`name="shop"`, `name="my shop"`, `cluster.conf:2: cluster: invalid cluster name "my shop"`},
 		"nodes":  {`clusternodes>`, `nodes>`, `cluster.conf:2: cluster: has no clusternode in clusternodes`},
 		"syntax": {`</rm>`, ``, `cluster.conf: line `},
 		"token":  {`token="20000"`, `token="soon"`, `cluster.conf:4: totem: token is "soon"`},

@@ -29,7 +29,8 @@ func (c *converter) fencing(root *cibxml.Element) {
 		}
 		if len(levels) == 0 {
 			if !c.pacemaker {
-				c.report(n, corosyncconf.Left, "this node has no fence device that can be taken over; make one: hcs stonith create")
+				c.report(n, corosyncconf.Left,
+					"this node has no fence device that can be imported; create one: hcs stonith create")
 			}
 			continue
 		}
@@ -48,7 +49,7 @@ func (c *converter) fencing(root *cibxml.Element) {
 func (c *converter) method(n, m *cibxml.Element, devices map[string]*cibxml.Element) []string {
 	for d := range m.Tags("device") {
 		if devices[d.Get("name")] == nil { // cman went on with the next method then
-			c.report(d, corosyncconf.Left, "there is no fencedevice of this name, so the whole method never worked")
+			c.report(d, corosyncconf.Left, "no fencedevice has this name, so this fence method never worked")
 			return nil
 		}
 	}
@@ -58,12 +59,14 @@ func (c *converter) method(n, m *cibxml.Element, devices map[string]*cibxml.Elem
 		device := devices[d.Get("name")]
 		c.used[device] = true
 		if device.Get("agent") == "fence_manual" {
-			c.report(d, corosyncconf.Left, "nobody is asked to fence by hand; hcs stonith confirm tells the cluster of a node that is off")
+			c.report(d, corosyncconf.Left,
+				"there is no manual fence agent; use hcs stonith confirm to report that a node is off")
 			continue
 		}
 		if device.Get("agent") == "fence_pcmk" {
 			c.pacemaker = true
-			c.report(d, corosyncconf.NoMeaning, "it asks Pacemaker, whose fence devices are in the CIB; import that too")
+			c.report(d, corosyncconf.NoMeaning,
+				"it redirects to Pacemaker, whose fence devices are in the CIB; import the CIB too")
 			continue
 		}
 		params := map[string]string{"pcmk_host_list": n.Get("name")}
@@ -138,7 +141,8 @@ func (c *converter) domain(rm, service *cibxml.Element, id string) (stickiness s
 		}
 	}
 	if d == nil { // rgmanager started the service on any node then
-		c.attribute(service, "domain", corosyncconf.Left, "there is no failoverdomain of this name, so it runs on any node")
+		c.attribute(service, "domain", corosyncconf.Left,
+			"no failoverdomain has this name, so the service may run on any node")
 		return "1"
 	}
 	c.used[d] = true

@@ -12,21 +12,21 @@ var settings = map[string]struct {
 	fate corosyncconf.Fate
 	why  string
 }{
-	"force_unmount": {corosyncconf.NoMeaning, "the agent ends what uses the file system"},
-	"self_fence":    {corosyncconf.NoMeaning, "a node that cannot stop something is fenced"},
+	"force_unmount": {corosyncconf.NoMeaning, "the agent kills the processes that use the file system"},
+	"self_fence":    {corosyncconf.NoMeaning, "a node is fenced if a stop fails on it"},
 	"sleeptime":     {corosyncconf.NoMeaning, "the agent does not wait"},
-	"family":        {corosyncconf.NoMeaning, "the address says it"},
-	"fsid":          {corosyncconf.NoMeaning, "only an export has one"},
-	"shutdown_wait": {corosyncconf.NoMeaning, "op.stop says how long an agent may take"},
-	"lockfile":      {corosyncconf.NoMeaning, "the agent needs none"},
+	"family":        {corosyncconf.NoMeaning, "it is derived from the address"},
+	"fsid":          {corosyncconf.NoMeaning, "it applies only to an export"},
+	"shutdown_wait": {corosyncconf.NoMeaning, "set the timeout in op.stop instead"},
+	"lockfile":      {corosyncconf.NoMeaning, "the agent does not need it"},
 	"listeners":     {corosyncconf.Left, "the agent starts no listener; ocf:heartbeat:oralsnr does"},
-	"monitor_link":  {corosyncconf.Left, "the agent does not look at the link; ocf:heartbeat:ethmonitor does"},
-	"nfslock":       {corosyncconf.Left, "locks of NFS clients stay behind; ocf:heartbeat:nfsserver moves them"},
+	"monitor_link":  {corosyncconf.Left, "the agent does not monitor the link; use ocf:heartbeat:ethmonitor"},
+	"nfslock":       {corosyncconf.Left, "NFS client locks do not fail over; use ocf:heartbeat:nfsserver for that"},
 
-	"status_poll_interval": {corosyncconf.NoMeaning, "op.monitor says how often an agent looks"},
-	"status_child_max":     {corosyncconf.NoMeaning, "the load of a node decides that"},
-	"log_level":            {corosyncconf.NoMeaning, "the log goes to the journal"},
-	"log_facility":         {corosyncconf.NoMeaning, "the log goes to the journal"},
+	"status_poll_interval": {corosyncconf.NoMeaning, "set the interval in op.monitor instead"},
+	"status_child_max":     {corosyncconf.NoMeaning, "the throttle derives it from the node's load"},
+	"log_level":            {corosyncconf.NoMeaning, "logs go to the journal"},
+	"log_facility":         {corosyncconf.NoMeaning, "logs go to the journal"},
 }
 
 // ofService are the attributes of a service that service and services read.
@@ -44,7 +44,7 @@ func (c *converter) others(e *cibxml.Element, read ...string) {
 		}
 		s, known := settings[a.Name]
 		if !known {
-			s.fate, s.why = corosyncconf.Left, "there is no such setting here"
+			s.fate, s.why = corosyncconf.Left, "Holdfast has no such setting"
 		}
 		c.attribute(e, a.Name, s.fate, s.why)
 	}

@@ -42,9 +42,9 @@ func TestConvert_SaysWhatBecameOfEverySetting(t *testing.T) {
 	r, said := converted(t, text)
 	for _, want := range []string{
 		"3 multicast 239.1.2.3: no meaning", "4 fencedevice spare: no meaning, nothing uses it", "5 rm.log_level 7: no meaning", "6 failoverdomain old: no meaning, nothing uses it",
-		"8 ip.monitor_link 1: left out, the agent does not look at the link", "9 fs idle: no meaning, nothing uses it",
-		"11 service.domain gone: left out, there is no failoverdomain of this name, so it runs on any node", "11 service.nfslock 1: left out",
-		"13 fs.self_fence 1: no meaning", "13 fs.quick_status 1: left out, there is no such setting here", "13 action status: left out, op.monitor",
+		"8 ip.monitor_link 1: left out, the agent does not monitor the link", "9 fs idle: no meaning, nothing uses it",
+		"11 service.domain gone: left out, no failoverdomain has this name, so the service may run on any node", "11 service.nfslock 1: left out",
+		"13 fs.self_fence 1: no meaning", "13 fs.quick_status 1: left out, Holdfast has no such setting", "13 action status: left out, set intervals",
 		"13 fs data: missing, the agent needs fstype", "14 clusterfs shared: left out, GFS needs a lock manager",
 	} {
 		if !strings.Contains(said, want) {
@@ -112,7 +112,7 @@ func TestConvert_FindsTheAgentsOfApplications(t *testing.T) {
 	}
 	for _, want := range []string{
 		"8 orainstance.listeners LISTENER: left out, the agent starts no listener", "9 oralistener LISTENER: missing, the agent needs sid",
-		"10 named.shutdown_wait 5: no meaning", "12 drbd data: left out, make a promotable clone",
+		"10 named.shutdown_wait 5: no meaning", "12 drbd data: left out, create a promotable clone",
 	} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in:\n%s", want, said)

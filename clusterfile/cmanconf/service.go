@@ -34,7 +34,7 @@ func (c *converter) services(rm *cibxml.Element) {
 		}
 		first, then := groups[depend], groups[s.Name+":"+s.Get("name")]
 		if first == "" || then == "" {
-			c.problem(s, "depends on %q, which is no service", depend)
+			c.problem(s, "depends on %q, which is not a service", depend)
 			continue
 		}
 		kind := "Mandatory"
@@ -46,7 +46,7 @@ func (c *converter) services(rm *cibxml.Element) {
 	}
 	for e := range rm.Tags() {
 		if !slices.Contains([]string{"service", "vm", "resources", "failoverdomains"}, e.Name) {
-			c.report(e, corosyncconf.Left, "there is no such part of a service here")
+			c.report(e, corosyncconf.Left, "Holdfast has no equivalent for this part of a service")
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (c *converter) service(rm, s *cibxml.Element, id string) {
 		members = append(members, c.resource(rm, e, nil)...)
 	}
 	if len(members) == 0 {
-		c.report(s, corosyncconf.Left, "nothing in it can be taken over")
+		c.report(s, corosyncconf.Left, "nothing in it can be imported")
 		return
 	}
 	meta := []build.Pair{}
@@ -86,7 +86,8 @@ func (c *converter) service(rm, s *cibxml.Element, id string) {
 		set("migration-threshold", "1")
 		c.attribute(s, "recovery", corosyncconf.Mapped, "migration-threshold = 1")
 	case "disable":
-		c.attribute(s, "recovery", corosyncconf.Left, `a failure restarts the service; on-fail = "block" at its operations leaves it alone`)
+		c.attribute(s, "recovery", corosyncconf.Left,
+			`a failure restarts the service; set on-fail = "block" on its operations to prevent that`)
 	}
 	if n, err := strconv.Atoi(s.Get("max_restarts")); err == nil && n > 0 && s.Get("recovery") != "relocate" {
 		set("migration-threshold", strconv.Itoa(n+1))
@@ -97,7 +98,8 @@ func (c *converter) service(rm, s *cibxml.Element, id string) {
 		c.attribute(s, "restart_expire_time", corosyncconf.Mapped, "failure-timeout")
 	}
 	if isTrue(s.Get("exclusive")) {
-		c.attribute(s, "exclusive", corosyncconf.Left, "no service has a node for itself; colocation constraints with a negative score keep others away")
+		c.attribute(s, "exclusive", corosyncconf.Left,
+			"exclusive services are not supported; use colocation constraints with a negative score")
 	}
 	if s.Name == "service" {
 		c.others(s, ofService...)
@@ -110,20 +112,22 @@ func (c *converter) service(rm, s *cibxml.Element, id string) {
 func (c *converter) resource(rm, e *cibxml.Element, in []*cibxml.Element) []*cibxml.Element {
 	whole := c.resolved(rm, e)
 	if whole == nil {
-		c.report(e, corosyncconf.Left, "there is none of this name among the resources; rgmanager ran the service without it, and without what stands in it")
+		c.report(e, corosyncconf.Left,
+			"no resource has this name; rgmanager ran the service without it and its children")
 		return nil
 	}
 	var list []*cibxml.Element
 	a, known := agents[e.Name]
 	switch {
 	case e.Name == "nfsexport":
-		c.report(e, corosyncconf.NoMeaning, "its clients do its work")
+		c.report(e, corosyncconf.NoMeaning, "the export is imported through its client entries")
 	case e.Name == "action":
-		c.report(e, corosyncconf.Left, "op.monitor, op.start and op.stop of the resource have intervals and timeouts")
+		c.report(e, corosyncconf.Left, "set intervals and timeouts in the resource's op.monitor, op.start and op.stop")
 	case e.Name == "clusterfs":
-		c.report(e, corosyncconf.Left, "GFS needs a lock manager, which there is none of")
+		c.report(e, corosyncconf.Left, "GFS needs a lock manager (DLM), which Holdfast lacks")
 	case e.Name == "drbd":
-		c.report(e, corosyncconf.Left, "make a promotable clone of ocf:linbit:drbd, and let the service run and start after its promoted instance")
+		c.report(e, corosyncconf.Left, "create a promotable clone of ocf:linbit:drbd, and colocate and order the "+
+			"service with its promoted instance")
 	case !known:
 		c.report(e, corosyncconf.Left, "there is no agent for it; hcs resource agents lists those that are installed")
 	default:
@@ -278,7 +282,7 @@ func network(e *cibxml.Element, _ []*cibxml.Element, p *build.Primitive) string 
 func script(e *cibxml.Element, _ []*cibxml.Element, p *build.Primitive) string {
 	dir, name := path.Split(path.Clean(e.Get("file")))
 	if dir != "/etc/init.d/" && dir != "/etc/rc.d/init.d/" || name == "" {
-		return "an init script has to be in /etc/init.d; make a systemd unit of it, and a resource systemd:NAME"
+		return "an init script must be in /etc/init.d; or convert it to a systemd unit and use the agent systemd:NAME"
 	}
 	p.Type = name
 	return ""
@@ -296,7 +300,7 @@ func exported(e *cibxml.Element, in []*cibxml.Element, p *build.Primitive) strin
 		}
 	}
 	if build.Get(p.Params, "directory") == "" {
-		return "it stands in no file system whose directory it could export"
+		return "it is not inside a file system resource, so the directory to export is unknown"
 	}
 	return ""
 }
@@ -320,7 +324,7 @@ func machine(e *cibxml.Element, _ []*cibxml.Element, p *build.Primitive) string 
 	if build.Get(p.Params, "config") == "" {
 		dir, _, _ := strings.Cut(e.Get("path"), ":")
 		if dir == "" {
-			return "its file is not named (xmlfile); make a resource ocf:heartbeat:VirtualDomain with config"
+			return "it has no xmlfile; create an ocf:heartbeat:VirtualDomain resource with the parameter config"
 		}
 		p.Params = append(p.Params, build.Pair{Name: "config", Value: path.Join(dir, e.Get("name")+".xml")})
 	}

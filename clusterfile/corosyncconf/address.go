@@ -25,7 +25,7 @@ func (c *converter) ipVersion() string {
 	return "ipv6-4"
 }
 
-const noAddress = "this machine finds no address for this name; fill it in at [[node]] links"
+const noAddress = "cannot resolve this name on this machine; fill in the address at [[node]] links"
 
 // address returns an address as it is in the file, or the address for a name. It is "" where the name is not known here: the file may
 // come from another machine.
@@ -44,7 +44,8 @@ func (c *converter) address(s *Section, k *Key) string {
 	fits := func(a netip.Addr) bool { return a.Unmap().Is4() == strings.HasPrefix(version, "ipv4") }
 	if version == "ipv4" || version == "ipv6" { // the other values say which version is preferred
 		if list = slices.DeleteFunc(slices.Clone(list), func(a netip.Addr) bool { return !fits(a) }); len(list) == 0 {
-			c.problem(s, k, "is the name %q, which has no address for ip_version %s; write the address", k.Value, version)
+			c.problem(s, k, "is the name %q, which has no address for ip_version %s; use an IP address",
+				k.Value, version)
 			return ""
 		}
 	}
@@ -56,7 +57,8 @@ func (c *converter) address(s *Section, k *Key) string {
 		}
 	}
 	if a.IsLoopback() {
-		c.problem(s, k, "is the name %q, which is %s here and reaches nobody; write the address", k.Value, a)
+		c.problem(s, k, "is the name %q, which resolves to %s here, unreachable for other nodes; use an IP address",
+			k.Value, a)
 	}
 	return a.Unmap().String()
 }

@@ -54,7 +54,7 @@ func TestConvert_LeavesBlankWhatNobodyKnowsHere(t *testing.T) {
 		}
 	}
 	_, err := Convert(Source{Name: "c.conf", Text: nodes("", "  ring0_addr: 10.9.0.1\n  nodeid: 1\n", "  ring0_addr: 10.9.0.2\n  nodeid: 7\n"), Names: map[string]string{"1": "alpha", "2": "beta"}})
-	if err == nil || !strings.Contains(err.Error(), "c.conf:10: nodelist.node: has no name, and no node of the CIB has its id") {
+	if err == nil || !strings.Contains(err.Error(), "c.conf:10: nodelist.node: has no name, and no node in the CIB has its id") {
 		t.Errorf("a node that the CIB does not have: %v", err)
 	}
 }

@@ -72,10 +72,10 @@ func Convert(src Source) (*Result, error) {
 	uncomment(root)
 	for _, k := range root.Keys {
 		if k.Name == "compatibility" {
-			c.fate(root, k, NoMeaning, "nodes of Corosync are not in this cluster")
+			c.fate(root, k, NoMeaning, "Corosync nodes cannot join a Holdfast cluster")
 			continue
 		}
-		c.fate(root, k, Unknown, "options stand in sections")
+		c.fate(root, k, Unknown, "options must be inside a section")
 	}
 	nodes := c.nodes()
 	c.quorum(nodes)
@@ -209,7 +209,7 @@ func (c *converter) dedupe(s *Section) {
 			kept = append(kept, k)
 			continue
 		}
-		c.fate(s, k, NoMeaning, fmt.Sprintf("line %d says it again", last[k.Name].Line))
+		c.fate(s, k, NoMeaning, fmt.Sprintf("overridden by line %d", last[k.Name].Line))
 	}
 	s.Keys = kept
 }
@@ -236,15 +236,15 @@ func (c *converter) rest() {
 		fate, why := Unknown, "Corosync does not know this section"
 		switch s.Name {
 		case "resources":
-			fate, why = NoMeaning, "the watchdog is that of fenced, and load is looked at by the throttle"
+			fate, why = NoMeaning, "fenced handles the watchdog, and the throttle monitors the load"
 		case "nozzle":
-			fate, why = NoMeaning, "there is no tunnel over the links"
+			fate, why = NoMeaning, "Holdfast has no tunnel device (nozzle)"
 		case "uidgid":
 			fate, why = NoMeaning, "root and the group haclient may administer the cluster; ACLs refine that"
 		case "service":
-			fate, why = NoMeaning, "crmd belongs to every node; it is no plugin"
+			fate, why = NoMeaning, "crmd always runs on every node; it is not a plugin"
 		case "aisexec", "amf":
-			fate, why = NoMeaning, "it was for Corosync 1"
+			fate, why = NoMeaning, "it applies only to Corosync 1"
 		}
 		c.below(s, fate, why)
 	}

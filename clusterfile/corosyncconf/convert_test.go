@@ -130,7 +130,7 @@ exec_ping = "/bin/ping -c \"1\" 10.0.0.254"
 		"totem.cluster_name":       {Line: lineOf("cluster_name"), Value: "shop", Fate: Mapped, Why: "[cluster] name"},
 		"logging.debug":            {Line: lineOf("debug: on"), Value: "on", Fate: Mapped, Why: `[logging] level = "debug"`},
 		"quorum.device.net.host":   {Line: lineOf("host:"), Value: "qnetd.example", Fate: Used},
-		"nodelist.node.ring1_addr": {Line: lineOf("db2.example"), Value: "db2.example", Fate: Mapped, Why: "[[node]] links, place 2"},
+		"nodelist.node.ring1_addr": {Line: lineOf("db2.example"), Value: "db2.example", Fate: Mapped, Why: "[[node]] links, position 2"},
 	} {
 		want.Key = key
 		if d := cmp.Diff(want, fates[key]); d != "" {
@@ -163,7 +163,7 @@ func TestConvert_Combinations(t *testing.T) {
 		{"two_node loses against the tie-breaker", " two_node: 1\n auto_tie_breaker: 1\n", "", "[quorum]\nwait_for_all = true\nauto_tie_breaker = true\n", false},
 		{"two_node with three nodes", " two_node: 1\n", third, "10.0.0.3\"]\n", false},
 		{"odd votes have no halves", " auto_tie_breaker: 1\n auto_tie_breaker_node: lowest\n", third, "10.0.0.3\"]\n", false},
-		{"last man and tie-breaker with odd votes", " auto_tie_breaker: 1\n last_man_standing: 1\n", third, "corosync.conf:23: quorum.auto_tie_breaker: and last_man_standing do not go together", true},
+		{"last man and tie-breaker with odd votes", " auto_tie_breaker: 1\n last_man_standing: 1\n", third, "corosync.conf:23: quorum.auto_tie_breaker: cannot be combined with last_man_standing", true},
 		{"last man standing waits", " last_man_standing: 1\n wait_for_all: 0\n", third, "[quorum]\nlast_man_standing = true\n", false},
 		{"votes of a cluster that has grown", " expected_votes: 1\n", third, "10.0.0.3\"]\n", false},
 		{"votes down to which a cluster may shrink", " expected_votes: 1\n allow_downscale: 1\n", third, "[quorum]\nexpected_votes = 1\nallow_downscale = true\n", false},

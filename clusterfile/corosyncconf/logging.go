@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-const journal = "the log goes to standard error, which systemd puts into its journal"
+const journal = "logs go to standard error, which systemd writes to the journal"
 
 // readLogging reports what happens to the options of the log. The cluster file can only say whether there are debug
 // messages.
@@ -30,7 +30,7 @@ func (c *converter) readLogging() {
 	for _, sub := range s.Sections {
 		switch sub.Name {
 		case "logger_subsys", "logging_daemon":
-			c.below(sub, NoMeaning, "each daemon has one log with one level")
+			c.below(sub, NoMeaning, "each daemon has a single log and log level")
 		default:
 			c.below(sub, Unknown, "Corosync does not know this section")
 		}

@@ -49,7 +49,8 @@ func (c *converter) members() []*node {
 				}
 				nodes[at].links = append(nodes[at].links, a)
 			} else {
-				c.problem(s, k, "is one more than the first ring has; write a nodelist with the addresses of each node")
+				c.problem(s, k,
+					"exceeds the number of members of the first ring; write a nodelist with the addresses of each node")
 			}
 			at++
 		}
@@ -67,7 +68,7 @@ func (c *converter) multicast() []*node {
 	rings := links(c.all("totem"))
 	if len(rings) == 0 {
 		c.problems = append(c.problems, clusterfile.Problem{File: c.src.Name, Line: c.all("nodelist").Line, Key: "nodelist",
-			Message: "has no node, and there is no totem.interface over which nodes could find each other"})
+			Message: "has no node, and there is no totem.interface for multicast discovery"})
 		return nil
 	}
 	var nodes []*node
@@ -107,7 +108,8 @@ func (c *converter) unknownNodes(ring *Section) []*node {
 		}
 	}
 	c.options = append(c.options, Option{Line: ring.Line, Key: "nodelist", Fate: Missing,
-		Why: fmt.Sprintf("the nodes find each other by multicast; there are empty places for %d, and each node needs one. The CIB knows them", count)})
+		Why: fmt.Sprintf("the nodes use multicast discovery; fill in one [[node]] per node (%d placeholders were "+
+			"added). The CIB lists them", count)})
 	nodes := make([]*node, count)
 	for i := range nodes {
 		nodes[i] = &node{section: ring, votes: 1}
@@ -148,7 +150,7 @@ func (c *converter) fill(nodes []*node) {
 		if n.name == "" {
 			n.name = export.BlankName(i + 1)
 			c.options = append(c.options, Option{Line: n.section.Line, Key: "nodelist.node.name", Fate: Missing,
-				Why: "fill in what uname -n prints there, at [[node]] name; the CIB has it too"})
+				Why: "set [[node]] name to the output of uname -n on that node; the CIB has it too"})
 		}
 	}
 }

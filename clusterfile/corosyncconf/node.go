@@ -69,7 +69,7 @@ func (c *converter) node(s *Section) *node {
 			n.name = k.Value
 			c.fate(s, k, Used, "")
 		default:
-			c.fate(s, k, Unknown, "Corosync keeps it for other programs")
+			c.fate(s, k, Unknown, "Corosync only stores it for other programs")
 		}
 	}
 	for _, sub := range s.Sections {
@@ -80,12 +80,12 @@ func (c *converter) node(s *Section) *node {
 		if k := rings[ring]; k != nil {
 			a := c.address(s, k)
 			if a != "" && slices.Contains(n.links, a) {
-				c.fate(s, k, NoMeaning, "it is the address on another link, so it is no second way to the node")
+				c.fate(s, k, NoMeaning, "another link has the same address, so it adds no redundancy")
 				continue
 			}
 			numbers = append(numbers, ring)
 			if n.links = append(n.links, a); a != "" {
-				c.fate(s, k, Mapped, fmt.Sprintf("[[node]] links, place %d", len(n.links)))
+				c.fate(s, k, Mapped, fmt.Sprintf("[[node]] links, position %d", len(n.links)))
 			} else {
 				c.fate(s, k, Missing, noAddress)
 			}
@@ -119,10 +119,12 @@ func (c *converter) nameOf(n *node, ring0 *Key) {
 	}
 	switch {
 	case n.name == "" && len(c.src.Names) > 0:
-		c.problem(n.section, nil, "has no name, and no node of the CIB has its id; write name: with what uname -n prints there")
+		c.problem(n.section, nil,
+			"has no name, and no node in the CIB has its id; add name: with the output of uname -n on that node")
 	case n.name == "": // left blank
 	case !clusterfile.PlainName(n.name):
-		c.problem(n.section, n.section.find("name"), "%q cannot be the name of a node here: letters, digits, dots, dashes and underscores can", n.name)
+		c.problem(n.section, n.section.find("name"),
+			"invalid node name %q: use only letters, digits, dots, dashes and underscores", n.name)
 	}
 }
 
@@ -139,13 +141,14 @@ func (c *converter) number(nodes []*node) {
 		case k != nil && n.old == uint64(id):
 			c.fate(n.section, k, Mapped, "[[node]] id")
 		case k != nil:
-			c.fate(n.section, k, Mapped, fmt.Sprintf("[[node]] id = %d: ids end at 65535 here", id))
+			c.fate(n.section, k, Mapped, fmt.Sprintf("[[node]] id = %d: the highest node id is 65535", id))
 		case n.old == uint64(id):
 			c.chosen(n, "the id of "+or(n.name, n.links[0])+" in the CIB")
 		case n.old != 0:
-			c.chosen(n, fmt.Sprintf("the id of %s; Corosync made %d of its address", or(n.name, n.links[0]), n.old))
+			c.chosen(n, fmt.Sprintf("the id of %s; Corosync derived %d from its address",
+				or(n.name, n.links[0]), n.old))
 		case n.name == "" && (n.links[0] == "" || n.links[0] == export.Blank(i+1, 0, false)):
-			c.chosen(n, "the id of a node that is to be filled in")
+			c.chosen(n, "the id of a placeholder node")
 		default:
 			c.chosen(n, "the id of "+or(n.name, n.links[0])+", which had none")
 		}
@@ -183,10 +186,11 @@ func (c *converter) sameLinks(nodes []*node) {
 		}
 		first := func(same func(*node) bool) *node { return nodes[slices.IndexFunc(nodes, same)] }
 		if k, o := n.section.find("nodeid"), first(func(o *node) bool { return o.old == n.old }); k != nil && o != n {
-			c.problem(n.section, k, "%d is the id of the node in line %d too", n.old, o.section.Line)
+			c.problem(n.section, k, "%d is already the id of the node in line %d", n.old, o.section.Line)
 		}
 		if o := first(func(o *node) bool { return o.name == n.name }); n.name != "" && o != n {
-			c.problem(n.section, n.section.find("name"), "%q is the name of the node in line %d too", n.name, o.section.Line)
+			c.problem(n.section, n.section.find("name"), "%q is already the name of the node in line %d",
+				n.name, o.section.Line)
 		}
 	}
 }

@@ -20,9 +20,9 @@ func TestConvert_TakesOverIDsOfOlderClusters(t *testing.T) {
 		said string // in the report
 	}{
 		"32 bits": {nodes("", "  ring0_addr: 10.9.0.1\n  name: alpha\n  nodeid: 168361985\n", "  ring0_addr: 10.9.0.2\n  name: beta\n  nodeid: 168361986\n"),
-			"name = \"beta\"\nid = 2\nlinks = [\"10.9.0.2\"]", "168361986 mapped [[node]] id = 2: ids end at 65535 here"},
+			"name = \"beta\"\nid = 2\nlinks = [\"10.9.0.2\"]", "168361986 mapped [[node]] id = 2: the highest node id is 65535"},
 		"none": {nodes("", "  ring0_addr: 10.9.0.1\n  name: alpha\n", "  ring0_addr: 10.9.0.2\n  name: beta\n"),
-			"name = \"alpha\"\nid = 1\n", "1 added the id of alpha; Corosync made 168361985 of its address"},
+			"name = \"alpha\"\nid = 1\n", "1 added the id of alpha; Corosync derived 168361985 from its address"},
 		"none, and the names are in the CIB": {nodes("", "  ring0_addr: 10.9.0.1\n", "  ring0_addr: 10.9.0.2\n"), "name = \"beta\"\nid = 2\n", "the id of beta"},
 		"none with IPv6": {nodes("", "  ring0_addr: fd00::1\n  name: alpha\n", "  ring0_addr: fd00::2\n  name: beta\n"),
 			"name = \"beta\"\nid = 2\n", "2 added the id of beta, which had none"},
@@ -30,7 +30,7 @@ func TestConvert_TakesOverIDsOfOlderClusters(t *testing.T) {
 			"name = \"alpha\"\nid = 1002\n", "1002 mapped [[node]] id"},
 		"the node that breaks a tie": {nodes("", "  ring0_addr: 10.9.0.1\n  name: alpha\n  nodeid: 168361985\n", "  ring0_addr: 10.9.0.2\n  name: beta\n  nodeid: 168361986\n") +
 			"quorum {\n provider: corosync_votequorum\n auto_tie_breaker: 1\n auto_tie_breaker_node: 168361986 168361985\n}\n",
-			"auto_tie_breaker_node = \"2 1\"\n", "auto_tie_breaker_node = 2 1: the nodes have other ids"},
+			"auto_tie_breaker_node = \"2 1\"\n", "auto_tie_breaker_node = 2 1: the node ids have changed"},
 		"for qnetd too": {nodes("", "  ring0_addr: 10.9.0.1\n  name: alpha\n  nodeid: 168361985\n", "  ring0_addr: 10.9.0.2\n  name: beta\n  nodeid: 168361986\n") +
 			"quorum {\n provider: corosync_votequorum\n device {\n  model: net\n  net {\n   host: q\n   algorithm: ffsplit\n   tie_breaker: 168361986\n  }\n }\n}\n",
 			"tie_breaker = 2\n", "tie_breaker = 2"},
@@ -73,7 +73,7 @@ func TestConvert_FindsNodesThatAreInNoList(t *testing.T) {
 		"multicast, and nobody knows the nodes":    {ring0, nil, []string{"name = \"fill-in-2\"\nid = 2\nlinks = [\"2001:db8:", "port = 5409"}},
 		"multicast with three expected votes":      {ring0 + "}\nquorum {\n provider: corosync_votequorum\n expected_votes: 3\n", nil, []string{"name = \"fill-in-3\""}},
 		"neither a list nor a link":                {"", generated, []string{"nodelist: has no node"}},
-		"a second list that is longer":             {strings.Replace(members, "  member {\n   memberaddr: 10.9.0.2\n  }\n", "", 1), generated, []string{"is one more than the first ring has"}},
+		"a second list that is longer":             {strings.Replace(members, "  member {\n   memberaddr: 10.9.0.2\n  }\n", "", 1), generated, []string{"exceeds the number of members of the first ring"}},
 		"rrp_mode is what link_mode was called":    {ring0 + " rrp_mode: active\n", generated, []string{"link_mode = \"active\""}},
 		"link_mode counts more than rrp_mode":      {ring0 + " rrp_mode: active\n link_mode: passive\n", generated, []string{"link_mode = \"passive\""}},
 		"rrp_mode none is for one ring":            {ring0 + " rrp_mode: none\n", generated, []string{"[totem]\ntoken = 3000"}},

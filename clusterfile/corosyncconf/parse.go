@@ -114,13 +114,13 @@ func apart(line string) []string {
 // incomplete finds what the file itself does not say.
 func (p *parser) incomplete(line string) error {
 	if omission.MatchString(line) {
-		return p.fail("A part of the file was left out here; import the whole file")
+		return p.fail("Part of the file is omitted here; import the whole file")
 	}
 	if m := blank.FindStringSubmatch(line); m != nil && len(p.open) > 1 {
-		return p.fail("%s stands for a value that the page does not know; write the value", m[1])
+		return p.fail("%s is a placeholder; replace it with the value", m[1])
 	}
 	if v := variable.FindString(line); v != "" && len(p.open) > 1 && !strings.HasPrefix(line, "exec_") {
-		return p.fail("%s stands for a value that only the script knows; write the value", v)
+		return p.fail("%s is a script variable; replace it with its value", v)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func trim(text string) string {
 
 func (p *parser) read(line string) error {
 	if len(line) > maxLine {
-		return p.fail("Line too long: it has %d characters, at most %d are possible", len(line), maxLine)
+		return p.fail("Line too long: it has %d characters, the limit is %d", len(line), maxLine)
 	}
 	line = trim(line)
 	if line == "" || line[0] == '#' {
@@ -168,7 +168,7 @@ func (p *parser) read(line string) error {
 		case key == "":
 			return p.fail("Key name can't be empty")
 		case len(top.Path)+1+len(key) > maxKey:
-			return p.fail("The name %s of a key is longer than %d characters", key, maxKey)
+			return p.fail("The key name %s is longer than %d characters", key, maxKey)
 		}
 		top.Keys = append(top.Keys, &Key{Name: key, Value: value, Line: p.line})
 		return nil
@@ -193,11 +193,11 @@ func (p *parser) begin(top *Section, name, after string) error {
 	case after != "":
 		return p.fail("Extra characters after opening bracket '{'")
 	case len(p.open) >= maxDepth:
-		return p.fail("Sections are nested more deeply than %d times", maxDepth)
+		return p.fail("Sections are nested more than %d levels deep", maxDepth)
 	}
 	s := &Section{Name: name, Path: strings.TrimPrefix(top.Path+"."+name, "."), Line: p.line}
 	if len(s.Path) > maxKey {
-		return p.fail("The name %s of a section is longer than %d characters", name, maxKey)
+		return p.fail("The section name %s is longer than %d characters", name, maxKey)
 	}
 	top.Sections = append(top.Sections, s)
 	p.open = append(p.open, s)

@@ -50,10 +50,10 @@ func TestConvert_ReadsWhatIsCopiedFromPagesAndMails(t *testing.T) {
 
 func TestConvert_SaysWhatAPublishedFileLacks(t *testing.T) {
 	for text, want := range map[string]string{
-		strings.Replace(pair, "version: 2", "[...]", 1): "c.conf:2: A part of the file was left out here",
-		pair + "...\n": "c.conf:12: A part of the file was left out here",
-		strings.Replace(pair, "10.9.0.1", `"${NODE_IP}"`, 1):          "c.conf:7: ${NODE_IP} stands for a value that only the script knows",
-		strings.Replace(pair, "nodeid: 1", "nodeid: $ID", 1):          "c.conf:9: $ID stands for a value that only the script knows",
+		strings.Replace(pair, "version: 2", "[...]", 1): "c.conf:2: Part of the file is omitted here",
+		pair + "...\n": "c.conf:12: Part of the file is omitted here",
+		strings.Replace(pair, "10.9.0.1", `"${NODE_IP}"`, 1):          "c.conf:7: ${NODE_IP} is a script variable",
+		strings.Replace(pair, "nodeid: 1", "nodeid: $ID", 1):          "c.conf:9: $ID is a script variable",
 		strings.Replace(pair, "version: 2", "version: 2\n  so on", 1): "c.conf:3: Line is not opening or closing section or key value",
 	} {
 		if _, err := Convert(Source{Name: "c.conf", Text: text}); err == nil || !strings.Contains(err.Error(), want) {
@@ -64,7 +64,7 @@ func TestConvert_SaysWhatAPublishedFileLacks(t *testing.T) {
 		t.Errorf("a file of another kind: %v", err)
 	}
 	for text, want := range map[string]string{
-		strings.Replace(pair, "10.9.0.1", "<address of alpha>", 1):          "c.conf:7: <address of alpha> stands for a value that the page does not know; write the value",
+		strings.Replace(pair, "10.9.0.1", "<address of alpha>", 1):          "c.conf:7: <address of alpha> is a placeholder; replace it with the value",
 		strings.Replace(pair, "version: 2", "version: 1", 1):                `c.conf:2: totem.version: is "1", must be 2`,
 		strings.Replace(pair, "nodelist {", "nodelist { # ours", 1):         "c.conf:5: Extra characters after opening bracket",
 		strings.Replace(pair, "node {", "node { name: a, b nodeid: 1 }", 1): "c.conf:6: Extra characters after opening bracket",
@@ -102,7 +102,7 @@ func TestConvert_TakesNoOptionOutsideOfSectionsFromAPage(t *testing.T) {
 			got = append(got, o.Key+" "+string(o.Fate)+" "+o.Why)
 		}
 	}
-	if d := cmp.Diff([]string{"totem.nodeid no meaning it has no value", "token unknown options stand in sections"}, got); d != "" {
+	if d := cmp.Diff([]string{"totem.nodeid no meaning it has no value", "token unknown options must be inside a section"}, got); d != "" {
 		t.Error(d)
 	}
 }

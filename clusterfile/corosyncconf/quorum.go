@@ -50,7 +50,7 @@ func (c *converter) quorumKey(q *Section, k *Key, nodes []*node, out map[string]
 			c.problem(q, k, "is %q, the only provider is corosync_votequorum", k.Value)
 			return
 		}
-		c.fate(q, k, NoMeaning, "there is always a quorum, with votequorum's rules")
+		c.fate(q, k, NoMeaning, "quorum is always enabled, and follows votequorum's rules")
 	case "two_node", "wait_for_all", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking":
 		switch k.Value {
 		case "1", "0":
@@ -74,9 +74,9 @@ func (c *converter) quorumKey(q *Section, k *Key, nodes []*node, out map[string]
 		out[k.Name] = export.Quote(strings.Join(words, " "))
 		c.renamed(q, k, strings.Join(words, " "))
 	case "votes":
-		c.fate(q, k, NoMeaning, "votes are [[node]] votes")
+		c.fate(q, k, NoMeaning, "votes are set in [[node]] votes")
 	case "leaving_timeout":
-		c.fate(q, k, NoMeaning, "a node has left as soon as it says so")
+		c.fate(q, k, NoMeaning, "a node's leave message takes effect at once")
 	default:
 		c.fate(q, k, Unknown, "")
 	}
@@ -100,43 +100,47 @@ func (c *converter) combine(q *Section, nodes []*node, device bool, out map[stri
 	}
 	if v, err := strconv.Atoi(out["expected_votes"]); err == nil {
 		if v < sum && !device && !on("allow_downscale") {
-			c.dropped(q, "expected_votes", fmt.Sprintf("the nodes have %d votes, and with fewer expected two parts of the cluster could act at once", sum), out)
+			c.dropped(q, "expected_votes", fmt.Sprintf(
+				"the nodes have %d votes; expecting fewer would allow a split brain", sum), out)
 		}
 		sum = max(sum, v)
 	}
 	if on("two_node") && on("auto_tie_breaker") {
-		c.dropped(q, "two_node", "Corosync switches it off together with auto_tie_breaker", out)
+		c.dropped(q, "two_node", "Corosync disables it when auto_tie_breaker is set", out)
 		if out["wait_for_all"] == "" {
 			out["wait_for_all"] = "true" // two_node had turned it on, and it stays on
 		}
 	}
 	if on("two_node") && len(nodes) != 2 {
-		c.dropped(q, "two_node", fmt.Sprintf("it is for two nodes, and here are %d", len(nodes)), out)
+		c.dropped(q, "two_node", fmt.Sprintf("it needs exactly two nodes, but there are %d", len(nodes)), out)
 	}
 	if on("auto_tie_breaker") && sum%2 == 1 {
 		if on("last_man_standing") && !on("wait_for_all") {
-			c.problem(q, q.find("auto_tie_breaker"), "and last_man_standing do not go together with an odd number of votes (%d); Corosync does not start with both", sum)
+			c.problem(q, q.find("auto_tie_breaker"), "cannot be combined with last_man_standing when the number of "+
+				"votes is odd (%d); Corosync refuses to start", sum)
 			return
 		}
-		why := fmt.Sprintf("an odd number of votes (%d) has no halves", sum)
+		why := fmt.Sprintf("an odd number of votes (%d) cannot tie", sum)
 		if on("last_man_standing") {
-			why = fmt.Sprintf("it needs an even number of votes here, not %d. So last_man_standing ends at two nodes, where Corosync goes on with one", sum)
+			why = fmt.Sprintf("it needs an even number of votes, not %d. last_man_standing therefore stops at two "+
+				"nodes, whereas Corosync continues with one", sum)
 		}
 		c.dropped(q, "auto_tie_breaker", why, out)
 	}
 	if on("last_man_standing") && most > 1 {
-		c.dropped(q, "last_man_standing", "Corosync switches it off where a node has more than one vote", out)
+		c.dropped(q, "last_man_standing", "Corosync disables it when a node has more than one vote", out)
 	}
 	if out["wait_for_all"] == "false" && (on("last_man_standing") || on("allow_downscale")) {
-		c.dropped(q, "wait_for_all", "nodes that last_man_standing or allow_downscale has given up could start together and act beside the others", out)
+		c.dropped(q, "wait_for_all", "nodes that last_man_standing or allow_downscale no longer expects could start "+
+			"together and cause a split brain", out)
 	}
 	if !on("auto_tie_breaker") && out["auto_tie_breaker_node"] != "" {
-		c.dropped(q, "auto_tie_breaker_node", "there is no auto_tie_breaker", out)
+		c.dropped(q, "auto_tie_breaker_node", "auto_tie_breaker is not enabled", out)
 	}
 	decided := device || on("auto_tie_breaker") || on("last_man_standing") || on("allow_downscale")
 	if len(nodes) == 2 && out["two_node"] == "" && !decided && q.find("provider") != nil {
 		out["two_node"] = "false"
-		c.added(q, "two_node", "false", "Corosync has it off unless the file says otherwise: neither node goes on without the other")
+		c.added(q, "two_node", "false", "Corosync disables it by default: neither node continues without the other")
 	}
 }
 
@@ -176,13 +180,13 @@ func (c *converter) device(q *Section, nodes []*node) string {
 			fmt.Fprintf(&own, "%s = %d\n", k.Name, c.small(s, k, 0, 1<<31-1))
 			c.fate(s, k, Used, "")
 		case "master_wins":
-			c.fate(s, k, NoMeaning, "Corosync leaves it to the device, and the model net has it off")
+			c.fate(s, k, NoMeaning, "Corosync uses the device's default, which is off for the model net")
 		default:
 			c.fate(s, k, Unknown, "")
 		}
 	}
 	if len(nodes) == 1 {
-		c.problem(s, nil, "arbitrates between nodes, and there is only one")
+		c.problem(s, nil, "needs at least two nodes")
 	}
 	if s.find("model") == nil {
 		c.problem(s, nil, "has no model; the only one is net")
@@ -246,7 +250,7 @@ func (c *converter) renamed(s *Section, k *Key, now string) {
 		c.fate(s, k, Used, "")
 		return
 	}
-	c.fate(s, k, Mapped, k.Name+" = "+now+": the nodes have other ids")
+	c.fate(s, k, Mapped, k.Name+" = "+now+": the node ids have changed")
 }
 
 func or(a, b string) string {

@@ -18,7 +18,7 @@ func (c *converter) cluster() string {
 	if k := t.find("cluster_name"); k != nil && k.Value != "" {
 		name = k.Value
 		if !clusterfile.PlainName(name) {
-			c.problem(t, k, "%q cannot be the name of a cluster here: letters, digits, dots, dashes and underscores can", name)
+			c.problem(t, k, "invalid cluster name %q: use only letters, digits, dots, dashes and underscores", name)
 		}
 	}
 	switch {
@@ -27,7 +27,7 @@ func (c *converter) cluster() string {
 		name = c.src.Cluster
 		c.added(t, "cluster_name", name, "the name in the CIB")
 	default:
-		c.added(t, "cluster_name", name, "the file has none; [cluster] name cannot be changed later")
+		c.added(t, "cluster_name", name, "the file has no cluster name; [cluster] name cannot be changed later")
 	}
 	text := "[cluster]\nname = " + export.Quote(name) + "\n"
 	if port := c.port(t); port != 0 {
@@ -109,12 +109,12 @@ func inFile(section, key string) bool {
 
 // former are options of Corosync 1 and 2.
 var former = map[string]string{
-	"rrp_problem_count_timeout":         "links are checked by their heartbeats",
-	"rrp_problem_count_threshold":       "links are checked by their heartbeats",
-	"rrp_problem_count_mcast_threshold": "links are checked by their heartbeats",
-	"rrp_token_expired_timeout":         "links are checked by their heartbeats",
+	"rrp_problem_count_timeout":         "links are monitored with heartbeats",
+	"rrp_problem_count_threshold":       "links are monitored with heartbeats",
+	"rrp_problem_count_mcast_threshold": "links are monitored with heartbeats",
+	"rrp_token_expired_timeout":         "links are monitored with heartbeats",
 	"rrp_autorecovery_check_timeout":    "a link is used again as soon as its heartbeats arrive",
-	"vsftype":                           "there is one way to agree on the members",
+	"vsftype":                           "Holdfast has only one membership protocol",
 	"crypto_type":                       "every packet is encrypted with AES-256-GCM",
 	"crypto_accept":                     "every packet is encrypted with AES-256-GCM",
 }
@@ -131,14 +131,14 @@ func NoUse(option string) (why string, ok bool) {
 func (c *converter) rings(t *Section, k *Key) string {
 	switch {
 	case t.find("link_mode") != nil:
-		c.fate(t, k, NoMeaning, "link_mode says it")
+		c.fate(t, k, NoMeaning, "replaced by link_mode")
 	case k.Value == "active" || k.Value == "passive":
 		c.fate(t, k, Mapped, "link_mode")
 		return "link_mode = " + export.Quote(k.Value) + "\n"
 	case k.Value == "none":
-		c.fate(t, k, Mapped, "one link has no mode")
+		c.fate(t, k, Mapped, "a link mode needs more than one link")
 	default:
-		c.fate(t, k, NoMeaning, "it is not none, active or passive; Corosync 3 does not read it")
+		c.fate(t, k, NoMeaning, "it is not none, active or passive; Corosync 3 ignores it")
 	}
 	return ""
 }
@@ -179,7 +179,7 @@ func (c *converter) totem() string {
 	}
 	for _, x := range patience {
 		if t.find(x.key) == nil {
-			c.added(t, x.key, x.value, "Corosync's default; the one here is shorter")
+			c.added(t, x.key, x.value, "Corosync's default; Holdfast's is shorter")
 			fmt.Fprintf(&b, "%s = %s\n", x.key, x.value)
 		}
 	}
@@ -225,7 +225,7 @@ func (c *converter) link(s *Section, i int, totem string) string {
 				c.problem(s, k, "is %q, must be from 0 to 7", k.Value)
 				continue
 			}
-			c.fate(s, k, Mapped, "the place in [[node]] links")
+			c.fate(s, k, Mapped, "the position in [[node]] links")
 		case "mcastport":
 			if n, err := strconv.Atoi(k.Value); err != nil || n < 1 || n > 65535 {
 				c.problem(s, k, "is %q, must be from 1 to 65535", k.Value)
@@ -237,7 +237,7 @@ func (c *converter) link(s *Section, i int, totem string) string {
 		case "bindnetaddr", "mcastaddr", "broadcast", "ttl":
 			c.fate(s, k, NoMeaning, "links are the addresses in [[node]] links")
 		case "knet_transport":
-			c.fate(s, k, NoMeaning, "there is one transport: encrypted UDP")
+			c.fate(s, k, NoMeaning, "the only transport is encrypted UDP")
 		case "knet_link_priority", "knet_ping_timeout", "knet_pong_count":
 			if c.place(s, i) < 0 {
 				c.fate(s, k, NoMeaning, "no node has an address on this link")
@@ -245,7 +245,7 @@ func (c *converter) link(s *Section, i int, totem string) string {
 				fmt.Fprintf(&b, "%s = %s\n", k.Name, literal(k.Value))
 			}
 		case "knet_ping_interval", "knet_ping_precision":
-			c.fate(s, k, NoMeaning, "every heartbeat is a ping of each link")
+			c.fate(s, k, NoMeaning, "heartbeats serve as pings on each link")
 		default:
 			c.fate(s, k, Unknown, "")
 		}
@@ -253,11 +253,12 @@ func (c *converter) link(s *Section, i int, totem string) string {
 	for _, sub := range s.Sections {
 		switch {
 		case !c.listed:
-			c.below(sub, NoMeaning, "members are [[node]]")
+			c.below(sub, NoMeaning, "members are listed in [[node]] sections")
 		case place(s, i) == 0:
-			c.below(sub, Mapped, "[[node]] links, place 1")
+			c.below(sub, Mapped, "[[node]] links, position 1")
 		default:
-			c.below(sub, Mapped, fmt.Sprintf("[[node]] links, place %d, of the node at the same place in the first list", place(s, i)+1))
+			c.below(sub, Mapped, fmt.Sprintf(
+				"[[node]] links, position %d, of the node at the same position in the first list", place(s, i)+1))
 		}
 	}
 	return b.String()

@@ -27,13 +27,15 @@ func (r *reader) advise(conf *cibxml.Element) {
 	for _, name := range supervised.Keys() {
 		_, table := supervised.Raw(name).(map[string]any)
 		if _, known := r.objects[name]; table && !known {
-			r.advice(supervised, name, fmt.Sprintf("this file has no resource %s; where the cluster has none either, this section has no effect", name))
+			r.advice(supervised, name, fmt.Sprintf(
+				"this file has no resource %s; this section has no effect unless the cluster has it", name))
 		}
 	}
 	drivers := r.root.Table("fencing").Table("drivers")
 	for _, name := range drivers.Keys() {
 		if !slices.ContainsFunc(r.devices, func(d *device) bool { return strings.TrimPrefix(d.section.Str("agent", ""), "stonith:") == name }) {
-			r.advice(drivers, name, fmt.Sprintf("this file has no fence device with the agent %s; where the cluster has none either, this has no effect", name))
+			r.advice(drivers, name, fmt.Sprintf(
+				"this file has no fence device with the agent %s; this has no effect unless the cluster has one", name))
 		}
 	}
 	r.adviseMetrics()
@@ -45,7 +47,7 @@ func (r *reader) adviseHealthCheck() {
 	section, h := r.root.Table("health_check"), r.file.HealthCheck
 	for _, n := range r.file.Nodes {
 		if a, err := netip.ParseAddr(h.Listen); err == nil && slices.Contains(n.Links, a) && len(r.file.Nodes) > 1 {
-			r.advice(section, "listen", "only "+n.Name+` has this address; "node" stands for each node's own`)
+			r.advice(section, "listen", "only "+n.Name+` has this address; use "node" for each node's own address`)
 		}
 	}
 	if _, known := r.objects[h.Resource]; h.Resource != "" && !known {
@@ -59,7 +61,8 @@ func (r *reader) adviseMetrics() {
 	metrics := r.root.Table("metrics")
 	for _, n := range r.file.Nodes {
 		if a, err := netip.ParseAddr(r.file.Metrics.Listen); err == nil && slices.Contains(n.Links, a) && len(r.file.Nodes) > 1 {
-			r.advice(metrics, "listen", fmt.Sprintf("only %s has this address, so the others do not listen; \"node\" stands for each node's own", n.Name))
+			r.advice(metrics, "listen", fmt.Sprintf("only %s has this address, so the others do not listen; use "+
+				"\"node\" for each node's own address", n.Name))
 		}
 	}
 }

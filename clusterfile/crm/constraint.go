@@ -54,7 +54,7 @@ func (r *reader) location(s *clusterfile.Section) *cibxml.Element {
 	if s.Has("rule") {
 		text, attr := s.Str("rule", ""), s.Str("score-attribute", "")
 		if attr != "" && s.Has("score") {
-			s.Problem("score-attribute", "and score exclude each other")
+			s.Problem("score-attribute", "and score are mutually exclusive")
 		}
 		made, err := rule.Location.Parse(text, "x")
 		if err != nil {
@@ -91,7 +91,7 @@ func (r *reader) order(s *clusterfile.Section) *cibxml.Element {
 	r.refer(s, "then", o.Then, kindResource, kindDevice, kindTag)
 	pair(s, "first", "then")
 	if o.First != "" && o.First == o.Then {
-		s.Problem("then", "%q cannot wait for itself", o.Then)
+		s.Problem("then", "%q cannot be ordered after itself", o.Then)
 	}
 	s.Done()
 	return o.Element(r.ids)
@@ -130,9 +130,10 @@ func (r *reader) constraintID(s *clusterfile.Section) string {
 		return ""
 	}
 	if !build.ValidID(id) {
-		s.Problem("id", "%q cannot be an id: it must begin with a letter or _ and hold only letters, digits, dots, dashes and underscores", id)
+		s.Problem("id", "invalid id %q: it must begin with a letter or _ and contain only letters, digits, dots, "+
+			"dashes and underscores", id)
 	} else if r.ids.Used(id) {
-		s.Problem("id", "%q is the id of something else too", id)
+		s.Problem("id", "the id %q is already in use", id)
 	}
 	return id
 }
@@ -194,7 +195,7 @@ func one(s *clusterfile.Section, keys ...string) {
 		case given == "":
 			given = k
 		default:
-			s.Problem(k, "and %s exclude each other", given)
+			s.Problem(k, "and %s are mutually exclusive", given)
 		}
 	}
 	if given == "" {
@@ -207,7 +208,7 @@ func pair(s *clusterfile.Section, a, b string) {
 	if s.Has("sets") {
 		for _, k := range []string{a, b} {
 			if s.Has(k) {
-				s.Problem(k, "and sets exclude each other")
+				s.Problem(k, "and sets are mutually exclusive")
 			}
 		}
 		return

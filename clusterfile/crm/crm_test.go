@@ -230,9 +230,9 @@ listen = "10.0.0.2"
 		"resource[0].op: op.stop has no timeout and gets 20s, the agent advises 60s",
 		`resource[1].op: resource vip2 has no monitor, so a failure will not be noticed; write op.monitor = { interval = "10s" }`,
 		"resource[1].op: op.stop has no timeout and gets 20s, the agent advises 60s",
-		"supervise.vpi: this file has no resource vpi; where the cluster has none either, this section has no effect",
-		"fencing.drivers.fence_ipmi: this file has no fence device with the agent fence_ipmi; where the cluster has none either, this has no effect",
-		`metrics.listen: only n2 has this address, so the others do not listen; "node" stands for each node's own`,
+		"supervise.vpi: this file has no resource vpi; this section has no effect unless the cluster has it",
+		"fencing.drivers.fence_ipmi: this file has no fence device with the agent fence_ipmi; this has no effect unless the cluster has one",
+		`metrics.listen: only n2 has this address, so the others do not listen; use "node" for each node's own address`,
 	}
 	slices.Sort(got)
 	slices.Sort(want)

@@ -89,7 +89,7 @@ func ipAddress(s *clusterfile.Section, key string) string {
 	text := s.Str(key, "")
 	if _, err := netip.ParseAddr(text); err != nil && text != "" {
 		if _, err := netip.ParsePrefix(text); err != nil {
-			s.Problem(key, "%q is no IP address", text)
+			s.Problem(key, "%q is not an IP address", text)
 			return ""
 		}
 	}

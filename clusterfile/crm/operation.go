@@ -73,7 +73,8 @@ func (r *reader) operation(s *clusterfile.Section, name string, a *metadata.Agen
 	case name == "monitor" && ms == 0 && (!s.Has("interval") || build.Get(op.Attrs, "interval") != ""):
 		s.Problem("interval", "a monitor needs an interval, such as \"10s\"")
 	case name != "monitor" && ms != 0:
-		s.Problem("interval", "is %q; only a monitor is repeated, %s is run when it is needed", build.Get(op.Attrs, "interval"), name)
+		s.Problem("interval", "is %q; only a monitor can recur, %s runs on demand",
+			build.Get(op.Attrs, "interval"), name)
 	}
 	r.adviseTimeout(s, op, a)
 	return op
@@ -92,7 +93,8 @@ func (r *reader) checkRecurring(s *clusterfile.Section, name string, ops []build
 			if ms == 0 {
 				what = "no interval"
 			}
-			s.Problem(name, "two operations %s have %s; operations of the same name need different intervals, also if their roles differ", name, what)
+			s.Problem(name, "two operations %s have %s; operations of the same name need different intervals, even "+
+				"if their roles differ", name, what)
 			return
 		}
 		seen[ms] = true

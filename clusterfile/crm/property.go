@@ -53,7 +53,8 @@ func (r *reader) nodes() *cibxml.Element {
 		attrs := r.free(n.Rest, "attributes")
 		for _, a := range attrs {
 			if o := option.Node.Find(a.Name); o != nil {
-				n.Rest.Table("attributes").Problem(a.Name, "is a key of the node itself: write it beside name and id")
+				n.Rest.Table("attributes").Problem(a.Name,
+					"is not an attribute: put it in the [[node]] section, next to name and id")
 			}
 			if strings.HasPrefix(a.Name, "#") {
 				r.checkHealth(n.Rest, a)

@@ -33,11 +33,12 @@ type object struct {
 // define records an object. It reports an id that is used twice or that is not valid.
 func (r *reader) define(id, kind string, s *clusterfile.Section, key string) {
 	if !build.ValidID(id) {
-		s.Problem(key, "%q cannot be an id: it must begin with a letter or _ and hold only letters, digits, dots, dashes and underscores", id)
+		s.Problem(key, "invalid id %q: it must begin with a letter or _ and contain only letters, digits, dots, "+
+			"dashes and underscores", id)
 		return
 	}
 	if first, ok := r.objects[id]; ok {
-		s.Problem(key, "%q is the id of the %s in line %d too", id, first.kind, first.section.Line(first.key))
+		s.Problem(key, "%q is already the id of the %s in line %d", id, first.kind, first.section.Line(first.key))
 		return
 	}
 	r.objects[id] = object{kind: kind, section: s, key: key}
@@ -71,7 +72,7 @@ func (r *reader) resolve(conf *cibxml.Element) {
 		case !ok || !slices.Contains(ref.kinds, o.kind):
 			r.dangling(ref)
 		case o.clone != "" && ref.kinds[0] == kindResource && !slices.Contains(ref.kinds, kindOther):
-			ref.section.Problem(ref.key, "%q is inside of a clone; refer to the clone: %q", ref.id, o.clone)
+			ref.section.Problem(ref.key, "%q is inside a clone; refer to the clone: %q", ref.id, o.clone)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (r *reader) resource(s *clusterfile.Section) *cibxml.Element {
 	e := p.Element()
 	r.ids.Add(e)
 	if clone != "" && group != "" {
-		s.Problem("clone", "a member of a group cannot be a clone; write clone in the [[group]] %q", group)
+		s.Problem("clone", "a group member cannot be a clone; set clone in the [[group]] %q instead", group)
 		clone = ""
 	}
 	switch {
@@ -158,12 +158,12 @@ func (r *reader) param(s *clusterfile.Section, id, name string) (string, bool) {
 	}
 	text, err := r.src.Secret(path)
 	if err != nil {
-		s.Problem(name, "the secret cannot be read: %v", err)
+		s.Problem(name, "cannot read the secret: %v", err)
 		return "", false
 	}
 	text = strings.TrimRight(text, "\r\n")
 	if text == "" || strings.ContainsAny(text, "\r\n") {
-		s.Problem(name, "%s must hold exactly one line", path)
+		s.Problem(name, "%s must contain exactly one line", path)
 		return "", false
 	}
 	return text, true
@@ -183,7 +183,7 @@ func (r *reader) stonith(s *clusterfile.Section) *cibxml.Element {
 	case !s.Has("agent"):
 		s.Problem("agent", "is missing; write for example agent = \"fence_ipmilan\"")
 	case strings.Contains(p.Type, ":"):
-		s.Problem("agent", "%q is not a fence agent; the agents of services belong into [[resource]]", p.Type)
+		s.Problem("agent", "%q is not a fence agent; resource agents belong in [[resource]]", p.Type)
 	default:
 		a = r.describe(s, ref)
 	}

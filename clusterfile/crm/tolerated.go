@@ -57,7 +57,7 @@ func (r *reader) xmlMember(s *clusterfile.Section) *cibxml.Element {
 	case err != nil:
 		s.Problem("xml", "%v", err)
 	case group == "" || !e.IsTag("primitive"):
-		s.Problem("xml", "is for a <primitive> in a group; write other resources in a section [[xml]]")
+		s.Problem("xml", "applies only to a <primitive> in a group; put other resources in an [[xml]] section")
 	default:
 		r.claimIDs(s, "xml", e)
 		return r.join(s, group, e)

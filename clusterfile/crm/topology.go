@@ -21,7 +21,7 @@ func (r *reader) topology() *cibxml.Element {
 			Attribute: s.Str("attribute", ""), Value: s.Str("value", ""), Devices: s.Strings("devices")}
 		one(s, "target", "pattern", "attribute")
 		if s.Has("attribute") != s.Has("value") {
-			s.Problem("value", "attribute and value belong together")
+			s.Problem("value", "attribute and value must be set together")
 		}
 		if len(l.Devices) == 0 {
 			s.Problem("devices", "is missing; a level needs at least one fence device")
@@ -32,7 +32,7 @@ func (r *reader) topology() *cibxml.Element {
 		r.refer(s, "target", l.Target, kindNode)
 		k := key{l.Target + "\x00" + l.Pattern + "\x00" + l.Attribute + "\x00" + l.Value, l.Index}
 		if line, dup := seen[k]; dup {
-			s.Problem("level", "level %d for the same nodes is in line %d too", l.Index, line)
+			s.Problem("level", "level %d for the same nodes is already defined in line %d", l.Index, line)
 		}
 		seen[k] = s.Line("")
 		s.Done()
@@ -108,7 +108,7 @@ func (r *reader) selection(s *clusterfile.Section, e *cibxml.Element) {
 	}
 	for _, k := range kinds {
 		if !has(selections, k) {
-			s.Problem("select", "holds %q, must hold only %q", k, selections)
+			s.Problem("select", "contains %q, must contain only %q", k, selections)
 		}
 	}
 	e.Append(sel)
@@ -116,7 +116,7 @@ func (r *reader) selection(s *clusterfile.Section, e *cibxml.Element) {
 
 func (r *reader) recipient(s *clusterfile.Section, alert string) *cibxml.Element {
 	if !s.Has("value") {
-		s.Problem("value", "is missing; it is what the alert agent gets as recipient")
+		s.Problem("value", "is missing; it is the recipient that is passed to the alert agent")
 	}
 	e := r.describeAlert(s, build.Alert{ID: s.Str("id", ""), Value: s.Str("value", "")}).Recipient(r.ids, alert)
 	s.Done()
@@ -146,7 +146,7 @@ func (r *reader) aclRole(s *clusterfile.Section) *cibxml.Element {
 	for _, p := range s.Tables("permissions") {
 		kind := p.Word("kind", "", "read", "write", "deny")
 		if !p.Has("kind") {
-			p.Problem("kind", "is missing; it is read, write or deny")
+			p.Problem("kind", "is missing; use read, write or deny")
 		}
 		var attrs []build.Pair
 		for _, key := range build.PermissionAttrs {
@@ -154,7 +154,7 @@ func (r *reader) aclRole(s *clusterfile.Section) *cibxml.Element {
 		}
 		one(p, "xpath", "reference", "object-type")
 		if p.Has("attribute") && !p.Has("object-type") {
-			p.Problem("attribute", "belongs to object-type")
+			p.Problem("attribute", "requires object-type")
 		}
 		p.Done()
 		e.Append(build.Permission(r.ids, id, kind, attrs))
@@ -212,7 +212,7 @@ func (r *reader) xml(conf *cibxml.Element) {
 func (r *reader) claimIDs(s *clusterfile.Section, key string, e *cibxml.Element) {
 	e.Walk(func(x *cibxml.Element) bool {
 		if x.ID() != "" && build.Identified(x) && r.ids.Used(x.ID()) {
-			s.Problem(key, "the id %q of <%s> is that of something else too", x.ID(), x.Name)
+			s.Problem(key, "the id %q of <%s> is already in use", x.ID(), x.Name)
 		}
 		return true
 	})

@@ -38,7 +38,7 @@ func (r *reader) set(o *object, tag, id string, words []string) *cibxml.Element 
 			return set
 		}
 		if strings.HasSuffix(w, ":") && !strings.Contains(w, "=") {
-			r.problem(o, "%q is no NAME=VALUE. If another object begins before it, begin a line with that", w)
+			r.problem(o, "%q is not NAME=VALUE. If a new object begins before it, put that object on its own line", w)
 			return set
 		}
 		set.Append(r.pair(set.ID(), w))
@@ -145,7 +145,7 @@ func expression(words []string) (text string, rest []string, problem string) {
 	var out []string
 	for {
 		if len(words) < 2 {
-			return "", nil, "the expression is not complete"
+			return "", nil, "the expression is incomplete"
 		}
 		var simple []string
 		switch word := strings.ToLower(words[0]); {
@@ -161,7 +161,7 @@ func expression(words []string) (text string, rest []string, problem string) {
 			simple, words = append(append([]string{quoted(words[0])}, operation...), quoted(words[2])), words[3:]
 		}
 		if simple == nil {
-			return "", nil, "the expression is not complete"
+			return "", nil, "the expression is incomplete"
 		}
 		out = append(out, simple...)
 		if len(words) == 0 || words[0] != "and" && words[0] != "or" {

@@ -59,13 +59,13 @@ func (r *reader) location(o *object) {
 		}
 		score, ok := scoreOf(words[0])
 		if _, err := value.Score(score); !ok || err != nil {
-			r.problem(o, "%q is no score with a colon", words[0])
+			r.problem(o, "%q is not a score followed by a colon", words[0])
 			return
 		}
 		e.Set("score", score)
 		e.Set("node", words[1])
 	} else if len(words) > 0 {
-		r.problem(o, "%q is not expected behind a rule", words[0])
+		r.problem(o, "unexpected %q after a rule", words[0])
 		return
 	}
 	r.add("constraints", o, e)
@@ -201,20 +201,20 @@ func (r *reader) resourceSets(o *object, e *cibxml.Element, words []string, deta
 		switch {
 		case closing[w] != "":
 			if open != "" {
-				r.problem(o, "sets cannot be in one another")
+				r.problem(o, "sets cannot be nested")
 				return false
 			}
 			open, set = w, nil
 		case w == ")" || w == "]":
 			if closing[open] != w {
-				r.problem(o, "%q closes nothing", w)
+				r.problem(o, "unmatched %q", w)
 				return false
 			}
 			open, set = "", nil
 		case setting && set != nil:
 			set.Set(key, v)
 		case setting:
-			r.problem(o, "%q belongs behind the resources of a set", w)
+			r.problem(o, "%q must follow the resources of a set", w)
 			return false
 		default:
 			rsc, d, _ := strings.Cut(w, ":")

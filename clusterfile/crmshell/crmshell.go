@@ -82,13 +82,13 @@ func (r *reader) one(o *object, wanted func(verb string) bool) {
 	read := verbs[o.verb]
 	switch {
 	case read == nil && o.verb == "bundle":
-		r.problem(o, "is not read from this text; import the CIB itself: crm configure show xml")
+		r.problem(o, "cannot be imported from this text; import the CIB instead: crm configure show xml")
 	case read == nil && strings.HasPrefix(o.verb, "<"):
-		r.problem(o, "is XML; import what crm configure show xml prints alone, from <?xml or <cib on")
+		r.problem(o, "is XML; import only the output of crm configure show xml, starting at <?xml or <cib")
 	case read == nil:
 		r.problem(o, "crmsh has no such object")
 	case len(o.words) == 0:
-		r.problem(o, "has nothing behind it")
+		r.problem(o, "has no arguments")
 	default:
 		read(r, o)
 	}

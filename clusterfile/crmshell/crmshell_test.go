@@ -122,22 +122,22 @@ func TestParse_ReadsWhatCrmshShows(t *testing.T) {
 func TestParse_NamesLineAndCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"node a\nprimitive x\n":                                                       "crm.txt:2: primitive x: must be: primitive ID AGENT",
-		"node a\n\ngroup g \\\n x\n":                                                  "crm.txt:3: group g: x is no resource",
-		"primitive x Dummy params a=\"b\n":                                            "crm.txt:1: a quote is not closed",
+		"node a\n\ngroup g \\\n x\n":                                                  "crm.txt:3: group g: x is not a resource",
+		"primitive x Dummy params a=\"b\n":                                            "crm.txt:1: unclosed quote",
 		"primitive x Dummy\nlocation l x a\n":                                         "crm.txt:2: location l: needs SCORE: NODE",
-		"primitive x Dummy\nlocation l x high: a\n":                                   "crm.txt:2: location l: \"high:\" is no score",
+		"primitive x Dummy\nlocation l x high: a\n":                                   "crm.txt:2: location l: \"high:\" is not a score",
 		"primitive x Dummy\nlocation l x rule 5: a is b\n":                            "crm.txt:2: location l: rule",
 		"primitive x Dummy\norder o x\n":                                              "crm.txt:2: order o: must name at least two resources",
 		"primitive x Dummy\ncolocation c inf: ( x x\n":                                "crm.txt:2: colocation c: \"(\" is not closed",
 		"primitive x Dummy\norder o Mandatory: x gone\n":                              "crm.txt:2: <rsc_order id=\"o\">: attribute then refers to \"gone\"",
-		"bundle b docker image=x\n":                                                   "crm.txt:1: bundle b: is not read from this text; import the CIB itself",
+		"bundle b docker image=x\n":                                                   "crm.txt:1: bundle b: cannot be imported from this text; import the CIB instead",
 		"node a\nproperty $id=a \\\n stonith-enabled=no \\\nrsc_defaults $id=b x=1\n": "crm.txt:2: property: \"rsc_defaults\" begins another object; the line before it must not end",
-		"node a\n<primitive id=\"x\"/>\n":                                             "crm.txt:2: <primitive: is XML; import what crm configure show xml prints alone",
-		"node a\nprimitive x Dummy params fake=\"a\"property cib-bootstrap-options: \\\n stonith-enabled=true\n": "crm.txt:2: primitive x: \"cib-bootstrap-options:\" is no NAME=VALUE",
+		"node a\n<primitive id=\"x\"/>\n":                                             "crm.txt:2: <primitive: is XML; import only the output of crm configure show xml",
+		"node a\nprimitive x Dummy params fake=\"a\"property cib-bootstrap-options: \\\n stonith-enabled=true\n": "crm.txt:2: primitive x: \"cib-bootstrap-options:\" is not NAME=VALUE",
 		"nodes a\n": "crm.txt:1: nodes a: crmsh has no such object",
-		"crm configure node a\ncrm configure primitive x Dummy params fake='$1' state=\"$DIR/x\"\n": "crm.txt:2: $DIR stands for a value that only the script knows",
+		"crm configure node a\ncrm configure primitive x Dummy params fake='$1' state=\"$DIR/x\"\n": "crm.txt:2: $DIR is a script variable",
 		"crm configure node a\nDIR=/tmp\n": "crm.txt:2: dir=/tmp: crmsh has no such object",
-		"role r read params\n":             "crm.txt:1: role r: \"params\" is not read here",
+		"role r read params\n":             "crm.txt:1: role r: \"params\" is not supported",
 	} {
 		if _, err := Parse("crm.txt", text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)

@@ -172,7 +172,7 @@ func (r *reader) permissions(o *object, role *cibxml.Element, words []string) bo
 			p = cibxml.New("acl_permission", "id", r.ids.New(role.ID()+"-"+w), "kind", w)
 			role.Append(p)
 		case p == nil:
-			r.problem(o, "%q is none of read, write and deny", w)
+			r.problem(o, "%q must be read, write or deny", w)
 			return false
 		case kind == "xpath":
 			p.Set("xpath", rest)
@@ -185,7 +185,8 @@ func (r *reader) permissions(o *object, role *cibxml.Element, words []string) bo
 		case path(w) != "":
 			p.Set("xpath", path(w))
 		default:
-			r.problem(o, "%q is not read here; write the xpath that crm configure show xml %s has for it", w, role.ID())
+			r.problem(o, "%q is not supported; use the xpath that crm configure show xml %s prints for it",
+				w, role.ID())
 			return false
 		}
 	}

@@ -47,10 +47,10 @@ func TestPublished_KeepsWhatIsMistyped(t *testing.T) {
 	for text, want := range map[string]string{
 		"Hello,\n" + shop + "gruop h y\n":                                "crm.txt:8: gruop h: crmsh has no such object",
 		"Hello,\n" + shop + "primitve z Dummy\n":                         "crm.txt:8: primitve z: crmsh has no such object",
-		"Hello,\n" + shop + "location l x near a\n":                      "crm.txt:8: location l: \"near\" is no score with a colon",
+		"Hello,\n" + shop + "location l x near a\n":                      "crm.txt:8: location l: \"near\" is not a score followed by a colon",
 		"Hello,\n" + shop + "<rsc_colocation id=\"c\"/>\n":               "crm.txt:8: <rsc_colocation: is XML",
-		"crm configure <<EOF\nprimitive x Dummy params fake=$IP\nEOF\n":  "crm.txt:2: $IP stands for a value that only the script knows",
-		"sleep 3\ncrm configure node a; sudo crm configure node b\n":     "crm.txt:2: there is another crm behind it",
+		"crm configure <<EOF\nprimitive x Dummy params fake=$IP\nEOF\n":  "crm.txt:2: $IP is a script variable",
+		"sleep 3\ncrm configure node a; sudo crm configure node b\n":     "crm.txt:2: another crm command follows",
 		"Hello,\n" + shop + "\nAs an example:\n\norder o inf: foo bar\n": "crm.txt:11: <rsc_order id=\"o\">: attribute first refers to \"foo\"",
 	} {
 		part, _ := Published(text)

@@ -82,7 +82,7 @@ func (r *reader) primitive(o *object) {
 			operations.Append(op)
 		case "op_params", "op_meta":
 			if op == nil {
-				r.problem(o, "%s belongs behind an op", p.keyword)
+				r.problem(o, "%s must follow an op", p.keyword)
 				return
 			}
 			tag := sets[strings.TrimPrefix(p.keyword, "op_")]
@@ -143,7 +143,7 @@ func (r *reader) container(o *object) {
 	operands, own := named(operands, "description")
 	operands, parts = implied("params", operands, parts)
 	if len(operands) < 2 || o.verb != "group" && len(operands) != 2 {
-		r.problem(o, "must name what is in it")
+		r.problem(o, "must name its members")
 		return
 	}
 	tag := map[string]string{"ms": "master"}[o.verb]
@@ -162,7 +162,7 @@ func (r *reader) container(o *object) {
 	for _, id := range operands[1:] {
 		i := slices.IndexFunc(resources.Children, func(c *cibxml.Element) bool { return c.ID() == id && (c.Name == "primitive" || c.Name == "group") })
 		if i < 0 {
-			r.problem(o, "%s is no resource of this text, or is in another group or clone too", id)
+			r.problem(o, "%s is not a resource in this text, or is already in another group or clone", id)
 			return
 		}
 		e.Append(resources.Children[i])

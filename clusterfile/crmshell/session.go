@@ -23,12 +23,13 @@ func (r *reader) obey(list []*object) (left []*object) {
 			left = slices.DeleteFunc(left, func(old *object) bool { return slices.Contains(o.words, strings.TrimPrefix(old.key(), "node ")) })
 		case "modgroup":
 			if len(o.words) < 3 || find(o.words[0]) == nil || !find(o.words[0]).changeMembers(o.words[1], o.words[2], o.words[3:]) {
-				r.problem(o, "must name a group before it: modgroup GROUP add RESOURCE [before|after MEMBER], or remove MEMBER")
+				r.problem(o, "must name a group defined earlier: modgroup GROUP add RESOURCE [before|after MEMBER], "+
+					"or remove MEMBER")
 			}
 		case "monitor":
 			rsc, role, _ := strings.Cut(o.id(), ":")
 			if len(o.words) != 2 || find(rsc) == nil {
-				r.problem(o, "must name a resource before it: monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT]")
+				r.problem(o, "must name a resource defined earlier: monitor RESOURCE[:ROLE] INTERVAL[:TIMEOUT]")
 				continue
 			}
 			interval, timeout, _ := strings.Cut(o.words[1], ":")

@@ -27,9 +27,9 @@ func TestParse_FollowsASession(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"node a\nprimitive x Dummy\nprimitive x Dummy\n":         "crm.txt:",
-		"node a\nprimitive x Dummy\nmodgroup g add x\n":          "crm.txt:3: modgroup g: must name a group before it",
-		"node a\nprimitive x Dummy\nmodgroup x add y\n":          "crm.txt:3: modgroup x: must name a group before it",
-		"node a\nprimitive x Dummy\nmonitor y 10s\n":             "crm.txt:3: monitor y: must name a resource before it",
+		"node a\nprimitive x Dummy\nmodgroup g add x\n":          "crm.txt:3: modgroup g: must name a group defined earlier",
+		"node a\nprimitive x Dummy\nmodgroup x add y\n":          "crm.txt:3: modgroup x: must name a group defined earlier",
+		"node a\nprimitive x Dummy\nmonitor y 10s\n":             "crm.txt:3: monitor y: must name a resource defined earlier",
 		"node a\nprimitive x Dummy\nshow\nprimitive y Dummy z\n": "crm.txt:4: primitive y: must be",
 	} {
 		if _, err := Parse("crm.txt", text); err == nil || !strings.Contains(err.Error(), want) {

@@ -106,7 +106,7 @@ func command(words []string) (own []string, problem string) {
 			continue
 		}
 		if slices.Contains(words[i+1:], "crm") {
-			return nil, "there is another crm behind it; begin a line with each"
+			return nil, "another crm command follows; put each on its own line"
 		}
 		if own = words[:i:i]; ends && operand != "" {
 			own = append(own, operand)

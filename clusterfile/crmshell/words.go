@@ -49,7 +49,7 @@ func split(name, text string) ([]*object, error) {
 		}
 		words, err := fields(joined.String())
 		if v := variable(joined.String()); err == "" && open.shell && v != "" {
-			err = v + " stands for a value that only the script knows; write the value"
+			err = v + " is a script variable; replace it with its value"
 		}
 		if err == "" && open.shell {
 			words, err = command(words)
@@ -136,7 +136,7 @@ func fields(line string) (words []string, problem string) {
 		}
 	}
 	if quote != 0 {
-		return nil, "a quote is not closed; if the line was broken in it, join it with the next one"
+		return nil, "unclosed quote; if the line was wrapped inside it, join it with the next line"
 	}
 	if inside {
 		words = append(words, word.String())

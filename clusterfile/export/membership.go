@@ -19,9 +19,12 @@ func Membership(conf *cibxml.Element) (text string, notes []string) {
 	name := cib.Option(conf.Child("crm_config"), "cluster-name")
 	if !clusterfile.PlainName(name) {
 		if name != "" {
-			notes = append(notes, fmt.Sprintf("The cluster's name, %q, cannot be one here: letters, digits, dots, dashes and underscores can. It is called cluster now; change that before you make it.", name))
+			notes = append(notes, fmt.Sprintf("The cluster name %q is invalid: use only letters, digits, dots, "+
+				"dashes and underscores. It was replaced with \"cluster\"; change it before you create the cluster.",
+				name))
 		} else {
-			notes = append(notes, "The CIB does not name the cluster. It is called cluster now; change that before you make it.")
+			notes = append(notes,
+				"The CIB has no cluster name, so \"cluster\" is used; change it before you create the cluster.")
 		}
 		name = "cluster"
 	}
@@ -38,12 +41,13 @@ func Membership(conf *cibxml.Element) (text string, notes []string) {
 	for i, id := range NodeIDs(old) {
 		uname := members[i].Get("uname")
 		if members[i].ID() != strconv.Itoa(id) {
-			notes = append(notes, fmt.Sprintf("Node %s had the id %s, and has %d now.", uname, members[i].ID(), id))
+			notes = append(notes, fmt.Sprintf("The id of node %s changed from %s to %d.", uname, members[i].ID(), id))
 		}
 		write(uname, id)
 	}
 	if len(members) == 0 {
-		notes = append(notes, "The CIB has no node. There are empty places for two, and each node needs one. corosync.conf may know them.")
+		notes = append(notes, "The CIB has no nodes. Two placeholders were added; fill in one [[node]] per node. "+
+			"corosync.conf may list them.")
 		for id := 1; id <= 2; id++ {
 			write(BlankName(id), id)
 		}
@@ -141,15 +145,18 @@ func LeaveBlank(text string) (out string, addresses, names int) {
 func Unwritten(conf *cibxml.Element) (notes []string) {
 	for _, n := range Members(conf) {
 		if v := n.Get("score"); v != "" && v != "0" {
-			notes = append(notes, fmt.Sprintf("Node %s has the score %s for every resource, which the cluster file cannot say. Write location constraints instead.", n.Get("uname"), v))
+			notes = append(notes, fmt.Sprintf("Node %s has the score %s for every resource, which the cluster file "+
+				"cannot express. Write location constraints instead.", n.Get("uname"), v))
 		}
 		for set := range n.Tags("instance_attributes", "utilization") {
 			dated := set.Child("rule") != nil
 			for a := range set.Tags("nvpair") {
 				if dated {
-					notes = append(notes, fmt.Sprintf("Node %s has %s=%q only as long as a rule holds, which the cluster file cannot say. It is left out.", n.Get("uname"), a.Get("name"), a.Get("value")))
+					notes = append(notes, fmt.Sprintf("Node %s has %s=%q under a rule, which the cluster file "+
+						"cannot express. It is omitted.", n.Get("uname"), a.Get("name"), a.Get("value")))
 				} else if set.Name == "utilization" && !numeric(a.Get("value")) {
-					notes = append(notes, fmt.Sprintf("Node %s has the capacity %s=%q, which is no number. The cluster file leaves it out.", n.Get("uname"), a.Get("name"), a.Get("value")))
+					notes = append(notes, fmt.Sprintf("Node %s has the capacity %s=%q, which is not a number. It is "+
+						"omitted from the cluster file.", n.Get("uname"), a.Get("name"), a.Get("value")))
 				}
 			}
 		}

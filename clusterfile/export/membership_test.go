@@ -41,7 +41,7 @@ func TestMembership_LeavesBlankWhatACIBDoesNotKnow(t *testing.T) {
 	conf := configuration(t, `<crm_config><cluster_property_set id="o"><nvpair id="n" name="cluster-name" value="shop"/></cluster_property_set></crm_config>
 <nodes><node id="alpha" uname="alpha"/><node id="1002" uname="beta"/><node id="r" uname="r" type="remote"/><node id="p" uname="10.0.0.1" type="ping"/></nodes>`)
 	text, notes := Membership(conf)
-	if d := cmp.Diff([]string{"Node alpha had the id alpha, and has 1003 now."}, notes); d != "" {
+	if d := cmp.Diff([]string{"The id of node alpha changed from alpha to 1003."}, notes); d != "" {
 		t.Error(d)
 	}
 	f, err := clusterfile.Parse("made", []byte(text))
@@ -92,7 +92,7 @@ func TestFile_LeavesOutACapacityThatIsNoNumber(t *testing.T) {
 	if text := File(membership, f, Input{Configuration: conf}); !strings.Contains(text, "cpu = 4") || strings.Contains(text, "gpu") {
 		t.Errorf("the file has:\n%s", text)
 	}
-	if d := cmp.Diff([]string{`Node a has the capacity gpu="on", which is no number. The cluster file leaves it out.`}, Unwritten(conf)); d != "" {
+	if d := cmp.Diff([]string{`Node a has the capacity gpu="on", which is not a number. It is omitted from the cluster file.`}, Unwritten(conf)); d != "" {
 		t.Error(d)
 	}
 }
@@ -100,7 +100,7 @@ func TestFile_LeavesOutACapacityThatIsNoNumber(t *testing.T) {
 func TestUnwritten_NamesWhatDependsOnARule(t *testing.T) {
 	conf := configuration(t, `<nodes><node id="1" uname="a"><instance_attributes id="s"><rule id="r" score="1"><date_expression id="d" operation="gt" start="2026-01-01"/></rule>
 <nvpair id="n" name="site" value="east"/></instance_attributes></node></nodes>`)
-	if notes := Unwritten(conf); len(notes) != 1 || !strings.HasPrefix(notes[0], `Node a has site="east" only as long as a rule holds`) {
+	if notes := Unwritten(conf); len(notes) != 1 || !strings.HasPrefix(notes[0], `Node a has site="east" under a rule`) {
 		t.Errorf("%q", notes)
 	}
 }

@@ -246,7 +246,7 @@ func (m *merger) withTemporary(live, file *cibxml.Element) *cibxml.Element {
 		if !Temporary(l) || file.Find(l.Name, l.ID()) != nil || !exists(m.in.File.Child("resources"), l.Get("rsc")) {
 			continue
 		}
-		m.keep("constraint " + l.ID() + ", made by moving or banning " + l.Get("rsc"))
+		m.keep("constraint " + l.ID() + ", created by moving or banning " + l.Get("rsc"))
 		out.Append(l)
 	}
 	return out

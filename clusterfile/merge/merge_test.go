@@ -66,7 +66,7 @@ func TestMerge_KeepsMovesAndBansOfResourcesThatStillExist(t *testing.T) {
 	if d := cmp.Diff("<constraints>"+move+"</constraints>", got.Configuration.Child("constraints").Compact()); d != "" {
 		t.Error(d)
 	}
-	if d := cmp.Diff([]string{"constraint cli-prefer-vip, made by moving or banning vip"}, got.Kept); d != "" {
+	if d := cmp.Diff([]string{"constraint cli-prefer-vip, created by moving or banning vip"}, got.Kept); d != "" {
 		t.Error(d)
 	}
 }

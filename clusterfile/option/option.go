@@ -54,7 +54,7 @@ func (o *Option) TypeName() string {
 	case Score:
 		return "a score: a whole number, INFINITY or -INFINITY"
 	case Span:
-		return "a time span such as 20s, 5min or 1h"
+		return "a duration such as 20s, 5min or 1h"
 	case Percentage:
 		return "a percentage such as 80%"
 	case Word:
@@ -101,7 +101,8 @@ func (o *Option) Check(text string) error {
 type Table []Option
 
 // replication is every property in which an agent keeps what is agreed about a replicated service.
-var replication = Option{Name: cib.Agreement, Kind: Text, Own: true, Help: "What is agreed about a replicated service. Its agent sets it."}
+var replication = Option{Name: cib.Agreement, Kind: Text, Own: true, Help: "Shared state of a replicated service. " +
+	"Its agent sets it."}
 
 // Find returns the option that has this name, or had it before Pacemaker 3, nil when there is none.
 func (t Table) Find(name string) *Option {

@@ -19,7 +19,7 @@ func TestCheck_SaysWhatAValueMustBe(t *testing.T) {
 		{Cluster, "no-quorum-policy", "Freeze", ""},
 		{Cluster, "no-quorum-policy", "panic", `is "panic", must be one of stop, freeze, ignore, demote, suicide`},
 		{Cluster, "stonith-timeout", "60 s", ""},
-		{Cluster, "stonith-timeout", "60 seconds", `is "60 seconds", must be a time span such as 20s, 5min or 1h`},
+		{Cluster, "stonith-timeout", "60 seconds", `is "60 seconds", must be a duration such as 20s, 5min or 1h`},
 		{Cluster, "stonith-watchdog-timeout", "-1", ""},
 		{Cluster, "batch-limit", "-2", `is -2, must be at least -1`},
 		{Cluster, "load-threshold", "80%", ""},

@@ -43,7 +43,8 @@ func possible(spec *cibxml.Element) error {
 			high, highErr = bounds[1], nil
 		}
 		if lowErr != nil || highErr != nil || low < bounds[0] || high > bounds[1] || low > high {
-			return fmt.Errorf("date-spec %s=%s is not possible; write a number or a range from %d to %d, the lower one first", name, text, bounds[0], bounds[1])
+			return fmt.Errorf("invalid date-spec %s=%s: use a number or an ascending range between %d and %d",
+				name, text, bounds[0], bounds[1])
 		}
 	}
 	return nil
@@ -90,7 +91,7 @@ func (p *parser) dateRange() (func(id string) *cibxml.Element, error) {
 			return nil, err
 		}
 		if !p.is("to") {
-			return nil, fmt.Errorf("after date in_range %s comes to END or to duration ...", start)
+			return nil, fmt.Errorf("date in_range %s must be followed by \"to END\" or \"to duration ...\"", start)
 		}
 	}
 	if p.is("duration") {
@@ -109,7 +110,7 @@ func (p *parser) dateRange() (func(id string) *cibxml.Element, error) {
 	}
 	from, _ := isotime.Parse(start, isotime.Time{})
 	if to, _ := isotime.Parse(end, isotime.Time{}); start != "" && to.Before(from) {
-		return nil, fmt.Errorf("the range ends with %s, before it begins with %s", end, start)
+		return nil, fmt.Errorf("the range ends (%s) before it begins (%s)", end, start)
 	}
 	return func(id string) *cibxml.Element {
 		e := cibxml.New("date_expression", "id", id, "operation", "in_range")
@@ -138,13 +139,15 @@ func (p *parser) settings(what string, names []string) ([]cibxml.Attr, error) {
 	for p.more() && strings.Contains(p.words[p.pos].text, "=") && !p.words[p.pos].quoted {
 		name, value, _ := strings.Cut(p.words[p.pos].text, "=")
 		if !slices.Contains(names, name) || value == "" {
-			return nil, fmt.Errorf("%q is not a part of a %s, which are %s", p.words[p.pos].text, what, strings.Join(names, ", "))
+			return nil, fmt.Errorf("%q is not a field of a %s; use one of %s",
+				p.words[p.pos].text, what, strings.Join(names, ", "))
 		}
 		list = append(list, cibxml.Attr{Name: name, Value: value})
 		p.pos++
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("after %s comes at least one NAME=VALUE with one of %s", what, strings.Join(names, ", "))
+		return nil, fmt.Errorf("%s must be followed by at least one NAME=VALUE, where NAME is one of %s",
+			what, strings.Join(names, ", "))
 	}
 	return list, nil
 }

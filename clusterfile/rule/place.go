@@ -51,10 +51,11 @@ func (p Place) check(text, id string, parse func(text, id string) (*cibxml.Eleme
 		return true
 	})
 	if foreign != "" {
-		return nil, fmt.Errorf("rule %q: the rule of %s cannot ask for %s, and would never be true", text, p.name, foreign)
+		return nil, fmt.Errorf("rule %q: a rule for %s cannot test %s, and would never be true", text, p.name, foreign)
 	}
 	return r, nil
 }
 
 // conditions are the elements of a rule that compare something, by what they ask for.
-var conditions = map[string]string{"expression": "attributes of nodes", "date_expression": "the date", "rsc_expression": "the agent of a resource", "op_expression": "an operation"}
+var conditions = map[string]string{"expression": "node attributes",
+	"date_expression": "the date", "rsc_expression": "the agent of a resource", "op_expression": "an operation"}

@@ -38,7 +38,7 @@ func parse(text, id string, whole func(*parser) (*tree, error)) (*cibxml.Element
 	p := &parser{words: words, whole: whole}
 	node, err := whole(p)
 	if err == nil && p.more() {
-		err = fmt.Errorf("%q is not expected here; join expressions with and, or", p.words[p.pos].text)
+		err = fmt.Errorf("unexpected %q; join expressions with \"and\" or \"or\"", p.words[p.pos].text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("rule %q: %w", text, err)
@@ -247,7 +247,8 @@ func (p *parser) comparison() (func(id string) *cibxml.Element, error) {
 		return nil, err
 	}
 	if !slices.Contains(comparisons, operation) {
-		return nil, fmt.Errorf("%q is not a comparison; after a node attribute comes one of %s", operation, strings.Join(comparisons, ", "))
+		return nil, fmt.Errorf("%q is not a comparison; a node attribute must be followed by one of %s",
+			operation, strings.Join(comparisons, ", "))
 	}
 	kind := ""
 	for _, k := range valueTypes {

@@ -95,19 +95,19 @@ func TestParse_SaysWhatIsWrong(t *testing.T) {
 		"pingd":                    "the comparison after",
 		"pingd > 1":                "is not a comparison",
 		"pingd gt":                 "the value to compare pingd with is missing",
-		"pingd gt 1 pingd lt 2":    "join expressions with and, or",
+		"pingd gt 1 pingd lt 2":    `join expressions with "and" or "or"`,
 		"(pingd gt 1":              "a closing parenthesis is missing",
 		"date before 2026":         "only gt, lt and in_range",
-		"date in_range 2026-01-01": "comes to END",
+		"date in_range 2026-01-01": "must be followed by",
 		"date-spec":                "at least one NAME=VALUE",
-		"date-spec hour=9":         "is not a part of a date-spec",
+		"date-spec hour=9":         "is not a field of a date-spec",
 		`a eq "x`:                  "a quote is not closed",
 		"a eq 1 and":               "an expression is missing",
 		"defined )":                `missing before ")"`,
 		"resource a:b:c:d":         "is not an agent",
-		"date in_range 2026-01-01 to duration x=1": "is not a part of a duration",
+		"date in_range 2026-01-01 to duration x=1": "is not a field of a duration",
 		"date gt 2026-13-01":                       "is not a date; write 2026-12-31",
-		"date in_range 2026-02-01 to 2026-01-01":   "the range ends with 2026-01-01, before it begins",
+		"date in_range 2026-02-01 to 2026-01-01":   "the range ends (2026-01-01) before it begins",
 	} {
 		if _, err := Parse(text, "r"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
@@ -170,7 +170,7 @@ func FuzzParse(f *testing.F) {
 // A date-spec that is typed can hold. One in a file is taken as it is.
 func TestTyped_RefusesAnImpossibleDateSpec(t *testing.T) {
 	for _, text := range []string{"hours=25", "hours=17-9", "weekdays=0", "months=13", "hours=9,10", "monthdays=x", "hours=-"} {
-		if _, err := Location.Typed("defined a or date-spec "+text, "r"); err == nil || !strings.Contains(err.Error(), text+" is not possible") {
+		if _, err := Location.Typed("defined a or date-spec "+text, "r"); err == nil || !strings.Contains(err.Error(), "invalid date-spec "+text) {
 			t.Errorf("%s: %v", text, err)
 		}
 		if _, err := Location.Parse("date-spec "+text, "r"); err != nil {

@@ -64,12 +64,12 @@ func readAction(s *clusterfile.Section, a detect.Action) detect.Action {
 	}
 	if a.Attribute == "" {
 		if s.Has("value") {
-			s.Problem("value", "has no effect without the key attribute")
+			s.Problem("value", "has no effect unless \"attribute\" is set")
 		}
 		a.Value = ""
 	}
 	if a.Everywhere && a.Hook == "" {
-		s.Problem("everywhere", "has no effect without the key hook")
+		s.Problem("everywhere", "has no effect unless \"hook\" is set")
 	}
 	return a
 }

@@ -36,7 +36,7 @@ func percentage(s *clusterfile.Section, key string, fallback float64) float64 {
 	text, _ := s.Raw(key).(string)
 	n, err := strconv.ParseFloat(strings.TrimSuffix(text, "%"), 64)
 	if err != nil || !strings.HasSuffix(text, "%") || n < 0 {
-		s.Problem(key, "must be a percentage in quotes, such as \"80%%\"; \"0%%\" switches the input off")
+		s.Problem(key, "must be a percentage in quotes, such as \"80%%\"; \"0%%\" disables the input")
 		return fallback
 	}
 	return n / 100
@@ -62,7 +62,7 @@ func duration(s *clusterfile.Section, key string, fallback int64) int64 {
 	text, _ := s.Raw(key).(string)
 	ms, err := value.Duration(text)
 	if err != nil || text == "" {
-		s.Problem(key, "must be a time span in quotes, such as \"30s\"")
+		s.Problem(key, "must be a duration in quotes, such as \"30s\"")
 		return fallback
 	}
 	if ms > longest.Milliseconds() {

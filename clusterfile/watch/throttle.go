@@ -102,7 +102,7 @@ func exempt(s *clusterfile.Section) []string {
 			if near := option.Nearest(word, tasks); near != "" {
 				s.Problem("exempt", "there is no task %q; did you mean %q?", word, near)
 			} else {
-				s.Problem("exempt", "there is no task %q, only %s", word, strings.Join(tasks, ", "))
+				s.Problem("exempt", "unknown task %q; use one of %s", word, strings.Join(tasks, ", "))
 			}
 		}
 	}

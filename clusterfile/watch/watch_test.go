@@ -76,7 +76,7 @@ probe = [""]
 		`cluster.toml:11: detector."io.stall".stal: unknown key; did you mean "stall"?`,
 		`cluster.toml:12: detector."io.stall".hook: is "read-only", must be the absolute path of a program`,
 		`cluster.toml:14: detector."swap.off".severity: is "bad"`,
-		`cluster.toml:15: detector."swap.off".value: has no effect without the key attribute`,
+		`cluster.toml:15: detector."swap.off".value: has no effect unless "attribute" is set`,
 		`cluster.toml:17: vitals.disks: "data" must be the absolute path of a directory`,
 		`cluster.toml:19: metrics.listen: is "eth0", must be an address`,
 		`cluster.toml:21: supervise.pause: is 99999999999h, must be at most 1000000h0m0s`,

@@ -169,7 +169,7 @@ func TestJoin_MakesAMember(t *testing.T) {
 			t.Errorf("%s: %v, %v", path, st.Mode(), err)
 		}
 	}
-	wantError(t, m.Write(dirs), "belongs to a cluster already")
+	wantError(t, m.Write(dirs), "already belongs to a cluster")
 	// The new member admits the next one, with its copy of the CA's key.
 	if _, err := pki.LoadAuthority(dirs.PKI()); err != nil {
 		t.Error(err)
@@ -183,17 +183,17 @@ func TestJoin_Refusals(t *testing.T) {
 		want string
 		used bool // the token is used up
 	}{
-		{"expired", func(s *shop, r *Request) { r.Token = s.token(-time.Minute) }, "has expired 1m0s ago", false},
-		{"unknown", func(s *shop, r *Request) { r.Token = "abcdef" + r.Token[6:] }, "not known here", false},
-		{"wrong secret", func(s *shop, r *Request) { r.Token = r.Token[:len(r.Token)-1] + "!" }, "behind the dot is wrong", false},
-		{"not a token", func(s *shop, r *Request) { r.Token = "hello" }, "not a join token", false},
-		{"other cluster", func(s *shop, r *Request) { r.CAHash = "sha256:00" }, "is not the cluster that the token is for", false},
-		{"name is a member", func(s *shop, r *Request) { s.live = "n2" }, "n2 is a member of this cluster right now", false},
-		{"address is taken", func(s *shop, r *Request) { r.Links = []string{"10.0.0.1"} }, "is an address of the node", false},
-		{"another node's name", func(s *shop, r *Request) { r.Node = "n1" }, "other addresses", false},
-		{"a change waits", func(s *shop, r *Request) { s.propose(s.t.Context(), content.BeginTrial{}) }, "waits to be confirmed", false},
+		{"expired", func(s *shop, r *Request) { r.Token = s.token(-time.Minute) }, "expired 1m0s ago", false},
+		{"unknown", func(s *shop, r *Request) { r.Token = "abcdef" + r.Token[6:] }, "unknown join token", false},
+		{"wrong secret", func(s *shop, r *Request) { r.Token = r.Token[:len(r.Token)-1] + "!" }, "after the dot) is wrong", false},
+		{"not a token", func(s *shop, r *Request) { r.Token = "hello" }, "invalid join token", false},
+		{"other cluster", func(s *shop, r *Request) { r.CAHash = "sha256:00" }, "is not in the cluster that issued the token", false},
+		{"name is a member", func(s *shop, r *Request) { s.live = "n2" }, "n2 is already an active member", false},
+		{"address is taken", func(s *shop, r *Request) { r.Links = []string{"10.0.0.1"} }, "is already an address of the node", false},
+		{"another node's name", func(s *shop, r *Request) { r.Node = "n1" }, "different addresses", false},
+		{"a change waits", func(s *shop, r *Request) { s.propose(s.t.Context(), content.BeginTrial{}) }, "awaits confirmation", false},
 		{"nobody there", func(s *shop, r *Request) { r.Addr = "127.0.0.1:1" }, "connection refused", false},
-		{"store fails", func(s *shop, r *Request) { s.refuse = context.DeadlineExceeded }, "The token is used up; make a new one", true},
+		{"store fails", func(s *shop, r *Request) { s.refuse = context.DeadlineExceeded }, "The token has been used; create a new one", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := open(t)
@@ -233,7 +233,7 @@ func TestJoin_TokenWorksOnce(t *testing.T) {
 		if err == nil {
 			joined++
 		} else {
-			wantError(t, err, "not known here")
+			wantError(t, err, "unknown join token")
 		}
 	}
 	if joined != 1 || s.current().File.Version != 2 {
@@ -282,7 +282,7 @@ func TestJoin_ImpostorsGetNothing(t *testing.T) {
 	r := s.request(s.token(time.Hour))
 	r.Addr = serve(t, impostor, mux)
 	_, err = Join(t.Context(), r)
-	wantError(t, err, "did not sign")
+	wantError(t, err, "was not signed")
 	if len(asked) > 0 {
 		t.Error("the impostor was asked for admission")
 	}
@@ -302,7 +302,7 @@ func TestJoin_ImpostorsGetNothing(t *testing.T) {
 	defer conn.Close()
 	client := ipc.NewClientOn("relay", &http.Transport{DialContext: once(net.Conn(conn))})
 	defer client.Close()
-	wantError(t, client.Call(t.Context(), "POST", pathJoin, <-asked, nil), "behind the dot is wrong")
+	wantError(t, client.Call(t.Context(), "POST", pathJoin, <-asked, nil), "after the dot) is wrong")
 }
 
 func TestServer_LimitsAttempts(t *testing.T) {
@@ -312,7 +312,7 @@ func TestServer_LimitsAttempts(t *testing.T) {
 		r := s.request("abcdef." + strings.Repeat("x", secretLength))
 		_, last = Join(t.Context(), r)
 	}
-	wantError(t, last, "too many attempts")
+	wantError(t, last, "too many join attempts")
 	var l limiter
 	now := time.Now()
 	for range burst {
@@ -331,11 +331,11 @@ func TestServer_LogsNoSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Join(t.Context(), s.request(token))
-	wantError(t, err, "not known")
+	wantError(t, err, "unknown join token")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	log := s.log.String()
-	if !strings.Contains(log, "a machine joins the cluster") || !strings.Contains(log, "refused a machine") {
+	if !strings.Contains(log, "admitted a new node to the cluster") || !strings.Contains(log, "refused a join request") {
 		t.Errorf("log:\n%s", log)
 	}
 	for _, secret := range []string{token[idLength+1:], m.GossipKey, "PRIVATE"} {
@@ -347,7 +347,7 @@ func TestServer_LogsNoSecrets(t *testing.T) {
 
 func TestCreate_NeedsTheNodeInTheFile(t *testing.T) {
 	_, err := Create("n9", oneNode)
-	wantError(t, err, "no [[node]] with the name n9")
+	wantError(t, err, "no [[node]] with this machine's name, n9")
 	_, err = Create("n1", "[cluster]\nnmae = 1\n")
 	wantError(t, err, "cluster.toml:2")
 	m, err := Create("n1", oneNode)

@@ -42,11 +42,12 @@ func Join(ctx context.Context, r Request) (*Membership, error) {
 	}}
 	c, err := d.DialContext(ctx, "tcp", r.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("join through %s: %w", r.Addr, err)
+		return nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
 	}
 	defer c.Close()
 	conn := c.(*tls.Conn)
-	client := ipc.NewClientOn("the cluster's node at "+r.Addr, &http.Transport{DialContext: once(conn), MaxConnsPerHost: 1})
+	client := ipc.NewClientOn("the cluster node at "+r.Addr,
+		&http.Transport{DialContext: once(conn), MaxConnsPerHost: 1})
 	defer client.Close()
 	ca, err := checkMember(ctx, client, conn, r)
 	if err != nil {
@@ -58,14 +59,14 @@ func Join(ctx context.Context, r Request) (*Membership, error) {
 	}
 	reply, err := ask(ctx, client, conn, id, secret, joinRequest{Node: r.Node, Links: r.Links, CSR: string(csr)})
 	if err != nil {
-		return nil, fmt.Errorf("join through %s: %w", r.Addr, err)
+		return nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
 	}
 	m := &Membership{
 		Node: r.Node, ID: reply.ID, CA: ca, CAKey: []byte(reply.CAKey), Cert: []byte(reply.Cert), Key: key,
 		GossipKey: reply.GossipKey, File: reply.File,
 	}
 	if err := m.check(); err != nil {
-		return nil, fmt.Errorf("join through %s: its answer: %w", r.Addr, err)
+		return nil, fmt.Errorf("cannot join through %s: invalid response: %w", r.Addr, err)
 	}
 	return m, nil
 }
@@ -89,18 +90,20 @@ func once(c net.Conn) func(context.Context, string, string) (net.Conn, error) {
 func checkMember(ctx context.Context, client *ipc.Client, conn *tls.Conn, r Request) (caPEM []byte, err error) {
 	var reply caReply
 	if err := client.Call(ctx, http.MethodGet, pathCA, nil, &reply); err != nil {
-		return nil, fmt.Errorf("join through %s: %w", r.Addr, err)
+		return nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
 	}
 	ca, err := pki.ParseCA([]byte(reply.CA))
 	if err != nil {
-		return nil, fmt.Errorf("join through %s: its answer: %w", r.Addr, err)
+		return nil, fmt.Errorf("cannot join through %s: invalid response: %w", r.Addr, err)
 	}
 	if got := pki.Hash(ca.Cert); !strings.EqualFold(got, strings.TrimSpace(r.CAHash)) {
-		return nil, fmt.Errorf("%s is not the cluster that the token is for: its CA has %s, expected %s", r.Addr, got, r.CAHash)
+		return nil, fmt.Errorf("%s is not in the cluster that issued the token: its CA fingerprint is %s, expected %s",
+			r.Addr, got, r.CAHash)
 	}
 	leaf := conn.ConnectionState().PeerCertificates[0]
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: ca.Pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}); err != nil {
-		return nil, fmt.Errorf("%s shows a certificate that the cluster's CA did not sign, or that has ended: %w", r.Addr, mesh.Explain(err, "that node"))
+		return nil, fmt.Errorf("%s presented a certificate that has expired or was not signed by the cluster's CA: %w",
+			r.Addr, mesh.Explain(err, "that node"))
 	}
 	return []byte(reply.CA), nil
 }

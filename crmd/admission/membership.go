@@ -41,7 +41,7 @@ func Create(node, file string) (*Membership, error) {
 	}
 	n := f.Node(node)
 	if n == nil {
-		return nil, fmt.Errorf("the cluster file has no [[node]] with the name %s of this machine", node)
+		return nil, fmt.Errorf("the cluster file has no [[node]] with this machine's name, %s", node)
 	}
 	ca, err := pki.NewAuthority(f.Cluster.Name)
 	if err != nil {
@@ -101,7 +101,8 @@ func (m *Membership) Renew(dirs paths.Dirs) error {
 // refuses when there is one already.
 func (m *Membership) Write(dirs paths.Dirs) error {
 	if _, err := os.Stat(dirs.ClusterFile()); err == nil {
-		return fmt.Errorf("%s exists: this machine belongs to a cluster already; hcs cluster destroy takes it out", dirs.ClusterFile())
+		return fmt.Errorf("%s exists: this machine already belongs to a cluster; hcs cluster destroy removes it",
+			dirs.ClusterFile())
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

@@ -20,11 +20,12 @@ const fileName = "cluster.toml"
 func Place(text, node string, links []string) (placed string, id api.NodeID, err error) {
 	f, err := clusterfile.Parse(fileName, []byte(text))
 	if err != nil {
-		return "", 0, fmt.Errorf("the cluster file has problems, which come first:\n%w", err)
+		return "", 0, fmt.Errorf("the cluster file has errors; fix them first:\n%w", err)
 	}
 	if old := f.Node(node); old != nil {
 		if !sameLinks(old.Links, links) {
-			return "", 0, fmt.Errorf("node %s is in the cluster file with other addresses (%v, here %v); remove it first (hcs node remove %s), or join with its addresses",
+			return "", 0, fmt.Errorf("node %s is in the cluster file with different addresses (%v; this machine has "+
+				"%v); remove it first (hcs node remove %s), or join with its addresses",
 				node, old.Links, links, node)
 		}
 		return text, old.ID, nil

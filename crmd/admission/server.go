@@ -60,7 +60,7 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("POST "+pathJoin, s.join)
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.limit.allow(r.RemoteAddr, time.Now()) {
-			ipc.Fail(w, ipc.Errorf(api.CodePermission, "too many attempts to join from here; wait a minute"))
+			ipc.Fail(w, ipc.Errorf(api.CodePermission, "too many join attempts from this address; wait a minute"))
 			return
 		}
 		select {
@@ -84,11 +84,12 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 	var req joinRequest
 	reply, err := s.admit(r.Context(), call, &req)
 	if err != nil {
-		s.cfg.Log.Warn("refused a machine that wants to join", "node", req.Node, "from", r.RemoteAddr, "err", err)
+		s.cfg.Log.Warn("refused a join request", "node", req.Node, "from", r.RemoteAddr, "err", err)
 		ipc.Fail(w, err)
 		return
 	}
-	s.cfg.Log.Info("a machine joins the cluster", "node", req.Node, "id", reply.ID, "from", r.RemoteAddr, "token", call.Token)
+	s.cfg.Log.Info("admitted a new node to the cluster",
+		"node", req.Node, "id", reply.ID, "from", r.RemoteAddr, "token", call.Token)
 	ipc.Reply(w, reply)
 }
 
@@ -99,10 +100,11 @@ func (s *Server) admit(ctx context.Context, call joinCall, req *joinRequest) (*j
 		return nil, err
 	}
 	if err := json.Unmarshal([]byte(call.Body), req); err != nil {
-		return nil, ipc.Errorf(api.CodeBadData, "join request: %v", err)
+		return nil, ipc.Errorf(api.CodeBadData, "invalid join request: %v", err)
 	}
 	if s.cfg.Live(req.Node) {
-		return nil, ipc.Errorf(api.CodeExists, "node %s is a member of this cluster right now; give this machine another name", req.Node)
+		return nil, ipc.Errorf(api.CodeExists,
+			"node %s is already an active member of this cluster; give this machine another name", req.Node)
 	}
 	authority, err := s.cfg.Authority()
 	if err != nil {
@@ -127,11 +129,11 @@ func (s *Server) admit(ctx context.Context, call joinCall, req *joinRequest) (*j
 	if err := s.cfg.Propose(ctx, content.RemoveToken{ID: call.Token}); errors.Is(err, content.ErrNoToken) {
 		return nil, unknownToken(call.Token)
 	} else if err != nil {
-		return nil, fmt.Errorf("use join token %s: %w", call.Token, err)
+		return nil, fmt.Errorf("cannot use join token %s: %w", call.Token, err)
 	}
 	file, id, err := s.addNode(ctx, req)
 	if err != nil {
-		return nil, fmt.Errorf("%w. The token is used up; make a new one", err)
+		return nil, fmt.Errorf("%w. The token has been used; create a new one", err)
 	}
 	return &joinReply{
 		ID: id, Cert: string(cert), CAKey: string(authority.KeyPEM), GossipKey: key,
@@ -150,16 +152,18 @@ func (s *Server) checkProof(ctx context.Context, call joinCall) error {
 	case !ok:
 		return unknownToken(call.Token)
 	case !hmac.Equal(call.Proof, prove(token.Hash, binding, []byte(call.Body))):
-		return ipc.Errorf(api.CodePermission, "the part of join token %s behind the dot is wrong", call.Token)
+		return ipc.Errorf(api.CodePermission, "the secret of join token %s (the part after the dot) is wrong",
+			call.Token)
 	case token.Expires <= time.Now().UnixMilli():
-		return ipc.Errorf(api.CodeExpired, "join token %s has expired %s ago; make a new one",
+		return ipc.Errorf(api.CodeExpired, "join token %s expired %s ago; create a new one",
 			call.Token, time.Since(time.UnixMilli(token.Expires)).Round(time.Second))
 	}
 	return nil
 }
 
 func unknownToken(id string) error {
-	return ipc.Errorf(api.CodeNoSuchObject, "join token %.6q is not known here: it was used already, it was removed, or it is another cluster's; make a new one", id)
+	return ipc.Errorf(api.CodeNoSuchObject, "unknown join token %.6q: it was already used, was removed, or belongs "+
+		"to another cluster; create a new one", id)
 }
 
 // addAttempts is how often an addition is repeated when somebody else has changed the cluster file meanwhile.
@@ -190,7 +194,7 @@ func (s *Server) addNode(ctx context.Context, req *joinRequest) (content.File, a
 			return file, 0, ctx.Err()
 		}
 	}
-	return content.File{}, 0, fmt.Errorf("add node %s to the cluster file: %w", req.Node, err)
+	return content.File{}, 0, fmt.Errorf("cannot add node %s to the cluster file: %w", req.Node, err)
 }
 
 // keepsQuorum refuses another node while so many are gone that the others would have no quorum until it is there. Nodes that
@@ -216,8 +220,9 @@ func (s *Server) keepsQuorum(before, after string) error {
 	if len(gone) == 0 || next.KeepsQuorum(now, live) == nil {
 		return nil
 	}
-	return ipc.Errorf(api.CodeUnsafe, "%s is off, and with one more node the others would have no quorum, and stop every resource, until that one runs. "+
-		"Start %[1]s first, or take it out of the cluster: hcs node remove %[2]s", strings.Join(gone, " and "), gone[0])
+	return ipc.Errorf(api.CodeUnsafe, "%s is offline. Adding a node now would make the cluster lose quorum and stop "+
+		"every resource until the new node runs. Start %[1]s first, or remove it: hcs node remove %[2]s",
+		strings.Join(gone, " and "), gone[0])
 }
 
 // staleWait lets a member that is not the leader catch up.

@@ -44,7 +44,8 @@ func FormatToken(t api.Token) string { return t.ID + "." + t.Secret }
 func parseToken(text string) (id, secret string, err error) {
 	id, secret, found := strings.Cut(strings.TrimSpace(text), ".")
 	if !found || len(id) != idLength || len(secret) != secretLength {
-		return "", "", fmt.Errorf("this is not a join token: it is %d characters, a dot and %d characters, as `hcs cluster token` prints it",
+		return "", "", fmt.Errorf(
+			"invalid join token: expected %d characters, a dot and %d characters, as printed by `hcs cluster token`",
 			idLength, secretLength)
 	}
 	return strings.ToLower(id), strings.ToLower(secret), nil

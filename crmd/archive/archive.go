@@ -62,11 +62,11 @@ func Open(cfg Config) (*Archive, error) {
 	}
 	a := &Archive{cfg: cfg, wake: make(chan struct{}, 1), heads: make(map[string]api.Incident), unwritten: make(map[string]api.Incident), inputs: make(map[string][]byte)}
 	if err := os.MkdirAll(cfg.Dir, 0o750); err != nil {
-		return nil, fmt.Errorf("keep incidents: %w", err)
+		return nil, fmt.Errorf("cannot store incidents: %w", err)
 	}
 	entries, err := os.ReadDir(cfg.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("read the incidents: %w", err)
+		return nil, fmt.Errorf("cannot read the incidents: %w", err)
 	}
 	for _, e := range entries {
 		id, ok := strings.CutSuffix(e.Name(), ".json")
@@ -75,7 +75,7 @@ func Open(cfg Config) (*Archive, error) {
 		}
 		in, err := a.read(id)
 		if err != nil {
-			cfg.Log.Warn("an incident cannot be read and is set aside", "file", a.path(id), "err", err)
+			cfg.Log.Warn("cannot read an incident file; moved it aside", "file", a.path(id), "err", err)
 			_ = os.Rename(a.path(id), a.path(id)+".bad") // it is read again next time otherwise
 			continue
 		}
@@ -285,7 +285,7 @@ func (a *Archive) flush() error {
 		a.mu.Unlock()
 		if err != nil {
 			if !told {
-				a.cfg.Log.Warn("an incident cannot be written; it is tried again", "incident", name, "err", err)
+				a.cfg.Log.Warn("cannot write an incident; will retry", "incident", name, "err", err)
 			}
 			return err
 		}
@@ -330,7 +330,7 @@ func (a *Archive) prune(now time.Time) {
 		files, _ := filepath.Glob(filepath.Join(a.cfg.Dir, in.ID+".*")) // an id has no wildcards: it is made of names and digits
 		for _, f := range files {
 			if err := os.Remove(f); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				a.cfg.Log.Warn("an old incident cannot be removed", "file", f, "err", err)
+				a.cfg.Log.Warn("cannot remove an old incident", "file", f, "err", err)
 			}
 		}
 	}

@@ -85,7 +85,7 @@ func (a *Attrs) Update(now time.Time, u api.AttrUpdate, members []string) ([]Out
 	if u.Pattern != "" {
 		re, err := regexp.CompilePOSIX(u.Pattern)
 		if err != nil {
-			return nil, fmt.Errorf("attribute pattern %q: %w", u.Pattern, err)
+			return nil, fmt.Errorf("invalid attribute pattern %q: %w", u.Pattern, err)
 		}
 		names = slices.DeleteFunc(a.names(), func(n string) bool { return !re.MatchString(n) })
 	} else if u.Name == "" && u.Op != "refresh" {
@@ -123,7 +123,7 @@ func (a *Attrs) update(now time.Time, name string, nodes []string, u api.AttrUpd
 		return nil, nil
 	case "update-delay":
 		if at == nil {
-			return nil, fmt.Errorf("attribute %s does not exist: its delay cannot be changed", name)
+			return nil, fmt.Errorf("cannot change the delay of attribute %s: it does not exist", name)
 		}
 	case "delete":
 		if at == nil {
@@ -132,7 +132,7 @@ func (a *Attrs) update(now time.Time, name string, nodes []string, u api.AttrUpd
 	case "update", "update-both":
 		if at == nil {
 			if a.count >= maxAttributes {
-				return nil, fmt.Errorf("attribute %s: there are already %d values, more are not kept", name, a.count)
+				return nil, fmt.Errorf("cannot set attribute %s: the limit of %d values is reached", name, a.count)
 			}
 			at = &attribute{set: u.Set, private: u.Private, dampen: time.Duration(max(0, u.Dampen)) * time.Millisecond,
 				values: make(map[string]*Entry)}

@@ -102,7 +102,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 	}
 	for _, key := range m.keys() {
 		if d := m.doubts[key]; !d.since.IsZero() && !now.Before(d.since.Add(m.cfg.Deadline)) {
-			m.fail(now, key, d, "no answer came before the deadline")
+			m.fail(now, key, d, "it timed out")
 		}
 	}
 	return m.out
@@ -179,9 +179,9 @@ func (m *Machine) ended(now time.Time, in Ended) {
 	silent := d.silent()
 	switch {
 	case in.Starved == "":
-		m.fail(now, key, d, "the host was not short of anything any more")
+		m.fail(now, key, d, "the host was no longer overloaded")
 	case silent >= m.cfg.Failures:
-		m.fail(now, key, d, fmt.Sprintf("%d of %d tries got no answer", silent, len(d.tries)))
+		m.fail(now, key, d, fmt.Sprintf("%d of %d attempts timed out", silent, len(d.tries)))
 	default:
 		m.out = append(m.out, Held{in.Result, in.Starved, silent, m.cfg.Of}, Again{in.Result})
 	}
@@ -233,7 +233,8 @@ func (m *Machine) deliver(key string, r worker.Result) {
 func (m *Machine) fail(now time.Time, key string, d *doubt, why string) {
 	r := d.last
 	r.Again = true
-	r.ExitReason = fmt.Sprintf("%s; confirmed on a starved host: %s within %d ms", r.ExitReason, why, now.Sub(d.since).Milliseconds())
+	r.ExitReason = fmt.Sprintf("%s; confirmed on an overloaded host: %s within %d ms",
+		r.ExitReason, why, now.Sub(d.since).Milliseconds())
 	delete(m.doubts, key)
 	m.deliver(key, r)
 }

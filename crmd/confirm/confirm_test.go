@@ -65,7 +65,7 @@ func TestConfirm_NoAnswerAndBadAnswerDiffer(t *testing.T) {
 	}{
 		{"a bad answer counts at once", []string{"ok", "bad"}, []string{good, bad}},
 		{"no answer on a healthy host counts at once", []string{"ok", "none"}, []string{good, late}},
-		{"no answer on a starved host is asked again", []string{"ok", "starved", "ok"}, []string{good, "held 1 of 4", "again", "answered"}},
+		{"no answer on an overloaded host is asked again", []string{"ok", "starved", "ok"}, []string{good, "held 1 of 4", "again", "answered"}},
 		{"three of four", []string{"ok", "starved", "starved", "ok", "starved"}, []string{good, "held 1 of 4", "again", "held 2 of 4", "again", "answered", late}},
 		{"good answers push the old ones out", []string{"ok", "starved", "starved", "ok", "ok", "starved", "ok"},
 			[]string{good, "held 1 of 4", "again", "held 2 of 4", "again", "answered", "held 2 of 4", "again", "answered"}},

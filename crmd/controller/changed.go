@@ -120,7 +120,7 @@ func describe(c cib.Change, was, is *cibxml.Element) []string {
 		}
 		return out
 	}
-	return []string{owner(path[:len(path)-1], is) + label(find(is, last)) + " has another place"}
+	return []string{owner(path[:len(path)-1], is) + label(find(is, last)) + " was reordered"}
 }
 
 // private reports whether the settings at that place are parameters of an agent, which may be secrets.

@@ -102,7 +102,7 @@ func (m *Machine) takeStatus(s *cibxml.Element, replaced bool) {
 	m.status = s
 	m.recall()
 	m.want("Status changed by a command")
-	m.trigger(api.CauseAsked, "", "a command has changed the status section, for example a ticket")
+	m.trigger(api.CauseAsked, "", "a command changed the status section, for example a ticket")
 }
 
 func orEmpty(s *cibxml.Element) *cibxml.Element {

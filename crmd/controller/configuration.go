@@ -14,7 +14,7 @@ import (
 )
 
 // ErrNotDC is the answer to a request that came when this node had just ceased to be the DC. Nothing was done.
-var ErrNotDC = errors.New("this node is not the DC any more; try again")
+var ErrNotDC = errors.New("this node is no longer the DC; try again")
 
 // docCache keeps the assembled document until one of its parts changes.
 type docCache struct {
@@ -112,11 +112,14 @@ func (m *Machine) configChanged(doc *cibxml.Element) {
 func (m *Machine) ReadOnly() string {
 	switch {
 	case m.role.leads && m.role.acting && m.raftMajority():
-		return "the configuration is read-only: its log elects no leader although most voters are here; are they overloaded, or their disks full?"
+		return "the configuration is read-only: raft cannot elect a leader although a majority of voters is online; " +
+			"check for overload or full disks"
 	case m.role.leads && m.role.acting && m.view.Quorum.Quorate && m.mayLack():
-		return "the configuration is read-only until one of the missing nodes is back (" + strings.Join(m.votersOutside(m.view), ", ") + "): it may have changes that are not here"
+		return "the configuration is read-only until one of the missing nodes is back (" +
+			strings.Join(m.votersOutside(m.view), ", ") + "): it may have newer changes"
 	case m.role.leads && m.role.acting && m.view.Quorum.Quorate && m.optionBool("maintenance-mode", false):
-		return "the configuration is read-only until the missing nodes are fenced or back. In maintenance mode the cluster fences nobody: `hcs stonith fence NODE` does"
+		return "the configuration is read-only until the missing nodes are fenced or back. Maintenance mode " +
+			"suspends this fencing: run `hcs stonith fence NODE`"
 	case m.role.leads && m.role.acting && m.view.Quorum.Quorate:
 		return "the configuration is read-only until the missing nodes are fenced or back: raft has no majority in this partition"
 	case m.role.leads && m.role.acting:

@@ -45,7 +45,8 @@ func (m *Machine) markDeparted(now time.Time) {
 		m.status = status.DropAttrs(m.status, node)
 		m.nodeLost(now, d.Name)
 		if !m.optionBool("stonith-enabled", true) {
-			m.warn("unfenced", d.Name, d.Name+" counts as down although fencing is disabled and nothing proves it")
+			m.warn("unfenced", d.Name,
+				d.Name+" is assumed to be down without confirmation, because fencing is disabled")
 			m.emit(Proven{ID: d.ID, Incarnation: d.Incarnation})
 		}
 		if ev := m.endings.of(d.Name, d.Incarnation); ev != nil && !inOrder {

@@ -98,10 +98,10 @@ func (m *Machine) reactToFence() {
 	}
 	e.told = true
 	reset := m.option("fence-reaction") == "panic"
-	text := fmt.Sprintf("%s has been fenced and still runs: it leaves the cluster at once, and stops only its floating addresses. "+
-		"Find out why it was fenced; hcs cluster start brings it back", m.cfg.Node)
+	text := fmt.Sprintf("%s was fenced but is still running: it leaves the cluster at once, and stops only its "+
+		"floating addresses. Find out why it was fenced, then run hcs cluster start", m.cfg.Node)
 	if reset {
-		text = m.cfg.Node + " has been fenced and still runs: it resets itself, as fence-reaction says"
+		text = m.cfg.Node + " was fenced but is still running: resetting it, as set by fence-reaction"
 	}
 	m.warn("fenced", m.cfg.Node, text)
 	m.emit(LetGo{Reset: reset})
@@ -115,7 +115,7 @@ func (m *Machine) expel(now time.Time, name string) {
 	if x == nil || !m.ended(x.Member) {
 		return
 	}
-	x.state, x.why, x.inherited = enlisting, "it has been fenced; its stack has to be started anew", false
+	x.state, x.why, x.inherited = enlisting, "it has been fenced; restart its cluster stack", false
 	if !m.hasHistory(name) {
 		return
 	}

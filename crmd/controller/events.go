@@ -218,7 +218,7 @@ func (m *Machine) writeAttr(e attrs.Entry) {
 	if m.status != old {
 		value := e.Value
 		if e.Deleted {
-			value = "not set any more"
+			value = "no longer set"
 		}
 		m.want(fmt.Sprintf("Transient attribute change: %s of %s is %s", e.Name, e.Node, value))
 		m.triggerAttribute(e, old)

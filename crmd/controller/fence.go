@@ -110,7 +110,8 @@ func (m *Machine) startFence(now time.Time, a *graph.Action) {
 	}
 	if until := m.starting(a.Node); action != "on" && now.Before(until) {
 		f.failures[a.Node] = &failure{next: until, why: "it is back, and may still be starting"}
-		m.note("fence-waits", a.Node, fmt.Sprintf("%s is back and has %s to start its crmd before it is fenced", a.Node, until.Sub(now)))
+		m.note("fence-waits", a.Node, fmt.Sprintf("%s is back, and will be fenced unless its crmd starts within %s",
+			a.Node, until.Sub(now)))
 		m.done(now, a.ID, false)
 		return
 	}
@@ -138,9 +139,9 @@ func (m *Machine) startFence(now time.Time, a *graph.Action) {
 	key := m.transitionKey(a).String()
 	f.byID[req.ID] = &shot{key: key, target: a.Node, action: action, incarnation: req.Incarnation, all: a.Meta("digests_all"), secure: a.Meta("digests_secure")}
 	m.flights[key] = &flight{node: a.Node, task: a.Task, work: transition.WorkOf(a), action: a.ID, number: m.plan.number}
-	text := fmt.Sprintf("%s of %s is asked for: %s", action, a.Node, req.Reason)
+	text := fmt.Sprintf("%s of %s requested: %s", action, a.Node, req.Reason)
 	if req.Delay > 0 {
-		text += fmt.Sprintf(" (after %d ms, so that the other side goes first if it is alive)", req.Delay)
+		text += fmt.Sprintf(" (after a fence-race delay of %d ms)", req.Delay)
 	}
 	m.warn("fence-asked", a.Node, text)
 	m.happened(incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason, Delay: time.Duration(req.Delay) * time.Millisecond,
@@ -155,7 +156,7 @@ func (m *Machine) client() string { return "pacemaker-controld." + strconv.Itoa(
 // taken this access away. The other node relies on that fence, and both would write if the access were given back.
 func (m *Machine) withheld(node string) string {
 	if x := m.memberNamed(node); x != nil && m.ended(*x) {
-		return node + " has been fenced in this incarnation: it is given access when its stack has been started anew"
+		return node + " has been fenced: it is not unfenced until its cluster stack has restarted"
 	}
 	if !m.view.TwoNode {
 		return ""
@@ -163,7 +164,8 @@ func (m *Machine) withheld(node string) string {
 	// In a cluster of two nodes, both have quorum after a cut, and the other one may have fenced this one.
 	for _, d := range m.view.Departed {
 		if d.How == api.DepartureLost && m.endings.of(d.Name, d.Incarnation) == nil && m.memberNamed(d.Name) == nil {
-			return d.Name + " was lost before " + node + " had access, and may have fenced it: access is given when " + d.Name + " is fenced or back"
+			return d.Name + " was lost before " + node + " was unfenced, and may have fenced it: unfencing waits " +
+				"until " + d.Name + " is fenced or back"
 		}
 	}
 	return ""
@@ -171,7 +173,7 @@ func (m *Machine) withheld(node string) string {
 
 func (m *Machine) fenceReason(node, action string) string {
 	if action == "on" {
-		return node + " needs access to what its resources use"
+		return node + " must be unfenced before it can run resources"
 	}
 	for _, d := range m.view.Departed {
 		if d.Name == node {
@@ -182,9 +184,9 @@ func (m *Machine) fenceReason(node, action string) string {
 		return "crmd on " + node + " does not answer: " + x.why
 	}
 	if why := m.plan.fenceReasons[node]; why != "" {
-		return "the scheduler wants " + node + " fenced: " + why
+		return "the scheduler requires fencing of " + node + ": " + why
 	}
-	return "the scheduler wants " + node + " fenced"
+	return "the scheduler requires fencing of " + node
 }
 
 // fenceDelay is how long a fence waits before it begins. When the missing nodes may have as many votes as the present ones
@@ -236,7 +238,8 @@ func (m *Machine) fenceDone(now time.Time, in FenceDone) {
 	if ok {
 		m.happened(incident.FenceEnded{Target: s.target, Action: s.action, By: r.Delegate, OK: true, Took: time.Duration(r.Done-r.Started) * time.Millisecond})
 		m.learnEndings(now, api.FenceEvent{Target: s.target, Action: s.action, State: api.FenceDone, Client: m.client(), Incarnation: s.incarnation, Result: r})
-		m.note("fence-done", s.target, fmt.Sprintf("%s of %s is confirmed by %s after %d ms", s.action, s.target, r.Delegate, r.Done-r.Started))
+		m.note("fence-done", s.target, fmt.Sprintf("%s of %s was confirmed by %s after %d ms",
+			s.action, s.target, r.Delegate, r.Done-r.Started))
 		m.fenced(now, s.target, s.action, s.incarnation)
 	} else {
 		m.fenceFailed(now, s, r)
@@ -282,7 +285,8 @@ func (m *Machine) fenceFailed(now time.Time, s *shot, r api.FenceResult) {
 	}
 	x.next = now.Add(pause)
 	m.happened(incident.FenceEnded{Target: s.target, Action: s.action, By: r.Delegate, Reason: x.why, Attempt: x.count, Next: pause})
-	m.warn("fence-failed", s.target, fmt.Sprintf("%s of %s failed (attempt %d): %s; next try in %s, nothing that the node may run is started elsewhere until then",
+	m.warn("fence-failed", s.target, fmt.Sprintf("%s of %s failed (attempt %d): %s; retrying in %s. The node's "+
+		"resources are not recovered until fencing succeeds",
 		s.action, s.target, x.count, x.why, pause))
 }
 
@@ -304,7 +308,8 @@ func (m *Machine) fenced(now time.Time, target, action string, incarnation api.I
 		return
 	}
 	if _, seen := m.incarnation(target); seen != incarnation {
-		m.note("fence-late", target, target+" has started anew since; what it runs now is not touched by the fence of its earlier incarnation")
+		m.note("fence-late", target,
+			target+" has restarted since it was fenced; that fence action does not affect its current resources")
 		if x := m.members[target]; x != nil && x.state == failedCRM && x.Incarnation != incarnation {
 			m.newMember(now, x.Member) // it was the earlier incarnation's crmd that failed; this one gets CRMGrace
 		}

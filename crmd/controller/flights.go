@@ -191,7 +191,7 @@ func (m *Machine) startShutdown(now time.Time, a *graph.Action) {
 	}
 	node := m.statusNode(a.Node)
 	m.status = status.SetState(m.status, node, status.State{Expected: "down", Join: "down", Origin: "shutdown"})
-	m.note("shutdown", a.Node, a.Node+" has stopped its resources and leaves")
+	m.note("shutdown", a.Node, a.Node+" has stopped its resources and is leaving")
 	m.send(a.Node, api.Order{Kind: api.OrderShutdown, Key: m.transitionKey(a).String()})
 	m.done(now, a.ID, true)
 }
@@ -269,7 +269,7 @@ func (m *Machine) nodeLost(now time.Time, node string) {
 
 // expired records that an action gave no result in time, so that the scheduler sees a failure.
 func (m *Machine) expired(now time.Time, a *graph.Action) {
-	m.warn("op-lost", a.Key, fmt.Sprintf("%s on %s gave no result in time", a.Key, a.Node))
+	m.warn("op-lost", a.Key, fmt.Sprintf("%s on %s timed out without a result", a.Key, a.Node))
 	key := m.transitionKey(a)
 	for k, f := range m.flights {
 		if f.action == a.ID && f.number == m.plan.number {

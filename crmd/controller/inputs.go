@@ -87,7 +87,7 @@ type CRMGone struct{ Node, Session, Reason string }
 // Enticed says that this node obeys another DC now. If it still leads itself, it gets no results from its own node any more. Of other
 // members a DC learns that when their mirrors end.
 func Enticed(node, dc string) CRMGone {
-	return CRMGone{Node: node, Reason: "it takes orders from " + dc}
+	return CRMGone{Node: node, Reason: "it follows the DC " + dc}
 }
 
 // Planned is the scheduler's answer to Plan.

@@ -36,7 +36,8 @@ func (m *Machine) tendConfiguration(now time.Time) {
 	res, err := cib.Apply(m.assemble(&c, m.head), cib.Command{Op: cib.OpReplace, Section: "configuration", Input: doc.Child("configuration"),
 		Client: "crmd", User: "hacluster", Origin: m.cfg.Node, Now: now.Unix()})
 	if err != nil {
-		m.warn("configuration", m.cfg.Node, fmt.Sprintf("cannot write the cluster's own entries (%s): %v", what, err))
+		m.warn("configuration", m.cfg.Node, fmt.Sprintf(
+			"cannot write the CIB entries that the cluster maintains (%s): %v", what, err))
 		return
 	}
 	m.propose(res.Doc, CIBCommand{})
@@ -154,7 +155,8 @@ func (m *Machine) withoutStrangers(doc *cibxml.Element) *cibxml.Element {
 		if e.Get("type") == "remote" || m.configured(name) || m.memberNamed(name) != nil || slices.ContainsFunc(slices.Collect(had.Tags("node")), same) {
 			continue
 		}
-		m.warn("configuration", name, name+" is no node of this cluster: its entry in the new configuration is left out")
+		m.warn("configuration", name,
+			name+" is not a node of this cluster: its entry in the new configuration is ignored")
 		next := nodes.WithChild(e, nil)
 		conf, nodes = conf.WithChild(nodes, next), next
 	}

@@ -81,7 +81,8 @@ func (m *Machine) tendMembers(now time.Time) {
 		}
 		if x.state == enlisting && m.mayFail(x) && !now.Before(x.since.Add(grace)) {
 			x.state = failedCRM
-			m.warn("crm-lost", name, fmt.Sprintf("crmd on %s has not answered for %s (%s): the node counts as failed", name, grace, x.why))
+			m.warn("crm-lost", name, fmt.Sprintf("crmd on %s has not answered for %s (%s): treating the node as failed",
+				name, grace, x.why))
 			m.status = status.SetState(m.status, m.statusNode(name), status.State{CRMD: "offline", Join: "down", Expected: "member", Origin: "crm_gone"})
 			m.happened(incident.Lost{Node: name, Reason: "its crmd does not answer: " + x.why, Resources: m.activeOn(name),
 				Code: api.LossCRMUnreachable})
@@ -184,7 +185,7 @@ func (m *Machine) enlistResult(now time.Time, in EnlistResult) {
 	if in.Node != m.cfg.Node {
 		m.emit(ShareWith{in.Node, m.attrs.All()})
 	}
-	m.note("joined", in.Node, in.Node+" takes orders from "+m.cfg.Node)
+	m.note("joined", in.Node, in.Node+" now follows the DC "+m.cfg.Node)
 }
 
 // takeHistory marks a node as online and takes over its operation history. It reports whether that changed anything.
@@ -208,7 +209,7 @@ func (m *Machine) parse(node string, history []string) (resources []*cibxml.Elem
 	for _, text := range history {
 		e, err := parseReport(text)
 		if err != nil {
-			m.warn("protocol", node, fmt.Sprintf("history from %s is not readable: %v", node, err))
+			m.warn("protocol", node, fmt.Sprintf("cannot read the resource history from %s: %v", node, err))
 			continue
 		}
 		resources = append(resources, e)
@@ -242,7 +243,8 @@ func (m *Machine) nodeReported(now time.Time, up api.Updates) {
 	}
 	x.jobs = up.Jobs
 	if up.Lost {
-		m.crmGone(now, CRMGone{Node: up.Node, Session: up.Session, Reason: "it had to drop reports that nobody took"})
+		m.crmGone(now, CRMGone{Node: up.Node, Session: up.Session, Reason: "its queue of undelivered reports " +
+			"overflowed"})
 		return
 	}
 	node := m.statusNode(up.Node)
@@ -255,7 +257,8 @@ func (m *Machine) nodeReported(now time.Time, up api.Updates) {
 		if u.XML != "" {
 			e, err := parseReport(u.XML)
 			if err != nil {
-				m.warn("protocol", up.Node, fmt.Sprintf("history of %s from %s is not readable: %v", u.Rsc, up.Node, err))
+				m.warn("protocol", up.Node, fmt.Sprintf("cannot read the history of %s from %s: %v",
+					u.Rsc, up.Node, err))
 				continue
 			}
 			history = e

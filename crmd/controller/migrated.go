@@ -69,7 +69,7 @@ func (m *Machine) takeOver() {
 		}
 		f := &flight{node: node, task: o.Task, work: transition.ResourceWork(node, rsc, o.Task, o.Meta), order: o}
 		m.launch(f)
-		m.note("op-start", rsc, fmt.Sprintf("%s on %s, to which it was sent", lrm.OpKey(rsc, o.Task, 0), node))
+		m.note("op-start", rsc, fmt.Sprintf("%s on %s, its migration target", lrm.OpKey(rsc, o.Task, 0), node))
 		m.happened(incident.Began{Key: o.Key, Task: o.Task, Resource: rsc, Node: node, Changes: true})
 		m.send(node, f.order)
 	}
@@ -129,7 +129,7 @@ func (m *Machine) lookThere() {
 		if x := status.Resource(m.status, m.statusNode(node), rsc); x != nil && !active(x) && len(m.flightsOf(node, rsc)) == 0 && !m.sending(rsc) {
 			m.status = status.SetResource(m.status, m.statusNode(node), rsc, nil)
 			m.send(node, api.Order{Kind: api.OrderDelete, Rsc: rsc})
-			m.note("sent", rsc, fmt.Sprintf("%s may have been sent to %s, and is looked for there", rsc, node))
+			m.note("sent", rsc, fmt.Sprintf("%s may have migrated to %s; probing it there", rsc, node))
 		}
 	}
 }

@@ -131,7 +131,8 @@ func (m *Machine) tendPlan(now time.Time) {
 		if !m.gives(now, e) {
 			return
 		}
-		m.note("transition", m.cfg.Node, fmt.Sprintf("transition %d gives way to a new plan while %d of its actions still run", p.number, len(e.Pending())))
+		m.note("transition", m.cfg.Node, fmt.Sprintf(
+			"transition %d was superseded by a new plan, with %d actions still in flight", p.number, len(e.Pending())))
 		p.engine, p.graph, p.yielded = nil, nil, e
 		e.Yield()
 		m.notifyOwed(now, transition.Wake{})
@@ -182,7 +183,7 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	}
 	p.busy = false
 	if in.Err != nil {
-		m.warn("plan", m.cfg.Node, "the scheduler refused the configuration: "+in.Err.Error())
+		m.warn("plan", m.cfg.Node, "the scheduler rejected the configuration: "+in.Err.Error())
 		return
 	}
 	p.load = in.Load
@@ -208,7 +209,8 @@ func (m *Machine) planned(now time.Time, in Planned) {
 	}
 	missing := m.missing()
 	if p.blind = len(missing) > 0; p.blind && len(in.Changes) > 0 {
-		m.warn("transition", m.cfg.Node, "nothing is started or moved until it is known what runs on "+strings.Join(missing, ", "))
+		m.warn("transition", m.cfg.Node,
+			"nothing is started or moved until resources have been probed on "+strings.Join(missing, ", "))
 		in.Changes = nil
 	}
 	if n := len(in.Graph.Synapses); n > 0 {
@@ -331,7 +333,8 @@ func (m *Machine) finished(s transition.Summary) {
 	}
 	terminated := s.Text() == "Terminated"
 	if terminated {
-		m.warn("transition", m.cfg.Node, fmt.Sprintf("transition %d cannot be completed: %d actions wait for something that will not happen", p.number, s.Incomplete))
+		m.warn("transition", m.cfg.Node, fmt.Sprintf(
+			"transition %d cannot be completed: %d actions have unsatisfiable dependencies", p.number, s.Incomplete))
 	}
 	// What was done may have opened the circle. If nothing was done, another plan would be the same.
 	p.grounded = terminated && len(p.changed) == 0 && migrates(p.graph)

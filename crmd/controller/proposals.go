@@ -24,9 +24,11 @@ func (t Temporary) Error() string { return t.Err.Error() }
 func (t Temporary) Unwrap() error { return t.Err }
 
 var (
-	errBaseLost = Temporary{errors.New("the change was not made, because an earlier one has failed; try again")}
-	errOffice   = Temporary{errors.New("the change was not made, because the configuration log has lost or found its majority; try again")}
-	errBusy     = fmt.Errorf("the change was not made: %d others are waiting for the configuration log", maxProposals)
+	errBaseLost = Temporary{errors.New("the change was not made, because an earlier one failed; try again")}
+	errOffice   = Temporary{errors.New(
+		"the change was not made, because raft lost or regained its majority; try again")}
+	errBusy = fmt.Errorf("the change was not made: %d other changes are already queued for the raft log",
+		maxProposals)
 )
 
 // proposal is a change of the configuration whose result raft has not reported yet.
@@ -71,7 +73,8 @@ func (m *Machine) committed(now time.Time, in Committed) {
 		m.effects = nil
 		if p.ticket == 0 {
 			m.rewrite = now.Add(m.cfg.Times.Retry)
-			m.warn("configuration", m.cfg.Node, "the cluster's own entries could not be written: "+in.Err.Error())
+			m.warn("configuration", m.cfg.Node,
+				"cannot write the CIB entries that the cluster maintains: "+in.Err.Error())
 		}
 	}
 	if m.pending = slices.Delete(m.pending, 0, 1); len(m.pending) > 0 {

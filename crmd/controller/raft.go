@@ -106,12 +106,13 @@ func (m *Machine) recoverRaft(now time.Time) {
 		}
 	}
 	f.recovery = now.Add(raftRetry)
-	reason := fmt.Sprintf("every missing voter of %v is fenced or left", m.raft.Voters)
+	reason := fmt.Sprintf("every missing voter of %v was fenced or shut down cleanly", m.raft.Voters)
 	if m.raftMajority() {
-		reason = fmt.Sprintf("too many voters of %v have lost their log", m.raft.Voters)
+		reason = fmt.Sprintf("too many voters of %v have lost their raft log", m.raft.Voters)
 	}
 	if unfenced {
-		reason = fmt.Sprintf("fencing is disabled, so the missing voters of %v COUNT AS FENCED although nothing proves it", m.raft.Voters)
+		reason = fmt.Sprintf("fencing is disabled, so the missing voters of %v COUNT AS FENCED without confirmation",
+			m.raft.Voters)
 		m.warn("raft", m.cfg.Node, reason)
 	}
 	m.emit(Recover{reason})

@@ -166,7 +166,7 @@ func (m *Machine) lead(now time.Time, acting bool) {
 	}
 	m.attrOutputs(m.attrs.SetWriter(now, true))
 	m.want("DC takeover")
-	m.trigger(api.CauseNewDC, m.cfg.Node, m.cfg.Node+" has become the DC; what happened before is not known to it")
+	m.trigger(api.CauseNewDC, m.cfg.Node, m.cfg.Node+" has become the DC, and has no record of earlier events")
 }
 
 func (m *Machine) officeText() string {
@@ -174,9 +174,10 @@ func (m *Machine) officeText() string {
 	case !m.role.acting:
 		return m.cfg.Node + " is the DC"
 	case m.raftMajority():
-		return m.cfg.Node + " leads as acting DC: raft elects no leader, the configuration is read-only"
+		return m.cfg.Node + " is the acting DC: raft cannot elect a leader, so the configuration is read-only"
 	default:
-		return m.cfg.Node + " leads as acting DC: raft has no majority in this partition, the configuration is read-only"
+		return m.cfg.Node + " is the acting DC: raft has no majority in this partition, so the configuration is " +
+			"read-only"
 	}
 }
 
@@ -235,7 +236,7 @@ func (m *Machine) resign(now time.Time, why string) {
 		return
 	}
 	r.leads, r.acting = false, false
-	m.note("dc", m.cfg.Node, m.cfg.Node+" is not the DC any more: "+why)
+	m.note("dc", m.cfg.Node, m.cfg.Node+" is no longer the DC: "+why)
 	m.happened(incident.Office{Leads: false})
 	m.attrOutputs(m.attrs.SetWriter(now, false))
 	m.plan = planning{number: m.plan.number, run: m.plan.run, changed: make(map[string]bool)}

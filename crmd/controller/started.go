@@ -74,7 +74,8 @@ func (m *Machine) showRemoved() {
 		for _, e := range m.members[name].unseen {
 			if status.Resource(m.status, node, e.ID()) == nil && !m.hasResource(e.ID()) {
 				m.status = status.SetResource(m.status, node, e.ID(), e)
-				m.note("removed", e.ID(), fmt.Sprintf("%s was started on %s, and is not in the configuration any more", e.ID(), name))
+				m.note("removed", e.ID(), fmt.Sprintf("%s was started on %s, but is no longer in the configuration",
+					e.ID(), name))
 			}
 		}
 	}

@@ -47,7 +47,8 @@ func (m *Machine) tellAfter(g *graph.Graph) {
 			o.Meta = maps.Clone(o.Meta)
 			o.Meta["notify_type"], o.Meta["notify_key_type"], o.Meta["notify_key_operation"] = "post", "post", outcome[about]
 			m.launch(&flight{node: node, task: o.Task, work: transition.ResourceWork(node, o.Rsc, o.Task, o.Meta), order: o})
-			m.note("op-start", o.Rsc, lrm.OpKey(o.Rsc, "post_notify_"+about, 0)+" on "+node+", of which the last DC has not told it")
+			m.note("op-start", o.Rsc, lrm.OpKey(o.Rsc, "post_notify_"+about, 0)+" on "+node+", a notification "+
+				"that the previous DC did not send")
 			m.send(node, o)
 		}
 	}

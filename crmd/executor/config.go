@@ -94,10 +94,10 @@ func (c *Config) validate() error {
 // makeRscTmp makes the directory in which agents keep their state, as a distribution's tmpfiles configuration would.
 func makeRscTmp(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("make the agents' directory: %w", err)
+		return fmt.Errorf("cannot create the agents' runtime directory: %w", err)
 	}
 	if err := os.Chmod(dir, 0o755|os.ModeSticky); err != nil {
-		return fmt.Errorf("make the agents' directory: %w", err)
+		return fmt.Errorf("cannot create the agents' runtime directory: %w", err)
 	}
 	return nil
 }

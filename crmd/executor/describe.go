@@ -95,15 +95,16 @@ func (e *Executor) Metadata(ctx context.Context, class, provider, typ string) (*
 		}
 	case "ocf", "lsb", "stonith":
 	default:
-		return nil, fmt.Errorf("metadata of %s: there is no resource class %q: %w", name, class, os.ErrNotExist)
+		return nil, fmt.Errorf("cannot get the metadata of %s: unknown resource class %q: %w",
+			name, class, os.ErrNotExist)
 	}
 	path, err := e.metadataPath(class, provider, typ)
 	if err != nil {
-		return nil, fmt.Errorf("metadata of %s: %w", name, err)
+		return nil, fmt.Errorf("cannot get the metadata of %s: %w", name, err)
 	}
 	stamp, err := stampOf(path)
 	if err != nil {
-		return nil, fmt.Errorf("metadata of %s: %w", name, err)
+		return nil, fmt.Errorf("cannot get the metadata of %s: %w", name, err)
 	}
 	if a := e.cache.get(name, stamp); a != nil {
 		return a, nil
@@ -114,13 +115,13 @@ func (e *Executor) Metadata(ctx context.Context, class, provider, typ string) (*
 	select {
 	case r := <-done:
 		if r.Err != nil {
-			return nil, fmt.Errorf("metadata of %s: %w", name, r.Err)
+			return nil, fmt.Errorf("cannot get the metadata of %s: %w", name, r.Err)
 		}
 		a := r.Val.(*metadata.Agent)
 		e.cache.put(name, stamp, a)
 		return a, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("metadata of %s: %w", name, ctx.Err())
+		return nil, fmt.Errorf("cannot get the metadata of %s: %w", name, ctx.Err())
 	}
 }
 
@@ -178,7 +179,8 @@ func (e *Executor) fetch(ctx context.Context, class, provider, typ, path string)
 	case x.Truncated:
 		return nil, fmt.Errorf("%s printed more than %d bytes", path, maxMetadata)
 	case x.Code != 0:
-		return nil, fmt.Errorf("%s ended with exit code %d: %s", path, x.Code, bounded(strings.TrimSpace(string(x.Stderr)), 200))
+		return nil, fmt.Errorf("%s exited with status %d: %s",
+			path, x.Code, bounded(strings.TrimSpace(string(x.Stderr)), 200))
 	}
 	return metadata.Parse(string(x.Stdout))
 }
@@ -188,7 +190,7 @@ func (e *Executor) unitMetadata(ctx context.Context, typ string) (*metadata.Agen
 	defer cancel()
 	text, err := e.systemd.Description(ctx, typ)
 	if err != nil {
-		return nil, fmt.Errorf("metadata of systemd:%s: %w", typ, err)
+		return nil, fmt.Errorf("cannot get the metadata of systemd:%s: %w", typ, err)
 	}
 	return metadata.Systemd(typ, text), nil
 }

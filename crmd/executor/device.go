@@ -34,11 +34,11 @@ type devices struct {
 
 func (d *devices) load(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("make the directory of started fence devices: %w", err)
+		return fmt.Errorf("cannot create the state directory for fence devices: %w", err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return fmt.Errorf("read the started fence devices: %w", err)
+		return fmt.Errorf("cannot read the state of fence devices: %w", err)
 	}
 	d.dir, d.started = dir, map[string]bool{}
 	for _, e := range entries {
@@ -101,7 +101,7 @@ func (e *Executor) device(ctx context.Context, op Op) Outcome {
 // note remembers whether a device is started. The copy in memory stays right even if the file cannot be written.
 func (e *Executor) note(id string, started bool) {
 	if err := e.devices.set(id, started); err != nil {
-		e.log.Warn("the state of a fence device is not saved; after a restart of crmd it is not known", "rsc", id, "err", err)
+		e.log.Warn("cannot save the state of a fence device; it is lost if crmd restarts", "rsc", id, "err", err)
 	}
 }
 

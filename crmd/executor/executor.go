@@ -136,7 +136,7 @@ func (e *Executor) request(in opqueue.Input) (int, error) {
 			return 0, errors.New(o.Reason)
 		}
 	}
-	return 0, errors.New("the executor has ended")
+	return 0, errors.New("the executor has stopped")
 }
 
 // step gives an input to the queue and notes what the loops have to do.
@@ -147,7 +147,8 @@ func (e *Executor) step(in opqueue.Input) []opqueue.Output {
 		return nil
 	}
 	if _, more := in.(opqueue.Submit); more && len(e.reports) >= opqueue.Limit {
-		return []opqueue.Output{opqueue.Refused{Reason: fmt.Sprintf("%d results wait to be taken", len(e.reports))}}
+		return []opqueue.Output{opqueue.Refused{Reason: fmt.Sprintf("%d results are still undelivered",
+			len(e.reports))}}
 	}
 	now := time.Now()
 	outs := e.freeze(now)

@@ -64,7 +64,7 @@ func (e *Executor) Agents(ctx context.Context, class, provider string) ([]string
 		executables(e.cfg.InitDir, "", found)
 		units, err := e.systemd.List(ctx)
 		if err != nil {
-			e.log.Info("the list lacks systemd's units", "err", err)
+			e.log.Info("cannot list systemd units; they are missing from the agent list", "err", err)
 		}
 		for _, u := range units {
 			found[u] = ""

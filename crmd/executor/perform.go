@@ -57,7 +57,8 @@ func (e *Executor) perform(ctx context.Context, op Op) (Outcome, remains) {
 		return e.device(ctx, op), remains{}
 	default:
 		return Outcome{Status: lrm.ErrorFatal, RC: lrm.RCError,
-			ExitReason: fmt.Sprintf("there is no resource class %q; ocf, systemd, lsb, service and stonith exist", op.Class)}, remains{}
+			ExitReason: fmt.Sprintf("unknown resource class %q; use ocf, systemd, lsb, service or stonith",
+				op.Class)}, remains{}
 	}
 }
 

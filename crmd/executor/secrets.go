@@ -9,7 +9,7 @@ import (
 )
 
 // errSecrets says that a secret could not be read. Only the log of this node names the file.
-var errSecrets = errors.New("secret of the resource cannot be read")
+var errSecrets = errors.New("cannot read a secret of the resource")
 
 // withoutSecrets is the result in that case, with Pacemaker's text.
 var withoutSecrets = Outcome{Status: lrm.Done, RC: lrm.RCInvalidParam, ExitReason: "Unable to load CIB secrets"}
@@ -33,10 +33,10 @@ func (e *Executor) secrets(op Op) (params, used map[string]string, err error) {
 		case err == nil:
 			params[name], used[name] = secret, secret
 		case op.Task == "stop":
-			e.log.Warn("a resource is stopped without its secrets, which cannot be read", "rsc", op.Rsc, "err", err)
+			e.log.Warn("cannot read a resource's secrets; stopping it without them", "rsc", op.Rsc, "err", err)
 			err = nil
 		default:
-			e.log.Error("an operation fails because the secrets of its resource cannot be read", "rsc", op.Rsc, "err", err)
+			e.log.Error("an operation failed: cannot read the resource's secrets", "rsc", op.Rsc, "err", err)
 			return nil, nil, errSecrets
 		}
 	}

@@ -37,7 +37,7 @@ func (f *Fencer) Listen(ctx context.Context, l Listener) {
 			return
 		}
 		if errors.Is(err, io.EOF) {
-			err = errors.New("fenced ended the connection")
+			err = errors.New("fenced closed the connection")
 		}
 		if f.set(err.Error()) {
 			f.log.Warn("no connection to fenced", "err", err)
@@ -55,7 +55,7 @@ func (f *Fencer) catchUp(ctx context.Context, l Listener) error {
 	defer cancel()
 	var events []api.FenceEvent
 	if err := f.client.Call(ctx, http.MethodGet, api.PathFenceHistory, nil, &events); err != nil {
-		return fmt.Errorf("the fencing history is not known: %w", err)
+		return fmt.Errorf("cannot get the fencing history: %w", err)
 	}
 	return l.Missed(events)
 }

@@ -74,7 +74,7 @@ func (f *Fencer) Fence(ctx context.Context, req api.FenceRequest) (result api.Fe
 		if ctx.Err() != nil || time.Now().After(give) || errors.As(err, &refused) && refused.Code != api.CodeNotConnected {
 			return api.FenceResult{Status: int(lrm.NotConnected), RC: int(lrm.RCError), Reason: err.Error(), Action: req.Action}
 		}
-		f.log.Warn("fenced does not answer, asking again", "target", req.Target, "err", err)
+		f.log.Warn("fenced does not answer; retrying", "target", req.Target, "err", err)
 		select {
 		case <-time.After(retryPause):
 		case <-ctx.Done():

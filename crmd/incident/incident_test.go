@@ -235,7 +235,7 @@ func TestResource_FailureIsExplainedByWhatIsKnown(t *testing.T) {
 		{"no answer on a healthy host", nil, silent, "agent possible"},
 		{"no answer on a host in trouble", []Event{Alarmed{alarm("io.stall", "n1", "/", start)}}, silent, "io.stall likely"},
 		{"a stopped process", nil, hang, "process.hung certain"},
-		{"confirmed on a starved host", nil, starved, "memory.exhaustion likely"},
+		{"confirmed on an overloaded host", nil, starved, "memory.exhaustion likely"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

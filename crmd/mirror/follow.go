@@ -160,7 +160,7 @@ func watch(ctx context.Context, dc *ipc.Client, path string, fn func(api.Mirror)
 	return err
 }
 
-var errSilent = errors.New("the DC is silent")
+var errSilent = errors.New("the DC does not respond")
 
 // applied applies a step of the mirror to a document that holds nothing but the status section.
 func applied(doc *cibxml.Element, m api.Mirror) (*cibxml.Element, error) {
@@ -173,13 +173,13 @@ func applied(doc *cibxml.Element, m api.Mirror) (*cibxml.Element, error) {
 	}
 	e, err := cibxml.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("mirror of the DC's status: %w", err)
+		return nil, fmt.Errorf("cannot mirror the DC's status: %w", err)
 	}
 	if m.Full != "" {
 		return cibxml.New("cib").Append(e), nil
 	}
 	if doc == nil {
-		return nil, errors.New("mirror of the DC's status: it begins with a difference")
+		return nil, errors.New("cannot mirror the DC's status: received a diff before the first snapshot")
 	}
 	return cib.ApplyPatch(doc, e, false)
 }

@@ -65,7 +65,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		case <-r.Context().Done():
-			s.Gone(node, session, "its connection ended")
+			s.Gone(node, session, "its connection closed")
 			return
 		}
 	}
@@ -112,7 +112,7 @@ func (s *Server) Expect(ctx context.Context, node, session string) {
 	_, follows := s.sent[node]
 	s.mu.Unlock()
 	if !follows {
-		s.Gone(node, session, "it does not follow the status")
+		s.Gone(node, session, "it is not subscribed to status updates")
 	}
 }
 

@@ -107,11 +107,12 @@ func (a *Actions) hook(path string, x api.Alarm, on bool) {
 		exit, err := a.cfg.Programs.Exec(ctx, ocfexec.Command{Path: path, Env: env, Timeout: hookTimeout, Label: "hook " + x.Name})
 		switch {
 		case err != nil:
-			log.Warn("the hook of an alarm is not run", "err", err)
+			log.Warn("skipped an alarm hook", "err", err)
 		case exit.Code != 0:
-			log.Warn("the hook of an alarm failed", "exit", exit.Code, "timeout", exit.TimedOut, "output", strings.TrimSpace(string(exit.Stderr)))
+			log.Warn("an alarm hook failed",
+				"exit", exit.Code, "timeout", exit.TimedOut, "output", strings.TrimSpace(string(exit.Stderr)))
 		default:
-			log.Info("the hook of an alarm ran")
+			log.Info("ran an alarm hook")
 		}
 	})
 }

@@ -95,7 +95,7 @@ func (a *Agents) run(ctx context.Context, agent alert.Agent, env []string) {
 	exit, err := a.cfg.Programs.Exec(ctx, ocfexec.Command{Path: agent.Path, Env: env, Timeout: agent.Timeout, As: haclient(), Label: "alert " + agent.ID})
 	switch {
 	case err != nil:
-		a.cfg.Log.Warn("an alert agent is not run", "alert", agent.ID, "err", err)
+		a.cfg.Log.Warn("skipped an alert agent", "alert", agent.ID, "err", err)
 	case exit.Code != 0:
 		a.cfg.Log.Warn("an alert agent failed", "alert", agent.ID, "path", agent.Path, "exit", exit.Code, "timeout", exit.TimedOut, "output", strings.TrimSpace(string(exit.Stderr)))
 	}

@@ -93,7 +93,7 @@ func (c *Couriers) Members(v *api.View) {
 // Send hands over orders for a session of a node's crmd. It does not wait; Gone is told when too much waits already.
 func (c *Couriers) Send(node, session string, orders api.Orders) {
 	if !c.put(node, parcel{orders: &orders, session: session}) {
-		c.cfg.Spawn(func(context.Context) { c.cfg.Gone(node, session, "it does not take its orders") })
+		c.cfg.Spawn(func(context.Context) { c.cfg.Gone(node, session, "it does not accept actions") })
 	}
 }
 
@@ -129,7 +129,7 @@ func (c *Couriers) Share(entries []attrs.Entry) {
 // ShareWith sends attributes to one member.
 func (c *Couriers) ShareWith(node string, entries []attrs.Entry) {
 	if len(entries) > 0 && !c.put(node, parcel{entries: entries}) {
-		c.cfg.Log.Warn("attributes are not shared: too much waits for the node", "node", node)
+		c.cfg.Log.Warn("cannot send attributes to a node: its queue is full", "node", node)
 	}
 }
 

@@ -122,7 +122,8 @@ func (p *Peer) Run(ctx context.Context) error {
 func (p *Peer) membersOnly(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if node := mesh.Peer(r.Context()); !p.member(node) {
-			ipc.Fail(w, ipc.Errorf(api.CodePermission, "node %s does not belong to cluster %s any more", node, p.cfg.Identity.Identity().Cluster))
+			ipc.Fail(w, ipc.Errorf(api.CodePermission, "node %s no longer belongs to cluster %s",
+				node, p.cfg.Identity.Identity().Cluster))
 			return
 		}
 		h.ServeHTTP(w, r)
@@ -153,7 +154,7 @@ func (r *RaftLayer) Accept() (net.Conn, error) {
 		if r.peer.member(node) {
 			return c, nil
 		}
-		r.peer.cfg.Log.Warn("refused raft traffic of a node that does not belong to the cluster any more", "node", node)
+		r.peer.cfg.Log.Warn("refused raft traffic from a node that was removed from the cluster", "node", node)
 		c.Close()
 	}
 }

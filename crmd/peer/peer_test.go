@@ -105,7 +105,7 @@ func TestClient_CallsMembersAndOnlyMembers(t *testing.T) {
 	c.removed = "n2"
 	c.mu.Unlock()
 	err := n2.Client("n1").Call(t.Context(), "GET", "/who", nil, &who)
-	if err == nil || !strings.Contains(err.Error(), "node n2 does not belong to cluster shop any more") {
+	if err == nil || !strings.Contains(err.Error(), "node n2 no longer belongs to cluster shop") {
 		t.Errorf("a removed node got %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func (f *inputFiles) save(doc *cibxml.Element, now time.Time) string {
 	select {
 	case f.queue <- in:
 	default:
-		f.log.Warn("the scheduler's input is not written: the disk does not answer", "file", in.name)
+		f.log.Warn("cannot save the scheduler input: the disk does not respond", "file", in.name)
 	}
 	return in.name
 }
@@ -146,6 +146,6 @@ func (f *inputFiles) write(in *inputFile) {
 		err = atomicfile.Write(f.counter(), []byte(strconv.Itoa((n+1)%maxInputs)), 0o640)
 	}
 	if err != nil {
-		f.log.Warn("the scheduler's input is not kept", "err", err)
+		f.log.Warn("cannot save the scheduler input", "err", err)
 	}
 }

@@ -86,7 +86,7 @@ func (p *Planner) Plan(o controller.Plan) controller.Planned {
 	}
 	p.mu.Unlock()
 	for _, w := range r.Warnings {
-		p.log.Warn("the scheduler found a mistake in the configuration", "mistake", w)
+		p.log.Warn("the scheduler found a configuration error", "mistake", w)
 	}
 	if r.Graph != nil && len(r.Graph.Synapses) > 0 {
 		out.Source = p.inputs.save(o.Doc, now)

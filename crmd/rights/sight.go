@@ -42,7 +42,7 @@ func Of(doc *cibxml.Element, who ipc.Caller) (*Sight, error) {
 		s.all, none = s.all && m != acl.Denied, none && m == acl.Denied
 	}
 	if none {
-		return nil, cib.Denied("user %s may see nothing of the CIB", who.User)
+		return nil, cib.Denied("user %s may not read any part of the CIB", who.User)
 	}
 	for n := range cib.Section(doc, "nodes").Tags("node") {
 		s.names[n.Get("uname")] = s.modes[n] != acl.Denied

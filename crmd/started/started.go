@@ -38,7 +38,7 @@ func (f *Files) path(rsc string) string {
 // Load reads them. What cannot be read is reported: that resource is then stopped as it is configured.
 func (f *Files) Load() ([]worker.Started, error) {
 	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory of started resources: %w", err)
+		return nil, fmt.Errorf("cannot create the state directory for started resources: %w", err)
 	}
 	names, err := filepath.Glob(filepath.Join(f.Dir, "*.json"))
 	if err != nil {
@@ -54,7 +54,8 @@ func (f *Files) Load() ([]worker.Started, error) {
 			}
 		}
 		if err != nil {
-			f.Log.Error("the file with the parameters with which a resource was started cannot be read; if the resource runs here, it is stopped as it is configured now", "file", name, "err", err)
+			f.Log.Error("cannot read the saved start parameters of a resource; if it runs here, it will be stopped "+
+				"with its current parameters", "file", name, "err", err)
 			continue
 		}
 		out = append(out, s)
@@ -62,7 +63,7 @@ func (f *Files) Load() ([]worker.Started, error) {
 	return out, nil
 }
 
-var errOtherBoot = errors.New("the machine has booted since")
+var errOtherBoot = errors.New("the machine has rebooted since")
 
 func read(name string) (worker.Started, error) {
 	text, err := os.ReadFile(name)
@@ -91,13 +92,15 @@ func (f *Files) Keep(s worker.Started) {
 		err = atomicfile.Replace(f.path(s.Resource), text, 0o600)
 	}
 	if err != nil {
-		f.Log.Warn("the parameters with which this resource was started are not saved; after a restart of crmd it is stopped as it is configured then", "rsc", s.Resource, "err", err)
+		f.Log.Warn("cannot save the start parameters of a resource; after a crmd restart it will be stopped with "+
+			"the parameters configured then", "rsc", s.Resource, "err", err)
 	}
 }
 
 // Drop forgets a resource.
 func (f *Files) Drop(rsc string) {
 	if err := os.Remove(f.path(rsc)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		f.Log.Warn("the file of a resource that was stopped cannot be removed; after a restart crmd takes the resource for started", "rsc", rsc, "err", err)
+		f.Log.Warn("cannot remove the state file of a stopped resource; after a restart crmd will assume that it is "+
+			"started", "rsc", rsc, "err", err)
 	}
 }

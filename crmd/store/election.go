@@ -35,14 +35,14 @@ func (s *Store) elect(ctx context.Context, ask bool) error {
 		}
 	}
 	if !votes {
-		return fmt.Errorf("stand for election on %s: the node does not vote", i.node)
+		return fmt.Errorf("cannot start an election on %s: the node is not a voter", i.node)
 	}
 	if (ask || !i.heard.Load()) && !i.wanted(ctx, others) {
-		i.log.Debug("not standing for election: no majority would vote for this node")
+		i.log.Debug("not starting a raft election: no majority would vote for this node")
 		return nil
 	}
 	if err := i.campaign(ctx, len(others) == 0); err != nil {
-		return fmt.Errorf("stand for election on %s: %w", i.node, err)
+		return fmt.Errorf("cannot start an election on %s: %w", i.node, err)
 	}
 	return nil
 }
@@ -97,6 +97,6 @@ func (i *instance) campaign(ctx context.Context, alone bool) error {
 			return err
 		}
 	}
-	i.log.Info("standing for election as leader of the configuration log", "term", i.raft.CurrentTerm()+1)
+	i.log.Info("starting a raft election", "term", i.raft.CurrentTerm()+1)
 	return i.trans.inject(ctx, campaignRequest(i.node))
 }

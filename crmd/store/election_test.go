@@ -216,7 +216,7 @@ func TestTransfer_HandsOverAndRefusesOthers(t *testing.T) {
 		if l := c.leader(); l.name != "n3" || time.Since(start) > 100*time.Millisecond {
 			t.Errorf("%s leads after %s", l.name, time.Since(start))
 		}
-		if err := c.nodes["n3"].Transfer(t.Context(), "n9"); err == nil || !strings.Contains(err.Error(), "n9 does not vote") {
+		if err := c.nodes["n3"].Transfer(t.Context(), "n9"); err == nil || !strings.Contains(err.Error(), "n9 is not a voter") {
 			t.Errorf("transfer to a stranger: %v", err)
 		}
 		if err := c.nodes["n1"].Transfer(t.Context(), "n2"); err == nil || !strings.Contains(err.Error(), "n3 does") {

@@ -75,7 +75,7 @@ func (m *machine) prime(d *disk.Disk) error {
 	for i := snapshot + 1; i <= min(last, d.Applied.Get()); i++ {
 		var entry raft.Log
 		if err := d.Log.GetLog(i, &entry); err != nil {
-			return fmt.Errorf("read log entry %d: %w", i, err)
+			return fmt.Errorf("cannot read raft log entry %d: %w", i, err)
 		}
 		if entry.Type != raft.LogCommand {
 			continue
@@ -169,7 +169,7 @@ func (m *machine) Restore(r io.ReadCloser) error {
 func readContent(r io.Reader) (*content.Content, error) {
 	raw, err := io.ReadAll(r)
 	if err != nil {
-		return nil, fmt.Errorf("read snapshot: %w", err)
+		return nil, fmt.Errorf("cannot read snapshot: %w", err)
 	}
 	return content.DecodeContent(raw)
 }

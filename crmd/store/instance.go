@@ -133,7 +133,7 @@ func (i *instance) pace(leads bool) {
 		c.HeartbeatTimeout, c.ElectionTimeout = i.heartbeat, i.heartbeat
 	}
 	if err := i.raft.ReloadConfig(c); err != nil {
-		i.log.Error("raft keeps the pace of its heartbeats", "err", err)
+		i.log.Error("cannot change raft's heartbeat timeout", "err", err)
 	}
 }
 
@@ -174,7 +174,7 @@ func (i *instance) stop() error {
 	select {
 	case <-i.acked:
 	case <-time.After(stopLimit):
-		i.log.Warn("raft ended without a result for some configuration changes")
+		i.log.Warn("raft stopped with unresolved configuration changes")
 	}
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 // Transfer gives the leadership to another voter, after bringing it up to date. Until then, changes are refused with
 // NotLeader. Only the leader can do this.
 func (s *Store) Transfer(ctx context.Context, node string) error {
-	return s.member(ctx, "hand the lead to "+node, func(i *instance, _ time.Duration) (raft.Future, error) {
+	return s.member(ctx, "transfer leadership to "+node, func(i *instance, _ time.Duration) (raft.Future, error) {
 		srv, ok := i.server(node)
 		if !ok || srv.Suffrage != raft.Voter {
-			return nil, fmt.Errorf("%s does not vote", node)
+			return nil, fmt.Errorf("%s is not a voter", node)
 		}
 		return i.raft.LeadershipTransferToServer(srv.ID, srv.Address), nil
 	})
@@ -24,7 +24,7 @@ func (s *Store) Transfer(ctx context.Context, node string) error {
 func (s *Store) AddLearner(ctx context.Context, node string) error {
 	return s.member(ctx, "add learner "+node, func(i *instance, wait time.Duration) (raft.Future, error) {
 		if srv, ok := i.server(node); ok && srv.Suffrage == raft.Voter {
-			return nil, fmt.Errorf("%s votes already", node)
+			return nil, fmt.Errorf("%s is already a voter", node)
 		}
 		return i.raft.AddNonvoter(raft.ServerID(node), raft.ServerAddress(node), 0, wait), nil
 	})
@@ -46,10 +46,10 @@ func (i *instance) behind(learner raft.ServerID) bool {
 // Promote gives a learner a vote as soon as it has caught up. Before that, its vote would only delay commits. Only the
 // leader can do this. At most MaxVoters nodes have a vote.
 func (s *Store) Promote(ctx context.Context, node string) error {
-	return s.member(ctx, "give "+node+" a vote", func(i *instance, wait time.Duration) (raft.Future, error) {
+	return s.member(ctx, "promote "+node+" to voter", func(i *instance, wait time.Duration) (raft.Future, error) {
 		srv, ok := i.server(node)
 		if !ok {
-			return nil, fmt.Errorf("%s does not follow the log yet; add it as a learner first", node)
+			return nil, fmt.Errorf("%s does not replicate the raft log yet; add it as a learner first", node)
 		}
 		voters := 0
 		for _, srv := range i.servers() {
@@ -58,7 +58,7 @@ func (s *Store) Promote(ctx context.Context, node string) error {
 			}
 		}
 		if srv.Suffrage != raft.Voter && voters >= MaxVoters {
-			return nil, fmt.Errorf("%d nodes vote already, more do not make the cluster safer", voters)
+			return nil, fmt.Errorf("there are already %d voters; more would not make the cluster safer", voters)
 		}
 		for i.behind(srv.ID) {
 			select {
@@ -78,7 +78,7 @@ func (s *Store) Promote(ctx context.Context, node string) error {
 
 // Demote makes a voter a learner. Only the leader can do this.
 func (s *Store) Demote(ctx context.Context, node string) error {
-	return s.member(ctx, "take the vote of "+node, func(i *instance, wait time.Duration) (raft.Future, error) {
+	return s.member(ctx, "demote voter "+node, func(i *instance, wait time.Duration) (raft.Future, error) {
 		return i.raft.DemoteVoter(raft.ServerID(node), 0, wait), nil
 	})
 }

@@ -36,7 +36,7 @@ func TestLearner_CatchesUpBySnapshot(t *testing.T) {
 			t.Errorf("the snapshot was announced as %T", n2.applied[0].Change)
 		}
 		n2.mu.Unlock()
-		if err := n2.Campaign(t.Context()); err == nil || !strings.Contains(err.Error(), "does not vote") {
+		if err := n2.Campaign(t.Context()); err == nil || !strings.Contains(err.Error(), "is not a voter") {
 			t.Errorf("a learner stood for election: %v", err)
 		}
 		c.must(n1.Promote(t.Context(), "n2"))
@@ -83,7 +83,7 @@ func TestMembers_AddPromoteDemoteRemove(t *testing.T) {
 		role(n3, Learner)
 		c.must(n1.Promote(t.Context(), "n3"))
 		role(n3, Follower)
-		if err := n1.AddLearner(t.Context(), "n3"); err == nil || !strings.Contains(err.Error(), "votes already") {
+		if err := n1.AddLearner(t.Context(), "n3"); err == nil || !strings.Contains(err.Error(), "is already a voter") {
 			t.Errorf("got %v", err)
 		}
 		c.must(n1.Demote(t.Context(), "n3"))
@@ -136,7 +136,7 @@ func TestPromote_AtMostSevenVote(t *testing.T) {
 		n1 := c.nodes["n1"]
 		c.start("n8")
 		c.must(n1.AddLearner(t.Context(), "n8"))
-		if err := n1.Promote(t.Context(), "n8"); err == nil || !strings.Contains(err.Error(), "7 nodes vote already") {
+		if err := n1.Promote(t.Context(), "n8"); err == nil || !strings.Contains(err.Error(), "already 7 voters") {
 			t.Errorf("got %v", err)
 		}
 		c.add(n1, "a")

@@ -19,7 +19,8 @@ var (
 	// ErrUncertain means that it is not known whether the change is in the log, because this node lost the leadership
 	// meanwhile. Read the configuration again. All changes except an unconditional Replace may simply be repeated: if they
 	// are in the log already, they fail with ErrStale or change nothing.
-	ErrUncertain = errors.New("the leader changed while the change was on its way; it may or may not be in the configuration")
+	ErrUncertain = errors.New(
+		"the raft leader changed while the change was in flight; it may or may not have been committed")
 	// ErrDisk means that the leader could not write the change; the wrapped error says why. The change is not committed.
 	// After an I/O error, but not after a full disk, it may later turn out to be in the log.
 	ErrDisk = errors.New("the configuration cannot be written")
@@ -36,14 +37,14 @@ type NotLeader struct {
 }
 
 func (e *NotLeader) Error() string {
-	text := "this node does not lead the configuration log"
+	text := "this node is not the raft leader"
 	switch {
 	case e.Leader != "":
 		text += "; " + e.Leader + " does"
 	case e.Disk != nil:
-		text += fmt.Sprintf(" and no node does: %v", e.Disk)
+		text += fmt.Sprintf(" and there is no leader: %v", e.Disk)
 	default:
-		text += " and no node does: there is no majority of its voters"
+		text += " and there is no leader: no majority of the voters is reachable"
 	}
 	return text
 }

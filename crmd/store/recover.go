@@ -19,11 +19,12 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 		servers.Servers = append(servers.Servers, raft.Server{ID: raft.ServerID(v), Address: raft.ServerAddress(v)})
 	}
 	if len(voters) > MaxVoters || !slices.Contains(voters, s.cfg.Node) {
-		return fmt.Errorf("start a new configuration log: %v must be at most %d nodes with %s among them", voters, MaxVoters, s.cfg.Node)
+		return fmt.Errorf("cannot bootstrap raft: %v must be at most %d nodes and include %s",
+			voters, MaxVoters, s.cfg.Node)
 	}
 	err := s.perform(ctx, func(context.Context) error {
 		if fresh, err := s.disk.Fresh(); err != nil || !fresh {
-			return errors.Join(err, errors.New("this node has one already"))
+			return errors.Join(err, errors.New("this node already has a raft log"))
 		}
 		return s.restart(func() error {
 			_, trans := raft.NewInmemTransport(raft.ServerAddress(s.cfg.Node)) // only encodes names, and sends nothing
@@ -34,7 +35,7 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 		err = s.lead(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("start a new configuration log: %w", err)
+		return fmt.Errorf("cannot bootstrap raft: %w", err)
 	}
 	return nil
 }
@@ -53,12 +54,12 @@ func (s *Store) Recover(ctx context.Context, epoch uint64) error {
 			return fmt.Errorf("epoch %s is not above the current %s", content.EpochText(epoch), content.EpochText(now))
 		}
 		if len(s.inst.Load().servers()) == 0 {
-			return errors.New("this node has no configuration log")
+			return errors.New("this node has no raft log")
 		}
-		s.cfg.Log.Info("going on as the only voter of the configuration log", "epoch", content.EpochText(epoch))
+		s.cfg.Log.Info("continuing as the only raft voter", "epoch", content.EpochText(epoch))
 		err := s.restart(func() error { return s.recoverDisk(epoch) })
 		if err != nil && s.Epoch() == epoch {
-			s.cfg.Log.Warn("the old configuration log could not be emptied; it does not count any more", "err", err)
+			s.cfg.Log.Warn("cannot clear the old raft log; it is ignored from now on", "err", err)
 			err = nil
 		}
 		return err
@@ -67,7 +68,7 @@ func (s *Store) Recover(ctx context.Context, epoch uint64) error {
 		err = s.lead(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("recover the configuration log: %w", err)
+		return fmt.Errorf("cannot re-bootstrap raft: %w", err)
 	}
 	return nil
 }
@@ -106,7 +107,7 @@ func (r *recovery) Snapshot() (raft.FSMSnapshot, error) {
 // to be added as a learner.
 func (s *Store) Reset(ctx context.Context) error {
 	err := s.perform(ctx, func(context.Context) error {
-		s.cfg.Log.Info("discarding this node's copy of the configuration log", "epoch", content.EpochText(s.Epoch()))
+		s.cfg.Log.Info("discarding this node's raft log", "epoch", content.EpochText(s.Epoch()))
 		return s.restart(func() error {
 			if err := s.disk.Discard(); err != nil {
 				return err
@@ -116,7 +117,7 @@ func (s *Store) Reset(ctx context.Context) error {
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("reset the configuration log: %w", err)
+		return fmt.Errorf("cannot reset the raft log: %w", err)
 	}
 	return nil
 }
@@ -144,7 +145,7 @@ func (s *Store) lead(ctx context.Context) error {
 		return err
 	}
 	if st, err := s.await(ctx, func(st Status) bool { return st.Ready }); err != nil {
-		return fmt.Errorf("become leader (%s now): %w", st.Role, err)
+		return fmt.Errorf("cannot become raft leader (state %s): %w", st.Role, err)
 	}
 	return nil
 }

@@ -242,13 +242,13 @@ func TestRecover_Refuses(t *testing.T) {
 			want  string
 		}{
 			{c.nodes["n1"], 1, "epoch 1 is not above the current 1"},
-			{fresh, 1, "has no configuration log"},
+			{fresh, 1, "has no raft log"},
 		} {
 			if err := tc.n.Recover(t.Context(), tc.epoch); err == nil || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("got %v, want %s", err, tc.want)
 			}
 		}
-		if err := c.nodes["n1"].Bootstrap(t.Context(), "n1"); err == nil || !strings.Contains(err.Error(), "has one already") {
+		if err := c.nodes["n1"].Bootstrap(t.Context(), "n1"); err == nil || !strings.Contains(err.Error(), "already has a raft log") {
 			t.Errorf("a second bootstrap: %v", err)
 		}
 		c.add(c.nodes["n1"], "a")

@@ -38,7 +38,8 @@ func (s *Store) Fate(ctx context.Context, request string, sent Point) (version s
 		version, made, complete := s.fsm.requests.Load().find(request, sent)
 		switch {
 		case !made && !complete:
-			return "", false, fmt.Errorf("%w (%s does not know whose changes it has from that time)", ErrUncertain, s.cfg.Node)
+			return "", false, fmt.Errorf("%w (%s has no request IDs for the changes of that period)",
+				ErrUncertain, s.cfg.Node)
 		case made || drained:
 			return version, made, nil
 		}

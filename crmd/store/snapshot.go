@@ -117,7 +117,7 @@ func (s *Store) Replace(ctx context.Context, epoch uint64, snapshot *Snapshot) e
 		case err != nil:
 			return err
 		case c.Epoch < epoch || c.Epoch <= s.Epoch():
-			return fmt.Errorf("the snapshot is of epoch %s, which is too old", content.EpochText(c.Epoch))
+			return fmt.Errorf("the snapshot is from epoch %s, which is too old", content.EpochText(c.Epoch))
 		case len(snapshot.Voters) == 0 || snapshot.hasServer(s.cfg.Node):
 			return fmt.Errorf("invalid servers in the snapshot: voters %v, learners %v",
 				snapshot.Voters, snapshot.Learners)
@@ -133,7 +133,7 @@ func (s *Store) Replace(ctx context.Context, epoch uint64, snapshot *Snapshot) e
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("replace the raft log: %w", err)
+		return fmt.Errorf("cannot replace the raft log: %w", err)
 	}
 	return nil
 }

@@ -228,7 +228,7 @@ func (i *instance) nominate(ctx context.Context) {
 	for _, server := range others {
 		err := i.trans.TimeoutNow(server.ID, server.Address, campaignRequest(i.node), &raft.TimeoutNowResponse{})
 		if err != nil {
-			i.log.Info("asking another node to lead the configuration log", "node", string(server.ID), "err", err)
+			i.log.Info("transferring raft leadership to another node", "node", string(server.ID), "err", err)
 			continue
 		}
 		select {
@@ -239,7 +239,7 @@ func (i *instance) nominate(ctx context.Context) {
 			return
 		}
 		if _, leader := i.raft.LeaderWithID(); leader != "" && string(leader) != i.node {
-			i.log.Info("another node leads the configuration log", "node", string(leader))
+			i.log.Info("another node is now the raft leader", "node", string(leader))
 			return
 		}
 	}
@@ -260,7 +260,7 @@ func (s *Store) compact() {
 		if err == nil || errors.Is(err, raft.ErrRaftShutdown) {
 			return
 		}
-		s.cfg.Log.Warn("the raft log cannot be compacted", "err", err)
+		s.cfg.Log.Warn("cannot compact the raft log", "err", err)
 		select {
 		case <-time.After(compactRetry):
 		case <-i.trans.done:

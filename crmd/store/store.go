@@ -163,7 +163,7 @@ func (s *Store) Run(ctx context.Context) error {
 	defer cancel()
 	defer func() {
 		if err := s.disk.Close(); err != nil {
-			s.cfg.Log.Warn("the raft directory cannot be closed", "err", err)
+			s.cfg.Log.Warn("cannot close the raft directory", "err", err)
 		}
 	}()
 	if err := s.start(); err != nil {
@@ -272,7 +272,7 @@ func (s *Store) start() error {
 	}
 	inst, err := newInstance(&s.cfg, s.disk, s.fsm)
 	if err != nil {
-		return fmt.Errorf("start raft: %w", err)
+		return fmt.Errorf("cannot start raft: %w", err)
 	}
 	s.inst.Store(inst)
 	return nil

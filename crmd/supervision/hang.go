@@ -59,7 +59,7 @@ func hangs(limits map[string]float64, p *api.ProcessVitals) string {
 		return detect.HungText(p)
 	}
 	if n := limits["probes"]; n > 0 && float64(p.Failures) >= n {
-		return fmt.Sprintf("the probe of %s got no good answer %d times in a row: %s", p.Resource, p.Failures, p.Probe)
+		return fmt.Sprintf("the probe of %s failed %d times in a row: %s", p.Resource, p.Failures, p.Probe)
 	}
 	return ""
 }
@@ -83,7 +83,7 @@ func (s *Supervisor) perform(ctx context.Context, o supervise.Output, reason str
 	case supervise.Kill:
 		for _, p := range o.Processes {
 			if proc.Alive(p.PID, p.Start) {
-				s.cfg.Log.Warn("killing a process that hangs", "rsc", o.Resource, "pid", p.PID, "because", reason)
+				s.cfg.Log.Warn("killing a hung process", "rsc", o.Resource, "pid", p.PID, "because", reason)
 				_ = syscall.Kill(p.PID, syscall.SIGKILL) // ESRCH: it has ended meanwhile
 			}
 		}

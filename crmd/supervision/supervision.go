@@ -197,11 +197,11 @@ func (s *Supervisor) preview() Verdict {
 func (s *Supervisor) spared(v *Verdict, f fact) string {
 	switch {
 	case v.Managed == nil || !v.Managed(f.resource, s.cfg.Node):
-		return "the cluster does not manage it at present"
+		return "it is currently unmanaged"
 	case !f.monitored:
 		return "it has no recurring monitor"
 	case f.unheeded:
-		return "nothing follows a failure of its monitor (on-fail)"
+		return "its monitor's on-fail setting triggers no recovery"
 	}
 	return ""
 }

@@ -18,7 +18,8 @@ const shutdownEscalation = 20 * 60000
 func Problems(conf *cibxml.Element, token, grace int64) []api.TimeoutProblem {
 	r := &reader{options: conf.Child("crm_config")}
 	if w := r.option("stonith-watchdog-timeout", 0); w > 0 && w < token+grace {
-		r.add("stonith-watchdog-timeout", "stonith-watchdog-timeout is %s: a node that is lost after token and stall_grace (%s) may count as dead before its watchdog has fired",
+		r.add("stonith-watchdog-timeout", "stonith-watchdog-timeout is %s: a node that is declared lost after token "+
+			"and stall_grace (%s) may be assumed dead before its watchdog has fired",
 			value.Span(w), value.Span(token+grace))
 	}
 	escalation := r.option("shutdown-escalation", shutdownEscalation)
@@ -54,12 +55,14 @@ func (r *reader) resource(e *cibxml.Element, escalation int64) {
 		switch op.Get("name") {
 		case "monitor":
 			if failure > 0 && meta["migration-threshold"] != "" && meta["migration-threshold"] != "1" && failure <= interval+timeout {
-				r.add("failure-timeout of "+e.ID(), "failure-timeout of %s is %s, but its monitor runs every %s and may take %s: failures are forgotten before migration-threshold is reached",
+				r.add("failure-timeout of "+e.ID(), "failure-timeout of %s is %s, but its monitor runs every %s and "+
+					"may take %s: failures expire before migration-threshold is reached",
 					e.ID(), value.Span(failure), value.Span(interval), value.Span(timeout))
 			}
 		case "stop":
 			if timeout > escalation {
-				r.add("stop of "+e.ID(), "the stop of %s may take %s, but a node that leaves is given %s (shutdown-escalation)", e.ID(), value.Span(timeout), value.Span(escalation))
+				r.add("stop of "+e.ID(), "the stop of %s may take %s, but a node's shutdown is limited to %s "+
+					"(shutdown-escalation)", e.ID(), value.Span(timeout), value.Span(escalation))
 			}
 		}
 	}

@@ -136,10 +136,10 @@ func (w *Worker) SetLoad(mode string, jobs int) { w.mode, w.jobs = mode, jobs }
 // Enlist makes dc this node's DC. A DC with an older generation than the present one is refused.
 func (w *Worker) Enlist(e api.Enlist) (api.Enlisted, error) {
 	if w.dc != "" && e.DC != w.dc && e.Generation.Before(w.gen) {
-		return api.Enlisted{}, fmt.Errorf("%s takes orders from %s, which is newer than %s", w.node, w.dc, e.DC)
+		return api.Enlisted{}, fmt.Errorf("%s follows the DC %s, which is newer than %s", w.node, w.dc, e.DC)
 	}
 	if w.leaving { // a DC that has taken over would see a member that is lost a moment later, and have it fenced
-		return api.Enlisted{}, fmt.Errorf("%s leaves the cluster", w.node)
+		return api.Enlisted{}, fmt.Errorf("%s is leaving the cluster", w.node)
 	}
 	w.dc, w.gen = e.DC, e.Generation
 	answer := api.Enlisted{Node: w.node, Session: w.session, Seq: w.seq, Cores: w.cores, Mode: w.mode, Jobs: w.jobs, FeatureSet: cib.FeatureSet}
@@ -166,7 +166,7 @@ func (w *Worker) Enlist(e api.Enlist) (api.Enlisted, error) {
 // Orders takes orders. If the sender is not this node's DC, all of them are refused.
 func (w *Worker) Orders(in api.Orders) ([]Output, error) {
 	if in.DC != w.dc || in.Generation != w.gen {
-		return nil, fmt.Errorf("%s takes orders from %s, not from %s: it has to be enlisted first", w.node, w.dc, in.DC)
+		return nil, fmt.Errorf("%s follows the DC %s, not %s: it must join that DC first", w.node, w.dc, in.DC)
 	}
 	var out []Output
 	for _, o := range in.Orders {
@@ -226,7 +226,7 @@ func (w *Worker) order(o api.Order) []Output {
 		// This version does not know the order of a newer DC. It must not look as if it had been carried out.
 		w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc, Op: lrm.Op{Key: lrm.OpKey(o.Rsc, o.Task, o.Interval), Task: o.Task,
 			IntervalMs: o.Interval, Status: lrm.NotSupported, RC: lrm.RCUnimplemented, CallID: -1,
-			ExitReason: "this node does not know the order " + strconv.Quote(o.Kind)}})
+			ExitReason: "this node does not support the request type " + strconv.Quote(o.Kind)}})
 		return nil
 	}
 }

@@ -383,6 +383,6 @@ func TestEnlist_NotWhileLeaving(t *testing.T) {
 	w := enlisted(t)
 	give(t, w, api.Order{Kind: api.OrderShutdown, Key: "1:2:0:uuid"})
 	if _, err := w.Enlist(api.Enlist{DC: "n3", Generation: api.Generation{Epoch: 1, Ring: 5, Term: 3}}); err == nil || w.DC() != "n2" {
-		t.Errorf("error %v; it takes orders from %s", err, w.DC())
+		t.Errorf("error %v; it follows the DC %s", err, w.DC())
 	}
 }

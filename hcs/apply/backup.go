@@ -45,7 +45,7 @@ certificates. hcs config restore reads it. For a new cluster, unpack it and run 
 		Run: func(ctx context.Context, args []string) error {
 			if len(args) == 0 && s.Terminal {
 				return session.Fail(api.CodeUsage,
-					"cannot write an archive to a terminal: name a file, or redirect the output")
+					"cannot write an archive to a terminal: specify a file, or redirect the output")
 			}
 			archive, err := makeBackup(ctx, s)
 			if err != nil {
@@ -90,7 +90,7 @@ func makeBackup(ctx context.Context, s *session.Session) ([]byte, error) {
 		members = append(members, [2]string{backupExport, text})
 	}
 	if findValue(doc, func(v string) bool { return v == cibsecret.Mark }) != nil {
-		s.Warn("the values that cibsecret keeps are not in the backup: save %s too", cibsecret.Dir)
+		s.Warn("values stored with cibsecret are not in the backup: save %s too", cibsecret.Dir)
 	}
 	var out bytes.Buffer
 	z, err := bzip2.NewWriter(&out, nil)
@@ -220,7 +220,7 @@ func readMembers(in io.Reader) (map[string]string, error) {
 			return nil, err
 		}
 		if other, twice := members[name]; twice && other != text {
-			return nil, fmt.Errorf("it has several different %s; unpack it and name one", name)
+			return nil, fmt.Errorf("it contains several different %s; unpack it and specify one", name)
 		}
 		members[name] = text
 	}

@@ -105,7 +105,7 @@ the cluster. The exit status is 1 when there is a difference. hcs config export 
 			if !p.Empty() {
 				return session.Fail(api.CodeError, "the cluster differs from %s", path(s, args))
 			}
-			s.Say("The cluster is as %s says.", path(s, args))
+			s.Say("The cluster matches %s.", path(s, args))
 			return nil
 		},
 	})
@@ -123,29 +123,34 @@ func Apply(s *session.Session) *cobra.Command {
 	var within time.Duration
 	return verb.New(verb.Verb{
 		Use: "apply [FILE]", Short: "Apply a cluster file to the whole cluster", Min: 0, Max: 1,
-		Long: `The command shows the plan and asks before it changes anything, unless --yes is given. Either the whole plan is carried out or nothing. Resources that are
-no longer in the file are stopped first, with their own timeouts and on-fail; if one does not stop, nothing is changed. The plan says which settings need a
-restart. Settings that cannot be applied are refused. Without FILE this node's own cluster file is used.
+		Long: `The command shows the plan and asks before it changes anything, unless --yes is given. The plan is
+applied atomically. Resources that are no longer in the file are stopped first, with their own timeouts and on-fail;
+if one does not stop, nothing is changed. The plan says which settings need a restart. Settings that cannot be
+applied are refused. Without FILE this node's own cluster file is used.
 
-With --confirm-within 5m the cluster undoes the change after 5 minutes, unless hcs apply --confirm is run on any node before. Use it for changes that could cut
-your own connection. Until the confirmation nothing else can be applied. Other changes of the configuration that are made meanwhile are kept.`,
+With --confirm-within 5m the cluster rolls the change back after 5 minutes, unless hcs apply --confirm is run on any
+node first. Use it for changes that could cut your own connection. Until the confirmation nothing else can be
+applied. Other configuration changes made in the meantime are kept.`,
 		Flags: func(f *pflag.FlagSet) {
 			AgentFlag(f, &skip)
 			verb.Wait(s, f)
 			f.BoolVar(&noWait, "no-wait", false, "do not wait until the cluster has carried out the change")
-			verb.Span(f, &within, "confirm-within", "undo the change unless it is confirmed within this time, such as 5m")
-			f.BoolVar(&confirm, "confirm", false, "confirm the last change, so that it stays")
-			f.BoolVar(&revert, "revert", false, "undo the last change now, instead of waiting for its confirmation")
+			verb.Span(f, &within, "confirm-within",
+				"roll the change back unless it is confirmed within this time, such as 5m")
+			f.BoolVar(&confirm, "confirm", false, "confirm the last change, so that it is not rolled back")
+			f.BoolVar(&revert, "revert", false, "roll back the unconfirmed change now")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if confirm || revert {
 				if confirm && revert || len(args) > 0 || within != 0 || s.CIBFile != "" {
-					return session.Fail(api.CodeUsage, "--confirm and --revert are about the last change, and stand alone")
+					return session.Fail(api.CodeUsage,
+						"--confirm and --revert act on the last change, and take no other arguments")
 				}
 				return decide(ctx, s, confirm)
 			}
 			if within < 0 || within > 0 && (within < leastConfirm || s.CIBFile != "") {
-				return session.Fail(api.CodeUsage, "--confirm-within %s: it must be at least %s, and is for the cluster itself, not for a file", within, leastConfirm)
+				return session.Fail(api.CodeUsage, "invalid --confirm-within %s: it must be at least %s, and works "+
+					"only on a live cluster, not on a CIB file", within, leastConfirm)
 			}
 			p, err := planOf(ctx, s, path(s, args), skip)
 			if err != nil {
@@ -208,7 +213,7 @@ func (p *Plan) write(ctx context.Context, s *session.Session) (version string, e
 // outdated says what to do when the plan was made for something that is not current any more.
 func (p *Plan) outdated(err error) error {
 	if session.Code(err) == api.CodeOld {
-		return session.Fail(api.CodeOld, "somebody else changed the configuration in the meantime, so nothing was applied. %s",
+		return session.Fail(api.CodeOld, "the configuration was changed concurrently, so nothing was applied. %s",
 			cmp.Or(p.retry, "Check the plan again: hcs plan "+p.want.path))
 	}
 	return err
@@ -230,7 +235,9 @@ func (p *Plan) commit(ctx context.Context, s *session.Session, within time.Durat
 	err = crm.Call(ctx, http.MethodPost, api.PathApply, req, &reply)
 	if err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusNotFound)) {
 		if within > 0 {
-			return "", session.Fail(api.CodeError, "nothing was changed: the cluster's DC runs an older version of Holdfast, which takes no change back by itself; upgrade every node first, or apply without --confirm-within")
+			return "", session.Fail(api.CodeError, "nothing was changed: the cluster's DC runs an older version of "+
+				"Holdfast, which cannot roll a change back automatically; upgrade every node first, or apply "+
+				"without --confirm-within")
 		}
 		return p.commitApart(ctx, s, crm, req.File)
 	}

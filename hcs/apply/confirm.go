@@ -12,7 +12,7 @@ import (
 func decide(ctx context.Context, s *session.Session, keep bool) error {
 	crm := s.CRM()
 	defer crm.Close()
-	method, said := http.MethodDelete, "The change is taken back: configuration and cluster file are as before."
+	method, said := http.MethodDelete, "Rolled back: the configuration and the cluster file are as before."
 	if keep {
 		method, said = http.MethodPut, "Confirmed: the change stays."
 	}

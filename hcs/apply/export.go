@@ -39,16 +39,19 @@ func exportCommand(s *session.Session) *cobra.Command {
 	force, schema := false, ""
 	return verb.New(verb.Verb{
 		Use: "export [FILE]", Aliases: []string{"show"}, Short: "Write a cluster file that describes the running cluster", Min: 0, Max: 1,
-		Long: `Sections about nodes, links and quorum are copied from the cluster file with their comments. Resources, constraints and everything else in the CIB are
-written anew. Parts of the CIB that the cluster file has no notation for become [[xml]], so nothing is lost. If the cluster file takes a secret from a file,
-the output does too; other secrets are in the output. Without FILE the text is printed.
+		Long: `Sections about nodes, links and quorum are copied from the cluster file with their comments.
+Resources, constraints and everything else in the CIB are generated from the CIB. Parts of the CIB that the cluster
+file has no notation for become [[xml]], so nothing is lost. If the cluster file takes a secret from a file, the
+output does too; other secrets are in the output. Without FILE the text is printed.
 
-State that agents keep with crm_attribute, in properties or permanent node attributes, is left out, and hcs apply never changes it. The property set
-holdfast-agent-state lists its names; delete an entry there to make a name configuration again.
+State that agents keep with crm_attribute, in properties or permanent node attributes, is left out, and hcs apply
+never changes it. The property set holdfast-agent-state lists its names; delete an entry there to make a name
+configuration again.
 
 The last line is a checksum. While it matches, hcs apply and hcs cluster init only warn about what agents object to.
 
-With --schema, the output is a CIB for a cluster with Pacemaker: pacemaker-3.9 for version 2.1.5 and later, pacemaker-4.0 for version 3.`,
+With --schema, the output is a CIB for a cluster with Pacemaker: pacemaker-3.9 for version 2.1.5 and later,
+pacemaker-4.0 for version 3.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&force, "force", false, "replace FILE when it exists")
 			f.StringVar(&schema, "schema", "", "write a CIB with this `schema`")
@@ -116,9 +119,10 @@ func exported(ctx context.Context, s *session.Session) (string, error) {
 	f, err := clusterfile.Parse("the cluster's file", []byte(file.Text))
 	if err != nil {
 		membership, _ := export.Membership(conf)
-		file.Text = "# The CIB has no addresses. Those in 2001:db8::/32 stand for them: fill them in.\n" + membership
+		file.Text = "# The CIB has no addresses. Those in 2001:db8::/32 are placeholders: replace them.\n" + membership
 		if len(export.Members(conf)) == 0 {
-			file.Text = "# The CIB has no nodes. " + export.BlankName(1) + " and " + export.BlankName(2) + " stand for them: write their names, and add the others.\n" + file.Text
+			file.Text = "# The CIB has no nodes. " + export.BlankName(1) + " and " + export.BlankName(2) + " are " +
+				"placeholders: replace them, and add any other nodes.\n" + file.Text
 		}
 		if f, err = clusterfile.Parse("the cluster's file", []byte(file.Text)); err != nil {
 			return "", session.Fail(api.CodeConfig, "the nodes of the CIB cannot be written as a cluster file:\n%v", err)
@@ -171,7 +175,7 @@ func secretFiles(text string) func(resource, param, value string) string {
 func verify(conf *cibxml.Element, text string) error {
 	_, c, err := crm.Load("the exported file", []byte(text), crm.Source{Agents: agent.Unknown{}, Secret: nil})
 	if err != nil {
-		return session.Fail(api.CodeSoftware, "the export cannot be read back, which is a mistake of hcs:\n%v", err)
+		return session.Fail(api.CodeSoftware, "cannot parse the exported file; this is a bug in hcs:\n%v", err)
 	}
 	files := map[string]string{} // secrets are named here, not read
 	for _, x := range c.Secrets {
@@ -181,7 +185,8 @@ func verify(conf *cibxml.Element, text string) error {
 	for _, d := range outline.Diff(conf, merged.Configuration) {
 		for _, x := range d.Settings {
 			if !sameMode(x.Key, x.Old, x.New) && (files[d.ID+"/"+x.Key] != x.New || x.New == "") {
-				return session.Fail(api.CodeSoftware, "the export would change %s (%s: %q, not %q), which is a mistake of hcs", d.Name(), x.Key, x.New, x.Old)
+				return session.Fail(api.CodeSoftware,
+					"the export would change %s (%s: %q, not %q); this is a bug in hcs", d.Name(), x.Key, x.New, x.Old)
 			}
 		}
 	}

@@ -244,6 +244,6 @@ func viewCommand(s *session.Session) *cobra.Command {
 func checkpointCommand(s *session.Session) *cobra.Command {
 	restore := rollbackCommand(s)
 	restore.Use = "restore [REVISION]"
-	return verb.Default(verb.Noun("checkpoint", "The configuration history under the names of pcs",
+	return verb.Default(verb.Noun("checkpoint", "Show the configuration history, with pcs's command names",
 		"A checkpoint is a revision.", historyCommand(s), viewCommand(s), revisionDiffCommand(s), restore), "history")
 }

@@ -90,7 +90,8 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 		p.Advice = append(p.Advice, o.String())
 	}
 	if names := neverInFile(in.Base, p.Changes); len(names) > 0 {
-		p.Advice = append(p.Advice, fmt.Sprintf("removed because %s does not have them: %s. They were made by other commands; hcs config export writes a file that has them",
+		p.Advice = append(p.Advice, fmt.Sprintf("removed because %s does not have them: %s. They were created by "+
+			"other commands; hcs config export writes a file that includes them",
 			want.path, strings.Join(names, ", ")))
 	}
 	p.Advice = append(p.Advice, removal.Risks(s, doc, merged.Configuration)...)
@@ -135,7 +136,8 @@ func missingNodes(doc *cibxml.Element, want *wanted) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return session.Fail(api.CodeConfig, "%s has no [[node]] for %s. A node is taken out of the cluster with: hcs node remove %s\nNothing was changed.",
+	return session.Fail(api.CodeConfig,
+		"%s has no [[node]] for %s. To remove a node, run: hcs node remove %s\nNothing was changed.",
 		want.path, strings.Join(lost, ", "), lost[0])
 }
 

@@ -50,7 +50,7 @@ func (p *Plan) print(s *session.Session) {
 		s.Say("")
 	}
 	if p.Empty() {
-		s.Say("The cluster is as the file says.")
+		s.Say("The cluster matches the file.")
 		p.printKept(s)
 		return
 	}
@@ -89,7 +89,7 @@ var effectTones = map[string]render.Tone{"Stop": render.Bad, "Fence": render.Bad
 
 func (p *Plan) printEffects(s *session.Session, paint render.Painter) {
 	if !p.Foreseen {
-		s.Say("  It cannot be foreseen.")
+		s.Say("  Cannot be predicted.")
 		return
 	}
 	if len(p.Effects) == 0 {

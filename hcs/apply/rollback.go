@@ -111,8 +111,8 @@ func lastCommand(ctx context.Context, s *session.Session) (first api.Revision, e
 	}
 	switch {
 	case incomplete:
-		err = session.Fail(api.CodeError, "cannot tell the last command: recent changes are missing from this node's "+
-			"history. Name a revision from hcs config history")
+		err = session.Fail(api.CodeError, "cannot identify the last command: recent changes are missing from this "+
+			"node's history. Specify a revision from hcs config history")
 	case first.ID == 0:
 		err = session.Fail(api.CodeNoSuchObject, "nothing to roll back: the history has no command")
 	}

@@ -40,16 +40,19 @@ func (p *Plan) compareRunning(ctx context.Context, s *session.Session) error {
 	p.Restarts = next.Restarts(now)
 	for _, name := range next.Relinked(now) {
 		if !hasMember(&st.View, name) {
-			p.Advice = append(p.Advice, fmt.Sprintf("%s is off, and all of its links change: copy %s to it before it starts again", name, s.Dirs.ClusterFile()))
+			p.Advice = append(p.Advice, fmt.Sprintf("%s is offline, and all of its links change: copy %s to it "+
+				"before it starts again", name, s.Dirs.ClusterFile()))
 		}
 	}
 	for _, n := range next.Nodes {
 		switch was := now.Node(n.Name); {
 		case hasMember(&st.View, n.Name):
 		case was != nil && was.ID != n.ID:
-			p.Advice = append(p.Advice, fmt.Sprintf("%s is off, and its id changes: copy %s to it before it starts again", n.Name, s.Dirs.ClusterFile()))
+			p.Advice = append(p.Advice, fmt.Sprintf("%s is offline, and its id changes: copy %s to it before it "+
+				"starts again", n.Name, s.Dirs.ClusterFile()))
 		case was == nil:
-			p.Advice = append(p.Advice, fmt.Sprintf("%s is not a member yet: until it has joined, the cluster expects its vote and takes it for a lost node, which is fenced. hcs cluster join on %s adds it to the file by itself",
+			p.Advice = append(p.Advice, fmt.Sprintf("%s is not a member yet: until it joins, the cluster expects "+
+				"its vote, treats it as lost and fences it. hcs cluster join on %s adds it to the file automatically",
 				n.Name, n.Name))
 		}
 	}

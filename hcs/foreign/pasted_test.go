@@ -89,7 +89,7 @@ func TestImport_ReadsTextsForCrmshAsTheyArePublished(t *testing.T) {
 		t.Errorf("%v %+v", err, in)
 	}
 	in, err = imported(t, []byte(conf+"\nThen:\ncrm configure <<EOF\nprimitive db ocf:test:DB params ip=$IP\nEOF\n"))
-	if err != nil || !strings.Contains(strings.Join(in.Notes, "\n"), "for crmsh was not read: ") || !strings.Contains(strings.Join(in.Notes, "\n"), "backup:15: $IP stands for") {
+	if err != nil || !strings.Contains(strings.Join(in.Notes, "\n"), "for crmsh was not read: ") || !strings.Contains(strings.Join(in.Notes, "\n"), "backup:15: $IP is a script variable") {
 		t.Errorf("%v %+v", err, in)
 	}
 }

@@ -37,7 +37,7 @@ func sample() *Agent {
 		},
 		Validate: func(c *Call) error {
 			if c.Text("mode") == "slow" && c.Bool("quiet") {
-				return Errorf(ErrConfigured, "slow and quiet exclude each other")
+				return Errorf(ErrConfigured, "slow and quiet are mutually exclusive")
 			}
 			return nil
 		},

@@ -24,11 +24,12 @@ func startCommand(ctx context.Context, c *ocf.Call) error {
 	if !a.ok() {
 		return ocf.Errorf(ocf.ErrGeneric, "the start command %v", a.asError())
 	}
-	if err := until(ctx, c, "the start command has succeeded, but the status command says that the service does not run", true); err != nil {
+	if err := until(ctx, c, "the start command succeeded, but the status command reports that the service is not "+
+		"running", true); err != nil {
 		return err
 	}
 	if path := c.Text("pidfile"); path != "" && processOf(path).PID == 0 {
-		c.Logf("there is no running process by the pidfile %s; until there is, a stuck service is not noticed", path)
+		c.Logf("the pidfile %s names no running process; a hung service cannot be detected until it does", path)
 	}
 	return (&state{Boot: proc.BootID(), Started: true}).save(c)
 }
@@ -52,7 +53,7 @@ func present(ctx context.Context, c *ocf.Call, params ...string) error {
 	}
 	a, err := runShell(ctx, c, ask.String(), c.Timeout())
 	if i := a.code - first; err == nil && !a.silent && i >= 0 && i < len(params) {
-		err = ocf.Errorf(ocf.ErrGeneric, "the parameter %s: this node has no command %s", params[i], programs[i])
+		err = ocf.Errorf(ocf.ErrGeneric, "invalid parameter %s: this node has no command %s", params[i], programs[i])
 	}
 	return err
 }
@@ -88,10 +89,11 @@ func stopService(ctx context.Context, c *ocf.Call, started bool) error {
 		if running || err != nil && !(unable(failed) && unable(err)) {
 			return failed
 		}
-		c.Logf("%v; nothing was started here and nothing runs", failed)
+		c.Logf("%v; the service was not started here and is not running", failed)
 		return forgetState(c)
 	}
-	err := until(ctx, c, "the stop command has succeeded, but the status command says that the service runs", false)
+	err := until(ctx, c, "the stop command succeeded, but the status command reports that the service is still running",
+		false)
 	if err != nil && (started || !unclear(err)) {
 		return err
 	}
@@ -187,7 +189,7 @@ func monitorCommand(ctx context.Context, c *ocf.Call) error {
 	running, err := status(ctx, c)
 	switch {
 	case c.Probe && !s.Started && unable(err):
-		c.Logf("%v; it was not started here, so it does not run", err)
+		c.Logf("%v; it was not started here, so it is considered stopped", err)
 		return ocf.ErrNotRunning // the node does not have the service, or does not have it yet
 	case err != nil:
 		return err

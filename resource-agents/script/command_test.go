@@ -29,16 +29,16 @@ func TestCommand_Lifecycle(t *testing.T) {
 
 func TestCommand_Failures(t *testing.T) {
 	l := service(t)
-	l.want(1, "the start command ended with exit code 2: no disk", "start", "start=echo no disk; exit 2")
-	l.want(1, "the start command has succeeded, but the status command says that the service does not run", "start", "start=:", "timeout=3000")
+	l.want(1, "the start command exited with status 2: no disk", "start", "start=echo no disk; exit 2")
+	l.want(1, "the start command succeeded, but the status command reports that the service is not running", "start", "start=:", "timeout=3000")
 	l.want(1, "the start command did not answer in time", "start", "start=sleep 600", "timeout=1000")
 	l.want(0, "", "start")
-	l.want(1, "the stop command ended with exit code 1", "stop", "stop=exit 1")
-	l.want(1, "the stop command has succeeded, but the status command says that the service runs", "stop", "stop=:", "timeout=1000")
+	l.want(1, "the stop command exited with status 1", "stop", "stop=exit 1")
+	l.want(1, "the stop command succeeded, but the status command reports that the service is still running", "stop", "stop=:", "timeout=1000")
 	for code, want := range map[int]int{0: 0, 1: 7, 2: 7, 3: 7, 7: 7, 4: 1, 127: 1} {
 		reason := ""
 		if want == 1 {
-			reason = fmt.Sprintf("the status command ended with exit code %d", code)
+			reason = fmt.Sprintf("the status command exited with status %d", code)
 		}
 		l.want(want, reason, "monitor", fmt.Sprintf("status=exit %d", code))
 	}
@@ -66,11 +66,11 @@ func TestCommand_StatusThatAlwaysSucceedsIsAConfigurationError(t *testing.T) {
 	l := service(t, "status=true", "timeout=1000")
 	l.want(0, "", "monitor", "interval=0")
 	l.want(6, "never started here", "stop")
-	l.want(6, "the stop command ended with exit code 1", "stop", "stop=false")
+	l.want(6, "the stop command exited with status 1", "stop", "stop=false")
 	l.want(0, "", "monitor")
 	l.want(6, "never started here", "stop")
 	l.want(0, "", "start")
-	l.want(1, "the status command says that the service runs", "stop")
+	l.want(1, "the status command reports that the service is still running", "stop")
 }
 
 func TestCommand_StartWaitsForTheStatus(t *testing.T) {
@@ -99,7 +99,7 @@ func TestCommand_ProbeCounts(t *testing.T) {
 	l := service(t, "probe=exit 9", "probe_count=2")
 	l.want(0, "", "start")
 	l.want(0, "", "monitor")
-	l.want(1, "the probe ended with exit code 9, 2 times in a row", "monitor")
+	l.want(1, "the probe exited with status 9, 2 times in a row", "monitor")
 	l.want(0, "", "start") // forgets the failures
 	l.want(0, "", "monitor")
 	l.want(0, "", "stop")
@@ -141,8 +141,8 @@ func TestCommand_AProbeMakesNoLog(t *testing.T) {
 // A service that cannot be stopped must not be started.
 func TestCommand_StartWantsTheOtherCommands(t *testing.T) {
 	l := service(t)
-	l.want(1, "the parameter stop: this node has no command /opt/app/stpo", "start", "stop=/opt/app/stpo now")
-	l.want(1, "the parameter status: this node has no command tezt", "start", "status=tezt -e x")
+	l.want(1, "invalid parameter stop: this node has no command /opt/app/stpo", "start", "stop=/opt/app/stpo now")
+	l.want(1, "invalid parameter status: this node has no command tezt", "start", "status=tezt -e x")
 	if _, err := os.Stat(l.dir + "/on"); err == nil {
 		t.Error("it was started all the same")
 	}
@@ -154,9 +154,9 @@ func TestCommand_StartWantsTheOtherCommands(t *testing.T) {
 func TestCommand_StopOfWhatRanNeedsAnAnswer(t *testing.T) {
 	l := service(t)
 	l.want(0, "", "start")
-	l.want(1, "the stop command ended with exit code 127", "stop", "stop=/mnt/app stop", "status=/mnt/app status")
-	l.want(1, "the status command ended with exit code 127", "monitor", "interval=0", "status=/mnt/app status")
-	l.want(1, "the stop command ended with exit code 127: the parameter is not set", "stop", "stop=", "status=")
+	l.want(1, "the stop command exited with status 127", "stop", "stop=/mnt/app stop", "status=/mnt/app status")
+	l.want(1, "the status command exited with status 127", "monitor", "interval=0", "status=/mnt/app status")
+	l.want(1, "the stop command exited with status 127: the parameter is not set", "stop", "stop=", "status=")
 	l.want(1, "this node has no user nobody-knows", "stop", "user=nobody-knows")
 	l.want(0, "", "stop", "directory=/no/such/directory")
 	l.want(7, "", "monitor")
@@ -180,10 +180,10 @@ func TestValidate_OneWayOrTheOther(t *testing.T) {
 		params []string
 		reason string
 	}{
-		{nil, "either command or start, stop and status are needed; start, stop, status is not set"},
+		{nil, "set either command, or start, stop and status; start, stop, status is not set"},
 		{[]string{"start=a", "stop=b"}, "status is not set"},
-		{[]string{"command=a", "stop=b"}, "the parameter command excludes stop"},
-		{[]string{"command=a", "pidfile=/x"}, "the parameter command excludes pidfile"},
+		{[]string{"command=a", "stop=b"}, "command and stop are mutually exclusive"},
+		{[]string{"command=a", "pidfile=/x"}, "command and pidfile are mutually exclusive"},
 		{[]string{"command=a", "directory=x"}, "an absolute path is needed"},
 		{[]string{"command=a", "stop_signal=STOP"}, "one of TERM, INT"},
 		{[]string{"command=a", "probe_count=0"}, "at least 1"},

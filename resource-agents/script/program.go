@@ -81,7 +81,7 @@ func launch(c *ocf.Call, s *state) (ended <-chan error, logSize int64, err error
 	}
 	cmd, err := begin(cgroup)
 	if err != nil && cgroup >= 0 { // the kernel is older than 5.7, or the cgroup accepts no processes
-		c.Logf("the program gets no cgroup: %v", err)
+		c.Logf("cannot create a cgroup for the program: %v", err)
 		removeCgroup(s.Cgroup)
 		s.Cgroup = ""
 		cmd, err = begin(-1)
@@ -103,7 +103,8 @@ func settled(ctx context.Context, c *ocf.Call, ended <-chan error, size int64) e
 		if err != nil {
 			how = "with " + err.Error()
 		}
-		return ocf.Errorf(ocf.ErrGeneric, "the program ended %s right after its start%s", how, lastLine(logPath(c), size))
+		return ocf.Errorf(ocf.ErrGeneric, "the program exited %s right after its start%s",
+			how, lastLine(logPath(c), size))
 	}
 	select {
 	case err := <-ended:
@@ -153,13 +154,13 @@ func end(ctx context.Context, c *ocf.Call, s *state) error {
 	ask := signals[c.Text("stop_signal")]
 	for _, p := range family {
 		if err := signal(p, ask); err != nil {
-			return fmt.Errorf("send a signal to process %d: %w", p.PID, err)
+			return fmt.Errorf("cannot signal process %d: %w", p.PID, err)
 		}
 		_ = signal(p, syscall.SIGCONT) // a stopped process handles no other signal
 	}
 	left := gone(ctx, s, stopTimeout(c))
 	if len(left) > 0 {
-		c.Logf("killing what did not stop within %v: %v", stopTimeout(c), left)
+		c.Logf("killing the processes that did not stop within %v: %v", stopTimeout(c), left)
 		for limit := time.Now().Add(killTime); len(left) > 0 && time.Now().Before(limit) && ctx.Err() == nil; {
 			if !killCgroup(s.Cgroup) {
 				for _, p := range left {
@@ -204,7 +205,8 @@ func monitorProgram(ctx context.Context, c *ocf.Call) error {
 	p, ok := s.leader()
 	if !ok {
 		if left := s.family(); len(left) > 0 {
-			return ocf.Errorf(ocf.ErrGeneric, "the program has ended, but processes of it still run: %v", left)
+			return ocf.Errorf(ocf.ErrGeneric, "the program has exited, but some of its processes are still running: %v",
+				left)
 		}
 		return ocf.ErrNotRunning
 	}

@@ -42,10 +42,10 @@ func TestProgram_Lifecycle(t *testing.T) {
 
 func TestProgram_StartThatFails(t *testing.T) {
 	l := newLab(t, "command=echo first; echo no such port >&2; exit 3", "settle=5s") // it ends long before
-	l.want(1, "the program ended with exit status 3 right after its start: no such port", "start")
+	l.want(1, "the program exited with exit status 3 right after its start: no such port", "start")
 	l.want(7, "", "monitor")
 	l.set("command=exit 0")
-	l.want(1, "the program ended with exit code 0 right after its start", "start")
+	l.want(1, "the program exited with exit code 0 right after its start", "start")
 	l.set("command=sleep 600", "directory=/no/such/directory")
 	l.want(1, "the working directory /no/such/directory", "start")
 	l.want(1, `the parameter settle is "200", which is 3m20s, but the whole start may take only 10s`, "start", "settle=200", "directory=/")
@@ -59,9 +59,9 @@ func TestProgram_ThatEndsByItself(t *testing.T) {
 	l.want(0, "", "start")
 	child := l.pid("child")
 	signalLeader(t, l, syscall.SIGKILL)
-	l.eventually("the program has ended", func() bool { _, ok := l.state().leader(); return !ok })
-	l.want(1, "the program has ended, but processes of it still run: [sleep[", "monitor")
-	l.want(1, "the program has ended", "monitor", "interval=0")
+	l.eventually("the program has exited", func() bool { _, ok := l.state().leader(); return !ok })
+	l.want(1, "the program has exited, but some of its processes are still running: [sleep[", "monitor")
+	l.want(1, "the program has exited", "monitor", "interval=0")
 	l.want(0, "", "stop")
 	if alive(child) {
 		t.Error("the child of the program survived the stop")
@@ -155,7 +155,7 @@ func TestProgram_Probe(t *testing.T) {
 	l.want(0, "", "monitor")
 	os.Remove(l.dir + "/up")
 	l.want(0, "", "monitor")
-	l.want(1, "the probe ended with exit code 1: not yet, 2 times in a row", "monitor")
+	l.want(1, "the probe exited with status 1: not yet, 2 times in a row", "monitor")
 	os.WriteFile(l.dir+"/up", nil, 0o600)
 	l.want(0, "", "monitor")
 	os.WriteFile(l.dir+"/slow", nil, 0o600)
@@ -164,7 +164,7 @@ func TestProgram_Probe(t *testing.T) {
 	l.want(0, "", "monitor", "interval=0")
 	l.want(0, "", "stop")
 	l.set("command=exec sleep 600", "probe=exit 4")
-	l.want(1, "the program has started, but the probe ended with exit code 4", "start", "timeout=2000")
+	l.want(1, "the program has started, but the probe exited with status 4", "start", "timeout=2000")
 	l.want(7, "", "monitor")
 }
 
@@ -241,7 +241,7 @@ func TestProgram_StartedByAnAgentThatWasKilled(t *testing.T) {
 	s := *l.state()
 	s.PID, s.Start, s.Cgroup = 0, 0, ""
 	l.remember(s)
-	l.want(1, "processes of it still run", "monitor")
+	l.want(1, "its processes are still running", "monitor")
 	l.want(0, "", "stop")
 	if alive(pid) {
 		t.Error("the program survived the stop")

@@ -16,17 +16,17 @@ import (
 func Agent() *ocf.Agent {
 	return &ocf.Agent{
 		Name: "script", Version: "1.0",
-		Short: "Runs a program or a user's start, stop and status commands",
-		Long: `This agent makes a resource of any program, in one of two ways.
+		Short: "Runs a program, or your own start, stop and status commands",
+		Long: `This agent runs any program as a resource, in one of two modes.
 
-With the parameter command it starts a program that stays in the foreground, and remembers the process and when it began, so that
-another process with the same number is never taken for it. A stop sends TERM to the program and everything that it has
-started, and after a while KILL. Where cgroup v2 is available the program gets a cgroup of its own, so that nothing escapes.
+With the parameter command, it starts a foreground program and records its PID and start time, so that a reused PID
+is never mistaken for it. A stop sends SIGTERM to the program and all its children, and SIGKILL after a timeout.
+Where cgroup v2 is available, the program gets its own cgroup, so that no child process escapes.
 
-With the parameters start, stop and status it calls the user's own commands.
+With the parameters start, stop and status, it runs your own commands.
 
-In both ways it recognises a program that hangs: by the state of the process (stopped, or waiting uninterruptibly for a device) over
-several monitors, and by a probe command that fails or does not answer several times in a row.`,
+Both modes detect a hung program: by its process state (stopped, or in uninterruptible sleep) over several monitors,
+and by a probe command that fails or times out several times in a row.`,
 		Params: parameters(),
 		Actions: []ocf.Action{
 			{Name: "start", Timeout: "60s", Run: limited(start)},
@@ -42,34 +42,44 @@ several monitors, and by a probe command that fails or does not answer several t
 func parameters() []ocf.Param {
 	return []ocf.Param{
 		{Name: "command", Type: ocf.Text, Short: "Program that stays in the foreground",
-			Long: "A shell command that runs the program and does not return while it runs, such as /opt/app/bin/server --config /etc/app.conf."},
+			Long: "A shell command that runs the program in the foreground, such as /opt/app/bin/server --config " +
+				"/etc/app.conf."},
 		{Name: "start", Type: ocf.Text, Short: "Command that starts the service",
-			Long: "A shell command that starts the service and returns when it is started, with exit code 0. It must succeed if it runs already."},
+			Long: "A shell command that starts the service and exits with status 0 once it has started. It must " +
+				"also succeed if the service is already running."},
 		{Name: "stop", Type: ocf.Text, Short: "Command that stops the service",
-			Long: "A shell command that stops the service and returns when it is stopped, with exit code 0. It must succeed if it is stopped already."},
+			Long: "A shell command that stops the service and exits with status 0 once it has stopped. It must also " +
+				"succeed if the service is already stopped."},
 		{Name: "status", Type: ocf.Text, Short: "Command that tells whether the service runs",
-			Long: "A shell command with the exit code 0 if the service runs and 1, 2, 3 or 7 if it does not. Any other is a failure."},
-		{Name: "pidfile", Type: ocf.Text, Check: absolute, Reloadable: true, Short: "File with the process id, for the start command",
-			Long: "The file into which the service writes its process id. With it the state of the process is checked also for a service that is started by command."},
+			Long: "A shell command that exits with status 0 if the service is running, and with 1, 2, 3 or 7 if it " +
+				"is not. Any other status is a failure."},
+		{Name: "pidfile", Type: ocf.Text, Check: absolute, Reloadable: true, Short: "PID file of the service",
+			Long: "The file to which the service writes its PID. It enables the process state check for a service " +
+				"that the start command launches."},
 		{Name: "user", Type: ocf.Text, Short: "User that runs the program and the commands", Long: "The user that runs the program and all commands; root if it is not set."},
 		{Name: "directory", Type: ocf.Text, Default: "/", Check: absolute, Short: "Working directory", Long: "The working directory of the program and all commands."},
-		{Name: "log", Type: ocf.Text, Check: absolute, Short: "File for the output",
+		{Name: "log", Type: ocf.Text, Check: absolute, Short: "Log file",
 			Long: "The file to which the output of the program and the commands is appended; /var/log/holdfast/RESOURCE.log if it is not set."},
-		{Name: "settle", Type: ocf.Duration, Default: "200ms", Reloadable: true, Short: "Time that a started program must live",
-			Long: "How long the program must run before its start has succeeded. With a probe the start waits until that succeeds as well."},
+		{Name: "settle", Type: ocf.Duration, Default: "200ms", Reloadable: true, Short: "Minimum run time after a " +
+			"start",
+			Long: "How long the program must keep running for the start to succeed. If a probe is set, the start " +
+				"also waits for it to succeed."},
 		{Name: "stop_signal", Type: ocf.Select, Default: "TERM", Values: []string{"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "KILL"}, Reloadable: true,
 			Short: "Signal that asks the program to stop", Long: "The signal that asks the program to stop."},
 		{Name: "stop_timeout", Type: ocf.Duration, Reloadable: true, Short: "Time before the program is killed",
-			Long: "How long the program may take to stop before it is killed. The longest is the timeout of the stop less 5 seconds, at least half of it; so it is if it is not set."},
+			Long: "How long the program may take to stop before it is killed. The default and maximum is the stop " +
+				"timeout minus 5 seconds, but at least half of that timeout."},
 		{Name: "hang_checks", Type: ocf.Integer, Default: "5", Reloadable: true, Short: "Monitors before a stuck process is a failure",
-			Long: `After how many monitors in a row that find the process stopped (T), waiting uninterruptibly (D) or half dead (Z) it has failed.
-0 does not look at the state.`},
+			Long: `The resource fails after this many consecutive monitors find the process stopped (T), in
+uninterruptible sleep (D) or a zombie (Z). 0 disables the check.`},
 		{Name: "probe", Type: ocf.Text, Reloadable: true, Short: "Command that tests whether the service answers",
-			Long: "A shell command with exit code 0 if the service does its work, such as curl -fs http://localhost:8080/health."},
-		{Name: "probe_timeout", Type: ocf.Duration, Default: "5s", Min: 1, Reloadable: true, Short: "Time for the probe",
+			Long: "A shell command that exits with status 0 if the service is healthy, such as curl -fs " +
+				"http://localhost:8080/health."},
+		{Name: "probe_timeout", Type: ocf.Duration, Default: "5s", Min: 1, Reloadable: true, Short: "Probe timeout",
 			Long: "How long the probe may take before it counts as failed."},
-		{Name: "probe_count", Type: ocf.Integer, Default: "3", Min: 1, Reloadable: true, Short: "Failed probes before it is a failure",
-			Long: "After how many failed probes in a row the resource has failed."},
+		{Name: "probe_count", Type: ocf.Integer, Default: "3", Min: 1, Reloadable: true, Short: "Failed probes " +
+			"before the resource fails",
+			Long: "The resource fails after this many consecutive failed probes."},
 	}
 }
 
@@ -92,11 +102,14 @@ func validate(c *ocf.Call) error {
 	}
 	switch program := c.Text("command") != ""; {
 	case program && len(set) > 0:
-		return ocf.Errorf(ocf.ErrConfigured, "the parameter command excludes %s", strings.Join(set, ", "))
+		return ocf.Errorf(ocf.ErrConfigured, "the parameters command and %s are mutually exclusive",
+			strings.Join(set, ", "))
 	case program && c.Text("pidfile") != "":
-		return ocf.Errorf(ocf.ErrConfigured, "the parameter command excludes pidfile; the agent knows the process")
+		return ocf.Errorf(ocf.ErrConfigured,
+			"the parameters command and pidfile are mutually exclusive; the agent tracks the process itself")
 	case !program && len(unset) > 0:
-		return ocf.Errorf(ocf.ErrConfigured, "either command or start, stop and status are needed; %s is not set", strings.Join(unset, ", "))
+		return ocf.Errorf(ocf.ErrConfigured, "set either command, or start, stop and status; %s is not set",
+			strings.Join(unset, ", "))
 	}
 	return misspelled(c)
 }

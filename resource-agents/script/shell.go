@@ -48,17 +48,17 @@ func appendTo(c *ocf.Call) (*os.File, int64, error) {
 	if s, _ := loadState(c); s != nil || c.Action == "start" || c.Text("log") == "" {
 		flags |= os.O_CREATE
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return nil, 0, fmt.Errorf("log file: %w", err)
+			return nil, 0, fmt.Errorf("cannot open the log file: %w", err)
 		}
 	}
 	f, err := os.OpenFile(path, flags, 0o640)
 	if err != nil {
-		return nil, 0, fmt.Errorf("log file: %w", err)
+		return nil, 0, fmt.Errorf("cannot open the log file: %w", err)
 	}
 	info, err := f.Stat()
 	if err != nil {
 		f.Close()
-		return nil, 0, fmt.Errorf("log file: %w", err)
+		return nil, 0, fmt.Errorf("cannot open the log file: %w", err)
 	}
 	return f, info.Size(), nil
 }
@@ -104,7 +104,8 @@ func shell(c *ocf.Call, line string, log *os.File, extraEnv ...string) (*exec.Cm
 	}
 	if _, err := os.Stat(cmd.Dir); err != nil {
 		if c.Action == "start" {
-			return nil, ocf.Errorf(ocf.ErrGeneric, "the working directory %s: %v", cmd.Dir, err) // it may be mounted later
+			return nil, ocf.Errorf(ocf.ErrGeneric, "cannot use the working directory %s: %v",
+				cmd.Dir, err) // it may be mounted later
 		}
 		cmd.Dir = "/"
 	}
@@ -125,7 +126,7 @@ func lookup(name string) (*syscall.Credential, string, error) {
 	}
 	groups, err := exec.Command("id", "-G", "--", name).Output()
 	if err != nil {
-		return nil, "", fmt.Errorf("groups of the user %s: %w", name, err)
+		return nil, "", fmt.Errorf("cannot look up the groups of user %s: %w", name, err)
 	}
 	number := func(s string) uint32 {
 		n, e := strconv.ParseUint(s, 10, 32)
@@ -167,7 +168,7 @@ func (a answer) String() string {
 	if a.silent {
 		return "did not answer in time" + a.said
 	}
-	return fmt.Sprintf("ended with exit code %d%s", a.code, a.said)
+	return fmt.Sprintf("exited with status %d%s", a.code, a.said)
 }
 
 // runShell runs a command until it ends. If its time is over before that, it kills the process group.

@@ -47,7 +47,7 @@ func loadState(c *ocf.Call) (*state, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the state of the resource: %w", err)
+		return nil, fmt.Errorf("cannot read the resource's state file: %w", err)
 	}
 	s := &state{}
 	if err := json.Unmarshal(raw, s); err != nil {
@@ -69,14 +69,14 @@ func (s *state) save(c *ocf.Call) error {
 		err = atomicfile.Write(path, raw, 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("note the state of the resource: %w", err)
+		return fmt.Errorf("cannot write the resource's state file: %w", err)
 	}
 	return nil
 }
 
 func forgetState(c *ocf.Call) error {
 	if err := os.Remove(statePath(c)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("forget the state of the resource: %w", err)
+		return fmt.Errorf("cannot remove the resource's state file: %w", err)
 	}
 	return nil
 }

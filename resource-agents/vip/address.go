@@ -52,7 +52,7 @@ func toAddr(ip net.IP) netip.Addr {
 func find(s settings) (link, error) {
 	addrs, err := again(func() ([]netlink.Addr, error) { return netlink.AddrList(nil, family(s.ip)) })
 	if err != nil {
-		return nil, fmt.Errorf("list the addresses of this node: %w", err)
+		return nil, fmt.Errorf("cannot list the addresses of this node: %w", err)
 	}
 	for _, a := range addrs {
 		if toAddr(a.IP) != s.ip {
@@ -104,7 +104,7 @@ func place(s settings) (link, int, error) {
 	}
 	l, err := netlink.LinkByIndex(best.link)
 	if err != nil {
-		return nil, 0, fmt.Errorf("interface of the network %s: %w", best.prefix, err)
+		return nil, 0, fmt.Errorf("cannot find the interface of network %s: %w", best.prefix, err)
 	}
 	if s.prefix >= 0 {
 		return l, s.prefix, nil
@@ -123,7 +123,7 @@ type network struct {
 func onLink(ip netip.Addr) ([]network, error) {
 	routes, err := again(func() ([]netlink.Route, error) { return netlink.RouteList(nil, family(ip)) })
 	if err != nil {
-		return nil, fmt.Errorf("list the routes of this node: %w", err)
+		return nil, fmt.Errorf("cannot list the routes of this node: %w", err)
 	}
 	var found []network
 	for _, r := range routes {
@@ -150,7 +150,7 @@ func ready(ctx context.Context, c *ocf.Call, s settings) (link, int, error) {
 	elsewhere.nic = ""
 	if at, err := find(elsewhere); err != nil || at != nil {
 		if err == nil {
-			err = ocf.Errorf(ocf.ErrGeneric, "%s is on interface %s already, not on %s", s.ip, at.Attrs().Name, name)
+			err = ocf.Errorf(ocf.ErrGeneric, "%s is already on interface %s, not on %s", s.ip, at.Attrs().Name, name)
 		}
 		return nil, 0, err
 	}
@@ -180,7 +180,7 @@ func add(l link, prefix int, s settings) error {
 		a.Flags |= unix.IFA_F_NODAD
 	}
 	if err := netlink.AddrReplace(l, a); err != nil {
-		return fmt.Errorf("add %s/%d to %s: %w", s.ip, prefix, name, err)
+		return fmt.Errorf("cannot add %s/%d to %s: %w", s.ip, prefix, name, err)
 	}
 	return nil
 }
@@ -197,7 +197,7 @@ func up(ctx context.Context, l link, needCarrier bool) (link, error) {
 	name := l.Attrs().Name
 	if l.Attrs().Flags&net.FlagUp == 0 {
 		if err := netlink.LinkSetUp(l); err != nil {
-			return nil, fmt.Errorf("switch on interface %s: %w", name, err)
+			return nil, fmt.Errorf("cannot bring up interface %s: %w", name, err)
 		}
 	}
 	for limit := time.Now().Add(carrierWait); ; {
@@ -229,7 +229,7 @@ func carrier(l link) bool {
 func usable(l link, s settings) error {
 	addrs, err := again(func() ([]netlink.Addr, error) { return netlink.AddrList(l, family(s.ip)) })
 	if err != nil {
-		return fmt.Errorf("list the addresses of %s: %w", l.Attrs().Name, err)
+		return fmt.Errorf("cannot list the addresses of %s: %w", l.Attrs().Name, err)
 	}
 	for _, a := range addrs {
 		if toAddr(a.IP) == s.ip && a.Flags&unix.IFA_F_DADFAILED != 0 {
@@ -244,7 +244,7 @@ func remove(l link, s settings) error {
 	name := l.Attrs().Name
 	addrs, err := again(func() ([]netlink.Addr, error) { return netlink.AddrList(l, family(s.ip)) })
 	if err != nil {
-		return fmt.Errorf("list the addresses of %s: %w", name, err)
+		return fmt.Errorf("cannot list the addresses of %s: %w", name, err)
 	}
 	for _, a := range addrs {
 		if toAddr(a.IP) != s.ip {
@@ -256,7 +256,7 @@ func remove(l link, s settings) error {
 			_ = os.WriteFile("/proc/sys/net/ipv4/conf/"+name+"/promote_secondaries", []byte("1"), 0)
 		}
 		if err := netlink.AddrDel(l, &a); err != nil && !errors.Is(err, unix.EADDRNOTAVAIL) && !errors.Is(err, unix.ENODEV) {
-			return fmt.Errorf("remove %s from %s: %w", s.ip, name, err)
+			return fmt.Errorf("cannot remove %s from %s: %w", s.ip, name, err)
 		}
 	}
 	return nil

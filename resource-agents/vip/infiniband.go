@@ -22,11 +22,11 @@ const infinibandLen = 20
 func broadcastOf(name string) (net.HardwareAddr, error) {
 	text, err := os.ReadFile(filepath.Join("/sys/class/net", name, "broadcast"))
 	if err != nil {
-		return nil, fmt.Errorf("broadcast address of %s: %w", name, err)
+		return nil, fmt.Errorf("cannot get the broadcast address of %s: %w", name, err)
 	}
 	all, err := net.ParseMAC(strings.TrimSpace(string(text)))
 	if err != nil {
-		return nil, fmt.Errorf("broadcast address of %s: %w", name, err)
+		return nil, fmt.Errorf("cannot get the broadcast address of %s: %w", name, err)
 	}
 	return all, nil
 }
@@ -35,7 +35,7 @@ func broadcastOf(name string) (net.HardwareAddr, error) {
 func openDatagram(ifi *net.Interface, everybody func() (net.HardwareAddr, error)) (*wire, error) {
 	conn, err := packet.Listen(ifi, packet.Datagram, etherARP, nil)
 	if err != nil {
-		return nil, fmt.Errorf("packet socket on %s: %w", ifi.Name, err)
+		return nil, fmt.Errorf("cannot open a packet socket on %s: %w", ifi.Name, err)
 	}
 	return &wire{conn: conn, mac: ifi.HardwareAddr, ifi: ifi, everybody: everybody}, nil
 }
@@ -54,7 +54,7 @@ func (w *wire) tellAll(ip netip.Addr) error {
 		arpMessage(arpReply, w.mac, ip, all, ip),
 	} {
 		if err := w.sendDatagram(m, all); err != nil {
-			return fmt.Errorf("send on %s: %w", w.ifi.Name, err)
+			return fmt.Errorf("cannot send on %s: %w", w.ifi.Name, err)
 		}
 	}
 	return nil
@@ -97,7 +97,7 @@ func (w *wire) advertise(ip netip.Addr) error {
 	}
 	to := &net.IPAddr{IP: allNodes.AsSlice(), Zone: w.ifi.Name}
 	if _, err := p.WriteTo(advertisement(w.mac, ip), &ipv6.ControlMessage{IfIndex: w.ifi.Index}, to); err != nil {
-		return fmt.Errorf("announce %s on %s: %w", ip, w.ifi.Name, err)
+		return fmt.Errorf("cannot announce %s on %s: %w", ip, w.ifi.Name, err)
 	}
 	return nil
 }

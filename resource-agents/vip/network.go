@@ -62,7 +62,7 @@ func open(l link, v6 bool) (*wire, error) {
 	}
 	conn, err := packet.Listen(ifi, packet.Raw, proto, cfg)
 	if err != nil {
-		return nil, fmt.Errorf("packet socket on %s: %w", a.Name, err)
+		return nil, fmt.Errorf("cannot open a packet socket on %s: %w", a.Name, err)
 	}
 	return &wire{conn: conn, mac: a.HardwareAddr, ifi: ifi}, nil
 }
@@ -75,7 +75,7 @@ func (w *wire) close() {
 
 func (w *wire) send(frame []byte) error {
 	if _, err := w.conn.WriteTo(frame, &packet.Addr{HardwareAddr: net.HardwareAddr(frame[:6])}); err != nil {
-		return fmt.Errorf("send on %s: %w", w.ifi.Name, err)
+		return fmt.Errorf("cannot send on %s: %w", w.ifi.Name, err)
 	}
 	return nil
 }

@@ -18,14 +18,14 @@ import (
 func checkAddress(s string) error {
 	text, _, _ := strings.Cut(s, "/")
 	if ip, err := netip.ParseAddr(text); err != nil || ip.Zone() != "" || ip.IsUnspecified() || ip.IsMulticast() {
-		return errors.New("not an IPv4 or IPv6 address that a node can have")
+		return errors.New("not a valid IPv4 or IPv6 host address")
 	}
 	return nil
 }
 
 func checkInterface(s string) error {
 	if len(s) >= unix.IFNAMSIZ || strings.ContainsAny(s, "/: \t") {
-		return fmt.Errorf("interface names have at most %d characters and no slash, colon or blank", unix.IFNAMSIZ-1)
+		return fmt.Errorf("interface names have at most %d characters and no slash, colon or space", unix.IFNAMSIZ-1)
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ func address(c *ocf.Call) (settings, error) {
 	text, _, _ := strings.Cut(c.Text("ip"), "/")
 	ip, err := netip.ParseAddr(text)
 	if err != nil {
-		return settings{}, ocf.Errorf(ocf.ErrConfigured, "the parameter ip: %v", err)
+		return settings{}, ocf.Errorf(ocf.ErrConfigured, "invalid parameter ip: %v", err)
 	}
 	return settings{ip: ip.Unmap(), nic: c.Text("nic")}, nil
 }
@@ -86,13 +86,13 @@ func parse(c *ocf.Call) (settings, error) {
 func prefixLength(s string, ip netip.Addr) (int, error) {
 	if n, err := strconv.Atoi(s); err == nil {
 		if n < 1 || n > ip.BitLen() {
-			return 0, fmt.Errorf("the length of a prefix is between 1 and %d", ip.BitLen())
+			return 0, fmt.Errorf("the prefix length must be between 1 and %d", ip.BitLen())
 		}
 		return n, nil
 	}
 	mask, err := netip.ParseAddr(s)
 	if err != nil || !mask.Is4() || !ip.Is4() {
-		return 0, fmt.Errorf("a length such as %d is needed", ip.BitLen()/4*3)
+		return 0, fmt.Errorf("use a prefix length such as %d", ip.BitLen()/4*3)
 	}
 	m := mask.As4()
 	ones, size := net.IPMask(m[:]).Size()

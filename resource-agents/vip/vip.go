@@ -16,14 +16,14 @@ func Agent() *ocf.Agent {
 	return &ocf.Agent{
 		Name: "vip", Version: "1.0",
 		Short: "Manages a virtual IPv4 or IPv6 address",
-		Long: `This agent adds an IP address to a network interface when it is started and removes it when it is stopped.
+		Long: `This agent adds an IP address to a network interface on start, and removes it on stop.
 
-In most cases only the parameter ip is needed: the interface and the length of the prefix are those of the network
-of this node that contains the address. Before the address is added, the network is asked whether somebody else uses
-it; afterwards the neighbours are told where it is now, several times.
+Usually only the parameter ip is needed: the interface and the prefix length are taken from the local network that
+contains the address. The agent checks for a duplicate address first, and afterwards announces the address several
+times (gratuitous ARP, or neighbor advertisements for IPv6).
 
-The monitor checks that the address is there and that the interface is up and has a carrier, so that the address
-leaves a node whose cable was pulled.`,
+The monitor checks that the address is present and that the interface is up and has a carrier, so the address moves
+away from a node whose cable is pulled.`,
 		Params: parameters(),
 		Actions: []ocf.Action{
 			{Name: "start", Timeout: "20s", Run: start},
@@ -39,31 +39,35 @@ leaves a node whose cable was pulled.`,
 func parameters() []ocf.Param {
 	return []ocf.Param{
 		{Name: "ip", Type: ocf.Text, Required: true, Check: checkAddress, UniqueGroup: "address", Short: "IPv4 or IPv6 address",
-			Long: "The address, alone (192.0.2.10, 2001:db8::10) or with the length of its prefix (192.0.2.10/24)."},
+			Long: "The address, alone (192.0.2.10, 2001:db8::10) or with a prefix length (192.0.2.10/24)."},
 		{Name: "nic", Type: ocf.Text, Check: checkInterface, Short: "Network interface",
-			Long: "The interface that gets the address, such as eth0. If it is not set, it is the one whose network contains the address."},
-		{Name: "cidr_netmask", Type: ocf.Text, Short: "Length of the prefix",
-			Long: `The length of the prefix, such as 24, or an IPv4 netmask such as 255.255.255.0. If neither this nor a prefix in ip is set, it is that
-of the network which contains the address, and that of a single address (32 or 128) if only nic is set and it has no such network.`},
+			Long: "The interface that gets the address, such as eth0. The default is the interface whose network " +
+				"contains the address."},
+		{Name: "cidr_netmask", Type: ocf.Text, Short: "Prefix length",
+			Long: `The prefix length, such as 24, or an IPv4 netmask such as 255.255.255.0. The default is the
+prefix in ip, or else that of the local network that contains the address. If nic is set and has no such network, it
+is 32 (128 for IPv6).`},
 		{Name: "iflabel", Type: ocf.Text, Short: "Label of the IPv4 address",
 			Long: "A label for old tools such as ifconfig: the address is shown as eth0:LABEL. Interface name and label have at most 15 characters together."},
 		{Name: "duplicate_check", Type: ocf.Duration, Default: "50ms", Reloadable: true, Short: "Time for the duplicate address check",
-			Long: `For how long the network is asked before the start whether somebody else has the address. If somebody still answers after 8 seconds, the start fails.
-0 does not ask; that is needed in networks whose switches answer for machines that are gone (proxy ARP, ARP suppression).`},
+			Long: `How long to probe for a duplicate address before the start. If another host still answers after
+8 seconds, the start fails. 0 disables the check, which is necessary where switches answer for hosts that are gone
+(proxy ARP, ARP suppression).`},
 		{Name: "arp_count", Type: ocf.Integer, Default: "5", Min: 1, Reloadable: true, Short: "Number of announcements",
-			Long: `How often the neighbours are told where the address is (gratuitous ARP, or unsolicited neighbour advertisement for IPv6). The first
-announcement is made before the start ends, the others in the background.`},
+			Long: `How many times the address is announced (gratuitous ARP, or unsolicited neighbor advertisement
+for IPv6). The first announcement is sent before the start completes, the others in the background.`},
 		{Name: "arp_interval", Type: ocf.Integer, Default: "200", Min: 1, Reloadable: true, Short: "Time between announcements in ms",
 			Long: "The time between two announcements in milliseconds."},
 		{Name: "arp_count_refresh", Type: ocf.Integer, Default: "0", Reloadable: true, Short: "Announcements with each monitor",
-			Long: "How often each recurring monitor announces the address again. Some switches and clouds forget silent addresses."},
+			Long: "How many times each recurring monitor announces the address again. Some switches and clouds " +
+				"forget idle addresses."},
 		{Name: "check_link", Type: ocf.Boolean, Default: "true", Reloadable: true, Short: "Fail when the interface has no carrier",
 			Long: "Whether start and monitor fail when the interface has no carrier."},
 		{Name: "noprefixroute", Type: ocf.Boolean, Default: "false", Short: "Add no route for the prefix",
 			Long: "Whether the kernel leaves out the route to the address's own network, for setups that manage routes themselves."},
 		{Name: "preferred_lft", Type: ocf.Text, Default: "forever", Short: "Preferred lifetime of the address",
-			Long: `For how many seconds the address may be chosen as the source of new connections; forever, or 0 so that this node never uses it for
-connections that it opens itself. With IPv4 that takes another address of the same network on the interface; Linux looks at nothing else there.`},
+			Long: `For how many seconds the address may be chosen as the source of outgoing connections: forever, a
+number, or 0 for never. With IPv4, 0 works only if the interface has another address in the same network.`},
 	}
 }
 
@@ -112,16 +116,17 @@ func start(ctx context.Context, c *ocf.Call) error {
 		}
 		c.Logf("added %s/%d to %s", s.ip, prefix, at.Attrs().Name)
 		if s.lifetime == 0 && s.ip.Is4() && alone(at, s.ip) {
-			c.Logf("%s has no other address of this network, so this node uses %s for its own connections in spite of preferred_lft=0", at.Attrs().Name, s.ip)
+			c.Logf("%s has no other address in this network, so this node uses %s for outgoing connections despite "+
+				"preferred_lft=0", at.Attrs().Name, s.ip)
 		}
 	}
 	if err := w.announce(s.ip); err != nil {
-		c.Logf("the neighbours are not told of %s: %v", s.ip, err)
+		c.Logf("cannot announce %s: %v", s.ip, err)
 		return nil
 	}
 	if n := c.Int("arp_count") - 1; n > 0 && w != nil {
 		if err := announceLater(w, at, s.ip, n, time.Duration(c.Int("arp_interval"))*time.Millisecond); err != nil {
-			c.Logf("the neighbours are told of %s only once: %v", s.ip, err)
+			c.Logf("announced %s only once: %v", s.ip, err)
 		}
 	}
 	return nil
@@ -143,7 +148,7 @@ func stop(_ context.Context, c *ocf.Call) error {
 		}
 		c.Logf("removed %s from %s", s.ip, at.Attrs().Name)
 	}
-	return ocf.Errorf(ocf.ErrGeneric, "%s comes back after it was removed; somebody else manages it", s.ip)
+	return ocf.Errorf(ocf.ErrGeneric, "%s reappeared after it was removed; something else manages it", s.ip)
 }
 
 func monitor(ctx context.Context, c *ocf.Call) error {
@@ -182,7 +187,7 @@ func monitor(ctx context.Context, c *ocf.Call) error {
 	}
 	for range refresh {
 		if err := w.announce(s.ip); err != nil {
-			c.Logf("the neighbours are not told of %s: %v", s.ip, err)
+			c.Logf("cannot announce %s: %v", s.ip, err)
 			break
 		}
 	}
@@ -214,7 +219,7 @@ func awaitFree(ctx context.Context, c *ocf.Call, w *wire, ip netip.Addr) error {
 func conflict(ctx context.Context, w *wire, ip netip.Addr, within time.Duration) error {
 	mac, err := w.probe(ctx, ip, within)
 	if err != nil {
-		return fmt.Errorf("ask for duplicates of %s: %w", ip, err)
+		return fmt.Errorf("cannot check for duplicates of %s: %w", ip, err)
 	}
 	if mac != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "%s is in use by %s on the network of %s", ip, mac, w.ifi.Name)

@@ -184,7 +184,7 @@ func TestVIP_WhereItGoes(t *testing.T) {
 	}
 	l.ip("link", "set", "eth1", "down")
 	l.want(0, "", "start", "ip=10.1.1.1", "nic=eth1", fast)
-	l.want(1, "192.0.2.1 is on interface eth0 already, not on eth1", "start", "ip=192.0.2.1", "nic=eth1")
+	l.want(1, "192.0.2.1 is already on interface eth0, not on eth1", "start", "ip=192.0.2.1", "nic=eth1")
 	l.want(1, "this node has no interface eth9", "start", "ip=10.1.1.1", "nic=eth9")
 	l.want(1, "no network of this node contains 10.9.9.9", "start", "ip=10.9.9.9")
 	l.want(7, "", "monitor", "ip=10.1.1.1", "nic=eth9")
@@ -195,8 +195,8 @@ func TestVIP_WrongParameters(t *testing.T) {
 	l := &lab{t: t}
 	for params, reason := range map[string]string{
 		"":                                      "the parameter ip is not set",
-		"ip=192.0.2":                            "not an IPv4 or IPv6 address",
-		"ip=224.0.0.1":                          "not an IPv4 or IPv6 address",
+		"ip=192.0.2":                            "not a valid IPv4 or IPv6 host address",
+		"ip=224.0.0.1":                          "not a valid IPv4 or IPv6 host address",
 		"ip=192.0.2.1/33":                       "between 1 and 32",
 		"ip=192.0.2.1/24 cidr_netmask=25":       "different prefixes",
 		"ip=192.0.2.1 cidr_netmask=255.0.255.0": "not a netmask",

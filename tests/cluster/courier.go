@@ -55,7 +55,7 @@ func (d *crm) send(o controller.Send) {
 	}
 	if o.Node != d.n.name {
 		if !d.put(o.Node, parcel{orders: &in, session: o.Session}) {
-			gone("it does not take its orders")
+			gone("it does not accept actions")
 		}
 	} else if err := d.obey(in); err != nil {
 		gone(err.Error())

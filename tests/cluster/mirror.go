@@ -68,7 +68,7 @@ func (d *crm) follow() {
 func (d *crm) expect(node, session string) {
 	d.after(mirrorPatience, func() {
 		if !slices.ContainsFunc(d.followers, func(m *mirror) bool { return m.follower.n.name == node && !m.over }) {
-			d.step(controller.CRMGone{Node: node, Session: session, Reason: "it does not follow the status"})
+			d.step(controller.CRMGone{Node: node, Session: session, Reason: "it is not subscribed to status updates"})
 		}
 	})
 }

@@ -15,7 +15,7 @@ import (
 // obey gives the worker orders.
 func (d *crm) obey(orders api.Orders) error {
 	if d.view != nil && d.view.Stale {
-		return fmt.Errorf("%s starts nothing: its view of the cluster may be out of date", d.n.name)
+		return fmt.Errorf("%s refuses to start resources: its membership view may be stale", d.n.name)
 	}
 	out, err := d.worker.Orders(d.addressed(orders))
 	d.act(out)

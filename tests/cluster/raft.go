@@ -44,7 +44,7 @@ type proposed struct {
 }
 
 var (
-	errNotLeader = errors.New("this node does not lead the configuration log")
+	errNotLeader = errors.New("this node is not the raft leader")
 	errFull      = errors.New("no space left on the disk")
 	errUncertain = errors.New("the leader changed while the change was on its way")
 )

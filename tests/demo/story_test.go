@@ -22,8 +22,8 @@ func complete() facts {
 			{At: at(-5000), Node: "n1", Kind: "op-start", Subject: "vip", Text: "vip_start_0 on n3"},
 			{At: at(1004), Node: "n2", Kind: "lost", Subject: "n3", Text: "n3 lost: silent for 1000 ms on 1 of 1 links"},
 			{At: at(1001), Node: "n1", Kind: "lost", Subject: "n3", Text: "n3 lost: silent for 1000 ms on 1 of 1 links"},
-			{At: at(1020), Node: "n1", Kind: "fence-asked", Subject: "n3", Text: "reboot of n3 is asked for: n3 is lost"},
-			{At: at(1030), Node: "n1", Kind: "fence-done", Subject: "n3", Text: "reboot of n3 is confirmed by n1 after 8 ms"},
+			{At: at(1020), Node: "n1", Kind: "fence-asked", Subject: "n3", Text: "reboot of n3 requested: n3 is lost"},
+			{At: at(1030), Node: "n1", Kind: "fence-done", Subject: "n3", Text: "reboot of n3 was confirmed by n1 after 8 ms"},
 			{At: at(1031), Node: "n1", Kind: "op-start", Subject: "other", Text: "other_start_0 on n2"},
 			{At: at(1040), Node: "n1", Kind: "op-start", Subject: "vip", Text: "vip_start_0 on n1"},
 			{At: at(1090), Node: "n1", Kind: "op-start", Subject: "site", Text: "site_start_0 on n1"},
@@ -41,8 +41,8 @@ func TestTell_PutsBothSidesInOrder(t *testing.T) {
 	want := `      -3 ms  last answer      hello from n3
        0 ms  power cut        of n3
     1001 ms  loss declared    n3 lost: silent for 1000 ms on 1 of 1 links (n1)
-    1020 ms  fence asked      reboot of n3 is asked for: n3 is lost (n1)
-    1030 ms  fence confirmed  reboot of n3 is confirmed by n1 after 8 ms (n1)
+    1020 ms  fence asked      reboot of n3 requested: n3 is lost (n1)
+    1030 ms  fence confirmed  reboot of n3 was confirmed by n1 after 8 ms (n1)
     1040 ms  start            vip_start_0 on n1 (n1)
     1130 ms  first answer     hello from n1
 `

@@ -230,10 +230,10 @@ func TestReplay5_ABusyHostMovesNothing(t *testing.T) {
 		for _, o := range m.Step(w.now, in) {
 			switch o := o.(type) {
 			case confirm.Held:
-				w.tell(w.own, incident.MonitorHeld{Op: "httpd_monitor_10000", Resource: "httpd", Text: fmt.Sprintf("no answer from the monitor of httpd (%d of at most %d tries) on a starved host: %s", o.Tries, o.Of, o.Starved),
+				w.tell(w.own, incident.MonitorHeld{Op: "httpd_monitor_10000", Resource: "httpd", Text: fmt.Sprintf("no answer from the monitor of httpd (attempt %d of at most %d) on an overloaded host: %s", o.Tries, o.Of, o.Starved),
 					Hang: &api.Hang{At: w.now.UnixMilli(), Reason: r.ExitReason, Starved: o.Starved, Host: &digest, Processes: []api.HungProcess{{PID: 30011, PPID: 900, Comm: "apache", State: "R"}, {PID: 30014, PPID: 30011, Comm: "curl", State: "R"}}}})
 			case confirm.Answered:
-				w.tell(w.own, incident.MonitorHeld{Op: "httpd_monitor_10000", Resource: "httpd", Text: fmt.Sprintf("the monitor of httpd answered %d ms after its first silence", o.After.Milliseconds()), Over: true})
+				w.tell(w.own, incident.MonitorHeld{Op: "httpd_monitor_10000", Resource: "httpd", Text: fmt.Sprintf("the monitor of httpd answered %d ms after its first timeout", o.After.Milliseconds()), Over: true})
 			case confirm.Deliver:
 				if o.Result.RC != lrm.RCOK {
 					failed++

@@ -288,7 +288,7 @@ func TestDaemon_ReloadsTheClusterFile(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 		ds[0].write(clusterText(2, ""))
-		if err := ds[0].call("POST", api.PathReload, nil, nil); err == nil || !strings.Contains(err.Error(), "n3 is missing although it is a member") {
+		if err := ds[0].call("POST", api.PathReload, nil, nil); err == nil || !strings.Contains(err.Error(), "n3 is missing from the file but is still a member") {
 			t.Errorf("got %v", err)
 		}
 		d.stop()

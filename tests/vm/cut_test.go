@@ -142,9 +142,9 @@ func TestCut_ExactlyOneNodeKeepsItsReservation(t *testing.T) {
 			t.Fatalf("round %d: %s, which is registered, writes nothing: %+v", round, survivor.Name, now)
 		}
 		s.until(victim.Name+" has noticed that it was fenced", func() (bool, error) {
-			return strings.Count(victim.Console(), "has been fenced and still runs") > left[victim.Name], nil
+			return strings.Count(victim.Console(), "was fenced but is still running") > left[victim.Name], nil
 		})
-		left[victim.Name] = strings.Count(victim.Console(), "has been fenced and still runs")
+		left[victim.Name] = strings.Count(victim.Console(), "was fenced but is still running")
 		kept[survivor.Name]++
 		t.Logf("round %d: %s alone is registered %.2f s after the cut", round, survivor.Name, took.Seconds())
 		victim.stopDaemons()

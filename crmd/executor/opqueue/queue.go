@@ -237,7 +237,7 @@ func (q *Queue) next(now time.Time, r *resource) bool {
 		r.queue = r.queue[1:]
 		o.began = now
 		q.conclude(now, r, o, Outcome{Status: lrm.Timeout, RC: lrm.RCError,
-			ExitReason: fmt.Sprintf("%s of %s waited in vain: %s", o.op.Task, r.name, r.hold)})
+			ExitReason: fmt.Sprintf("%s of %s timed out in the queue: %s", o.op.Task, r.name, r.hold)})
 		return true
 	}
 	if now.Before(o.notBefore) {

@@ -12,7 +12,7 @@ import (
 // submit queues an operation. Before a stop, it cancels the recurring operations of the resource.
 func (q *Queue) submit(now time.Time, op Op) {
 	if q.held >= Limit {
-		q.emit(Refused{Reason: fmt.Sprintf("%d operations are pending already", q.held)})
+		q.emit(Refused{Reason: fmt.Sprintf("%d operations are already pending", q.held)})
 		return
 	}
 	r := q.resource(op.Rsc)

@@ -157,7 +157,7 @@ func (c *Client) List(ctx context.Context) ([]string, error) {
 	}
 	files, err := conn.ListUnitFilesContext(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list systemd unit files: %w", err)
+		return nil, fmt.Errorf("cannot list systemd unit files: %w", err)
 	}
 	var names []string
 	for _, f := range files {
@@ -178,7 +178,7 @@ func property(ctx context.Context, conn *dbus.Conn, unit, name string) (string, 
 	}
 	s, ok := p.Value.Value().(string)
 	if !ok {
-		return "", fmt.Errorf("systemd unit %s: property %s is a %s, not a text", unit, name, p.Value.Signature())
+		return "", fmt.Errorf("systemd unit %s: property %s is a %s, not a string", unit, name, p.Value.Signature())
 	}
 	return s, nil
 }

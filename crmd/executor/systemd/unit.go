@@ -113,7 +113,7 @@ func (c *Client) answer(ctx context.Context, typ string, op func(*dbus.Conn, str
 		return Answer{Status: lrm.Timeout, RC: lrm.RCError,
 			Reason: "Investigate reason for timeout, and adjust configured operation timeout if necessary"}
 	case errors.Is(err, errNoBus), errors.Is(err, godbus.ErrClosed):
-		c.o.Log.Warn("systemd cannot be reached", "err", err)
+		c.o.Log.Warn("cannot connect to systemd", "err", err)
 		return Answer{Status: lrm.Error, RC: lrm.RCError, Reason: "No DBus connection"}
 	case errors.Is(err, errNotFound), errors.As(err, &call) && unknownUnit(call.Name):
 		return Answer{Status: lrm.NotInstalled, RC: lrm.RCNotInstalled, Reason: "systemd unit " + typ + " not found"}
@@ -288,7 +288,7 @@ func (c *Client) reload(ctx context.Context, conn *dbus.Conn) error {
 	c.reloads.Add(1)
 	c.reloadErr = conn.ReloadContext(ctx)
 	if c.reloadErr != nil {
-		return fmt.Errorf("reload systemd's configuration: %w", c.reloadErr)
+		return fmt.Errorf("cannot reload systemd's configuration: %w", c.reloadErr)
 	}
 	return nil
 }

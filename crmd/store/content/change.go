@@ -32,10 +32,10 @@ func (p Patch) apply(next *Content, patch PatchFunc) error {
 	}
 	doc, err := patch(next.Doc, p.Diff)
 	if err != nil {
-		return fmt.Errorf("apply patch %s to %s: %w", p.Base, p.Version, err)
+		return fmt.Errorf("cannot apply patch %s to %s: %w", p.Base, p.Version, err)
 	}
 	if made := Version(doc); made != p.Version {
-		return fmt.Errorf("apply patch %s to %s: the result has version %s", p.Base, p.Version, made)
+		return fmt.Errorf("cannot apply patch %s to %s: the result has version %s", p.Base, p.Version, made)
 	}
 	next.Doc = doc
 	return nil
@@ -59,7 +59,7 @@ func (r Replace) apply(next *Content, _ PatchFunc) error {
 		return stale("the new document", r.Base, have)
 	}
 	if r.Doc == nil || !r.Doc.IsTag("cib") {
-		return errors.New("replace the document: it is not a <cib>")
+		return errors.New("cannot replace the document: it is not a <cib>")
 	}
 	next.Doc = r.Doc
 	return nil
@@ -89,7 +89,7 @@ type AddToken struct {
 
 func (a AddToken) apply(next *Content, _ PatchFunc) error {
 	if a.ID == "" {
-		return errors.New("add a join token: it has no id")
+		return errors.New("cannot add a join token: it has no id")
 	}
 	tokens := slices.DeleteFunc(slices.Clone(next.Tokens), func(t Token) bool {
 		return t.ID == a.ID || t.Expires <= a.Now
@@ -106,7 +106,7 @@ type RemoveToken struct{ ID string }
 func (r RemoveToken) apply(next *Content, _ PatchFunc) error {
 	at, found := next.findToken(r.ID)
 	if !found {
-		return fmt.Errorf("remove join token %s: %w", r.ID, ErrNoToken)
+		return fmt.Errorf("cannot remove join token %s: %w", r.ID, ErrNoToken)
 	}
 	next.Tokens = slices.Delete(slices.Clone(next.Tokens), at, at+1)
 	return nil

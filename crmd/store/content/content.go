@@ -103,7 +103,8 @@ var ErrStale = errors.New("the configuration has changed in the meantime")
 var ErrNoToken = errors.New("no such join token")
 
 func stale(what, base, have string) error {
-	return fmt.Errorf("%s was made for version %s, current is %s: %w", what, orNone(base), orNone(have), ErrStale)
+	return fmt.Errorf("%s is based on version %s, but the current version is %s: %w",
+		what, orNone(base), orNone(have), ErrStale)
 }
 
 func orNone(version string) string { return cmp.Or(version, "none") }

@@ -41,7 +41,7 @@ func TestApply_ChangesWhatItNamesAndNothingElse(t *testing.T) {
 		text   string   // in the error
 	}{
 		{name: "patch", change: Patch{"0.1.3", "0.1.4", "4"}, want: with(func(c *Content) { c.Doc = doc("4") })},
-		{name: "patch of another version", change: Patch{"0.1.2", "0.1.3", "3"}, err: ErrStale, text: "current is 0.1.3"},
+		{name: "patch of another version", change: Patch{"0.1.2", "0.1.3", "3"}, err: ErrStale, text: "current version is 0.1.3"},
 		{name: "patch that does not fit", change: Patch{"0.1.3", "0.1.4", "bad"}, text: "does not fit"},
 		{name: "patch with another result", change: Patch{"0.1.3", "0.1.4", "9"}, text: "the result has version 0.1.9"},
 		{name: "replace", change: Replace{Doc: doc("0")}, want: with(func(c *Content) { c.Doc = doc("0") })},
@@ -50,7 +50,7 @@ func TestApply_ChangesWhatItNamesAndNothingElse(t *testing.T) {
 		{name: "first document twice", change: Replace{NoDocument, doc("0")}, err: ErrStale},
 		{name: "replace by something else", change: Replace{Doc: cibxml.New("status")}, text: "not a <cib>"},
 		{name: "file", change: SetFile{File{3, "new"}}, want: with(func(c *Content) { c.File = File{3, "new"} })},
-		{name: "file of an old version", change: SetFile{File{2, "new"}}, err: ErrStale, text: "current is 2"},
+		{name: "file of an old version", change: SetFile{File{2, "new"}}, err: ErrStale, text: "current version is 2"},
 		{name: "token", change: AddToken{Token: Token{ID: "b", Expires: 30}, Now: 5},
 			want: with(func(c *Content) { c.Tokens = []Token{c.Tokens[0], {ID: "b", Expires: 30}, c.Tokens[1]} })},
 		{name: "token drops expired ones", change: AddToken{Token: Token{ID: "b", Expires: 30}, Now: 10},

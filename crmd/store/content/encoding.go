@@ -42,7 +42,7 @@ const (
 var ErrNewer = errors.New("written by a newer version of Holdfast; upgrade this node")
 
 // errShort is encoded data that ends too early or has wrong lengths.
-var errShort = errors.New("damaged: it ends in the middle of a field")
+var errShort = errors.New("corrupt: truncated in the middle of a field")
 
 func (Patch) kind() kind       { return kindPatch }
 func (Replace) kind() kind     { return kindReplace }
@@ -158,7 +158,7 @@ func (c *Content) Encode() []byte {
 // DecodeContent reads what Encode wrote.
 func DecodeContent(raw []byte) (*Content, error) {
 	if len(raw) <= len(contentMagic) || string(raw[:len(contentMagic)]) != contentMagic {
-		return nil, errors.New("snapshot: not one of Holdfast's store")
+		return nil, errors.New("not a snapshot of Holdfast's store")
 	}
 	format := raw[len(contentMagic)]
 	if format != contentFormat && format != trialFormat {

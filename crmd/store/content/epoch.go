@@ -31,7 +31,7 @@ func BegunBy(epoch uint64) uint16 {
 // EpochText shows an epoch to people.
 func EpochText(epoch uint64) string {
 	if by := BegunBy(epoch); by != 0 {
-		return fmt.Sprintf("%d (begun by node %d)", Number(epoch), by)
+		return fmt.Sprintf("%d (bootstrapped by node %d)", Number(epoch), by)
 	}
 	return fmt.Sprint(epoch)
 }

@@ -22,9 +22,10 @@ type Trial struct {
 
 var (
 	// ErrTrial is the result of changing the cluster file while another change waits for its confirmation.
-	ErrTrial = errors.New("a change of the cluster file waits to be confirmed: hcs apply --confirm keeps it, hcs apply --revert takes it back")
+	ErrTrial = errors.New("a change of the cluster file awaits confirmation: hcs apply --confirm keeps it, hcs " +
+		"apply --revert rolls it back")
 	// ErrNoTrial is the result of ending a trial that is already over.
-	ErrNoTrial = errors.New("no change waits to be confirmed")
+	ErrNoTrial = errors.New("no change awaits confirmation")
 )
 
 // Batch makes several changes in one step: all of them or none.
@@ -107,10 +108,10 @@ func (w *writer) trial(t *Trial) {
 func (r *reader) trial() (t Trial, err error) {
 	t.ID, t.Until, t.By = r.number(), int64(r.number()), r.text()
 	if t.Before, err = r.document(); err != nil {
-		return t, fmt.Errorf("the configuration before a trial: %w", err)
+		return t, fmt.Errorf("the configuration before an unconfirmed change: %w", err)
 	}
 	if t.After, err = r.document(); err != nil {
-		return t, fmt.Errorf("the configuration of a trial: %w", err)
+		return t, fmt.Errorf("the configuration of an unconfirmed change: %w", err)
 	}
 	t.File = r.text()
 	return t, nil

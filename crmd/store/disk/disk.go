@@ -106,12 +106,12 @@ func (d *Disk) openState() error {
 	probes, _ := filepath.Glob(filepath.Join(d.cfg.Dir, probeName)) // the pattern is well-formed
 	for _, leftover := range append(probes, filepath.Join(d.cfg.Dir, newName), filepath.Join(d.cfg.Dir, discardedName)) {
 		if err := os.RemoveAll(leftover); err != nil {
-			return fmt.Errorf("raft directory: remove what an interrupted start left: %w", err)
+			return fmt.Errorf("raft directory: cannot clean up after an interrupted start: %w", err)
 		}
 	}
 	if _, err := os.Stat(d.path()); errors.Is(err, os.ErrNotExist) {
 		if err := d.create(); err != nil {
-			return fmt.Errorf("make the raft directory %s: %w", d.path(), err)
+			return fmt.Errorf("cannot create the raft directory %s: %w", d.path(), err)
 		}
 	} else if err != nil {
 		return fmt.Errorf("raft directory: %w", err)
@@ -133,8 +133,8 @@ func (d *Disk) damaged(err error) error {
 	if isNoSpace(err) {
 		return fmt.Errorf("raft directory %s: %w", d.path(), err)
 	}
-	return fmt.Errorf("raft directory %s cannot be used: %w. If other nodes of the cluster are well: stop crmd here, "+
-		"move %s away and start crmd again; it fetches the configuration from them", d.path(), err, d.path())
+	return fmt.Errorf("raft directory %s cannot be used: %w. If other nodes of the cluster are healthy: stop crmd "+
+		"here, move %s away and start crmd again; it fetches the configuration from them", d.path(), err, d.path())
 }
 
 // create creates an empty state under another name and renames it.
@@ -225,7 +225,8 @@ func (d *Disk) check() error {
 		return err
 	}
 	if last > snapshot && first > snapshot+1 {
-		return fmt.Errorf("the log begins with entry %d, but the newest readable snapshot ends with %d", first, snapshot)
+		return fmt.Errorf("the raft log begins at entry %d, but the newest readable snapshot ends at %d",
+			first, snapshot)
 	}
 	var entry raft.Log
 	for i := max(first, snapshot+1); last > 0 && i <= last; i++ {
@@ -262,7 +263,7 @@ func (d *Disk) Fresh() (bool, error) {
 // Reopen closes the files and opens them again, so that it reads what is really on the disk. Raft must be stopped.
 func (d *Disk) Reopen() error {
 	if err := d.closeFiles(); err != nil {
-		d.cfg.Log.Warn("the raft directory cannot be closed", "err", err)
+		d.cfg.Log.Warn("cannot close the raft directory", "err", err)
 	}
 	return d.openState()
 }
@@ -271,7 +272,7 @@ func (d *Disk) Reopen() error {
 // is there.
 func (d *Disk) Discard() error {
 	if err := os.RemoveAll(filepath.Join(d.cfg.Dir, newName)); err != nil { // it would pass for a complete replacement
-		return fmt.Errorf("discard the raft log: %w", err)
+		return fmt.Errorf("cannot discard the raft log: %w", err)
 	}
 	return d.retireState()
 }
@@ -279,13 +280,13 @@ func (d *Disk) Discard() error {
 // retireState moves the state away and opens its successor: the prepared state if there is one, else an empty one.
 func (d *Disk) retireState() error {
 	if err := d.closeFiles(); err != nil {
-		d.cfg.Log.Warn("the raft directory cannot be closed", "err", err)
+		d.cfg.Log.Warn("cannot close the raft directory", "err", err)
 	}
 	if err := os.Rename(d.path(), filepath.Join(d.cfg.Dir, discardedName)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("discard the raft log: %w", err)
+		return fmt.Errorf("cannot discard the raft log: %w", err)
 	}
 	if err := syncDir(d.cfg.Dir); err != nil {
-		return fmt.Errorf("discard the raft log: %w", err)
+		return fmt.Errorf("cannot discard the raft log: %w", err)
 	}
 	return d.openState()
 }

@@ -77,8 +77,8 @@ func TestOpen_ErrorsSayWhatToDo(t *testing.T) {
 		want  []string
 	}{
 		{name: "other cluster", cfg: func(c *Config) { c.Cluster = "bank sha256:2" },
-			want: []string{"is of cluster shop sha256:1", "configured for bank sha256:2", "move", "state"}},
-		{name: "other node", cfg: func(c *Config) { c.Node = "n2" }, want: []string{"is of node n1", "this is n2", "disk was copied"}},
+			want: []string{"belongs to cluster shop sha256:1", "configured for bank sha256:2", "move", "state"}},
+		{name: "other node", cfg: func(c *Config) { c.Node = "n2" }, want: []string{"belongs to node n1", "this is n2", "disk was copied"}},
 		{name: "newer layout", want: []string{"layout 2", "upgrade"}, spoil: func(t *testing.T, d *Disk) {
 			write(t, d.path(identityName), `{"layout":2,"cluster":"shop sha256:1","node":"n1"}`)
 		}},
@@ -91,7 +91,7 @@ func TestOpen_ErrorsSayWhatToDo(t *testing.T) {
 		{name: "terms are gone", want: []string{"terms", "no such file"}, spoil: func(t *testing.T, d *Disk) {
 			os.Remove(d.path(termsName))
 		}},
-		{name: "log does not continue the snapshot", want: []string{"begins with entry 5", "ends with 0"}, spoil: func(t *testing.T, d *Disk) {
+		{name: "log does not continue the snapshot", want: []string{"begins at entry 5", "ends at 0"}, spoil: func(t *testing.T, d *Disk) {
 			if err := d.Log.DeleteRange(1, 4); err != nil {
 				t.Fatal(err)
 			}

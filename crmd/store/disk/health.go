@@ -76,7 +76,7 @@ func (h *Health) write(f file, fatal func(error) bool, do func() error) error {
 	}
 	err = do()
 	if err != nil {
-		err = fmt.Errorf("write the %s: %w", f, err)
+		err = fmt.Errorf("cannot write the %s: %w", f, err)
 	}
 	if h.end(id, f, err, err != nil && fatal(err)) {
 		h.changed()

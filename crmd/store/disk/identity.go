@@ -46,14 +46,16 @@ func (d *Disk) checkIdentity() error {
 	away := filepath.Join(d.cfg.Dir, stateName)
 	switch {
 	case id.Layout != layout:
-		return fmt.Errorf("raft directory %s has layout %d, this version of crmd knows %d: upgrade Holdfast on this node",
+		return fmt.Errorf(
+			"raft directory %s has layout %d, this version of crmd supports %d: upgrade Holdfast on this node",
 			away, id.Layout, layout)
 	case id.Cluster != d.cfg.Cluster:
-		return fmt.Errorf("raft directory %s is of cluster %s, this node is configured for %s: "+
-			"move %s away if the node has changed clusters, or restore the old configuration", away, id.Cluster, d.cfg.Cluster, away)
+		return fmt.Errorf("raft directory %s belongs to cluster %s, but this node is configured for %s: move %s "+
+			"away if the node has changed clusters, or restore the old configuration",
+			away, id.Cluster, d.cfg.Cluster, away)
 	case id.Node != d.cfg.Node:
-		return fmt.Errorf("raft directory %s is of node %s, this is %s: "+
-			"move %s away if the node was renamed or its disk was copied", away, id.Node, d.cfg.Node, away)
+		return fmt.Errorf("raft directory %s belongs to node %s, but this is %s: move %s away if the node was "+
+			"renamed or its disk was copied", away, id.Node, d.cfg.Node, away)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 func (d *Disk) Replace(meta raft.SnapshotMeta, data []byte) error {
 	if err := d.prepareReplacement(meta, data); err != nil {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(d.cfg.Dir, newName)))
-		return fmt.Errorf("write the new raft state in %s: %w", d.cfg.Dir, err)
+		return fmt.Errorf("cannot write the new raft state in %s: %w", d.cfg.Dir, err)
 	}
 	return d.retireState()
 }
@@ -62,7 +62,7 @@ func (d *Disk) finishReplace() error {
 		return nil
 	}
 	if err := d.activateState(); err != nil {
-		return fmt.Errorf("activate the new raft state in %s: %w", d.cfg.Dir, err)
+		return fmt.Errorf("cannot activate the new raft state in %s: %w", d.cfg.Dir, err)
 	}
 	return nil
 }

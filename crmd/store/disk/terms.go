@@ -88,7 +88,7 @@ func openTerms(path string, health *Health) (*Terms, error) {
 	}
 	if t.seq == 0 {
 		f.Close()
-		return nil, errors.New("no readable term and vote in it")
+		return nil, errors.New("it has no readable term and vote")
 	}
 	return t, nil
 }
@@ -221,7 +221,8 @@ func encodeSlot(seq uint64, values []value) ([]byte, error) {
 		body = append(body, v.val...)
 	}
 	if len(body) > slotSize-slotHeader {
-		return nil, fmt.Errorf("write the raft term: %d bytes do not fit into %d", len(body), slotSize-slotHeader)
+		return nil, fmt.Errorf("cannot write the raft term: %d bytes do not fit into %d",
+			len(body), slotSize-slotHeader)
 	}
 	slot := make([]byte, slotSize)
 	binary.BigEndian.PutUint64(slot[4:], seq)

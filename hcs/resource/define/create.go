@@ -109,7 +109,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		return err
 	}
 	if clone.on && o.group != "" {
-		return session.Fail(api.CodeUsage, "a member of a group cannot be a clone: clone the group")
+		return session.Fail(api.CodeUsage, "a group member cannot be a clone: clone the group")
 	}
 	if (o.before != "" || o.after != "") && o.group == "" || o.before != "" && o.after != "" {
 		return session.Fail(api.CodeUsage, "--before or --after names the place in a --group")
