@@ -40,15 +40,18 @@ type Times struct {
 	Listen time.Duration
 	// Patience is how long a raft majority may take to elect a leader. After that an acting DC leads it.
 	Patience time.Duration
-	// FenceRetry is the longest pause between two attempts to fence a node. The pause begins with a quarter of a second and
-	// doubles.
+	// FenceRetry is the longest pause between two attempts to fence a node. The pause begins with a quarter of a
+	// second and doubles.
 	FenceRetry time.Duration
-	// TieMargin is added to the heartbeat interval. The sum is the head start that the preferred side of a cut cluster has.
+	// TieMargin is added to the heartbeat interval. The sum is the head start that the preferred side of a cut
+	// cluster has.
 	TieMargin time.Duration
 }
 
 // DefaultTimes are the waits of a production cluster.
 func DefaultTimes() Times {
-	return Times{CRMGrace: 20 * time.Second, EnlistWait: 2 * time.Second, Retry: 200 * time.Millisecond, AbortWait: time.Second,
-		Stagger: 150 * time.Millisecond, Listen: 500 * time.Millisecond, Patience: 2 * time.Second, FenceRetry: 30 * time.Second, TieMargin: 100 * time.Millisecond}
+	return Times{CRMGrace: 20 * time.Second, EnlistWait: 2 * time.Second, Retry: 200 * time.Millisecond,
+		AbortWait: time.Second,
+		Stagger:   150 * time.Millisecond, Listen: 500 * time.Millisecond, Patience: 2 * time.Second,
+		FenceRetry: 30 * time.Second, TieMargin: 100 * time.Millisecond}
 }

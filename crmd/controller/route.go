@@ -132,7 +132,8 @@ func toAnswer(in proposal.Answer) Answer {
 		a.Err = Temporary(t)
 	}
 	if in.Result != nil {
-		a.Write, a.Value = api.CIBReply{Note: in.Result.Note, Version: cib.VersionOf(in.Result.Doc).String()}, *in.Result
+		a.Write, a.Value = api.CIBReply{Note: in.Result.Note, Version: cib.VersionOf(in.Result.Doc).String()},
+			*in.Result
 	} else if in.Version != "" {
 		a.Write, a.Value = api.CIBReply{Version: in.Version}, in.Version
 	}

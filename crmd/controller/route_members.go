@@ -113,7 +113,7 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	if node != m.cluster.Node {
 		m.emit(ShareWith{node, m.attributes.Store.All()})
 	}
-	m.note("joined", node, node+" takes orders from "+m.cluster.Node)
+	m.note("joined", node, node+" now follows the DC "+m.cluster.Node)
 }
 
 func toKnown(list []Met) (known []join.Known) {

@@ -69,11 +69,11 @@ func (m *Machine) takeOffice() {
 	tell[attribute.Input](m, m.attributes, attribute.Writer{Leads: true})
 	m.route(effect.Replan{Reason: "DC takeover"})
 	m.route(effect.Trigger{Code: api.CauseNewDC, Node: node,
-		Text: node + " has become the DC; what happened before is not known to it"})
+		Text: node + " has become the DC, and has no record of earlier events"})
 }
 
 func (m *Machine) leaveOffice(reason string) {
-	m.note("dc", m.cluster.Node, m.cluster.Node+" is not the DC any more: "+reason)
+	m.note("dc", m.cluster.Node, m.cluster.Node+" is no longer the DC: "+reason)
 	m.emit(Happened{incident.Office{Leads: false}})
 	tell[attribute.Input](m, m.attributes, attribute.Writer{Leads: false})
 	tell[fence.Input](m, m.fences, fence.Resigned{})

@@ -201,7 +201,7 @@ func (m *Machine) write(e attrs.Entry) {
 	was, before, value := n.Attribute(e.Name), m.c.Status.Revision(), e.Value
 	if e.Deleted {
 		n.UnsetAttribute(e.Name)
-		value = "not set any more"
+		value = "no longer set"
 	} else {
 		n.SetAttribute(e.Set, e.Name, e.Value)
 	}

@@ -122,7 +122,7 @@ func describe(c cib.Change, was, is *index) []string {
 		}
 		return out
 	}
-	return []string{owner(path[:len(path)-1], is) + label(is.find(last)) + " has another place"}
+	return []string{owner(path[:len(path)-1], is) + label(is.find(last)) + " was reordered"}
 }
 
 // private reports whether the settings at that place are parameters of an agent, which may be secrets.

@@ -43,9 +43,9 @@ func (m *Machine) Describe() string {
 	case !m.acting:
 		return m.c.Node + " is the DC"
 	case m.c.HasRaftMajority():
-		return m.c.Node + " leads as acting DC: raft elects no leader, the configuration is read-only"
+		return m.c.Node + " is the acting DC: raft cannot elect a leader, so the configuration is read-only"
 	}
-	return m.c.Node + " leads as acting DC: raft has no majority in this partition, the configuration is read-only"
+	return m.c.Node + " is the acting DC: raft has no majority in this partition, so the configuration is read-only"
 }
 
 // ExplainReadOnly says why the configuration cannot be changed, "" if it can.
@@ -56,15 +56,19 @@ func (m *Machine) ExplainReadOnly() string {
 	case !m.acting:
 		return ""
 	case c.HasRaftMajority():
-		return "the configuration is read-only: its log elects no leader although most voters are here; are they overloaded, or their disks full?"
+		return "the configuration is read-only: raft cannot elect a leader although a majority of voters is online; " +
+			"check for overload or full disks"
 	case !c.View.Quorum.Quorate:
 		return "the configuration is read-only: this partition has no quorum (" + c.View.Quorum.Reason + ")"
 	case m.MayLackWrites():
-		return "the configuration is read-only until one of the missing nodes is back (" + strings.Join(c.VotersOutside(&c.View), ", ") + "): it may have changes that are not here"
+		return "the configuration is read-only until one of the missing nodes is back (" +
+			strings.Join(c.VotersOutside(&c.View), ", ") + "): it may have newer changes"
 	case c.BoolOption("maintenance-mode", false):
-		return "the configuration is read-only until the missing nodes are fenced or back. In maintenance mode the cluster fences nobody: `hcs stonith fence NODE` does"
+		return "the configuration is read-only until the missing nodes are fenced or back. Maintenance mode " +
+			"suspends this fencing: run `hcs stonith fence NODE`"
 	}
-	return "the configuration is read-only until the missing nodes are fenced or back: raft has no majority in this partition"
+	return "the configuration is read-only until the missing nodes are fenced or back: raft has no majority in " +
+		"this partition"
 }
 
 // Admit returns an error if another node asks this one to join while it hears an elected DC. That node may have an old

@@ -21,7 +21,8 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 	action := cmp.Or(a.Meta("stonith_action"), "reboot")
 	if until := m.members.StartsUntil(a.Node); action != "on" && now.Before(until) {
 		m.backoffs[a.Node] = &backoff{until: until, reason: "it is back, and may still be starting"}
-		m.out.Notef("fence-waits", a.Node, "%s is back and has %s to start its crmd before it is fenced", a.Node, until.Sub(now))
+		m.out.Notef("fence-waits", a.Node, "%s is back, and will be fenced unless its crmd starts within %s",
+			a.Node, until.Sub(now))
 		m.out.Add(effect.Done{Action: a.ID})
 		return
 	}
@@ -48,9 +49,9 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 	m.requests[req.ID] = r
 	m.out.Add(inflight.Track{Action: inflight.Action{Node: a.Node, Task: a.Task, Work: transition.WorkOf(a),
 		Order: api.Order{Key: r.key}, ID: a.ID, Transition: m.c.Transition, Since: now}})
-	text := fmt.Sprintf("%s of %s is asked for: %s", action, a.Node, req.Reason)
+	text := fmt.Sprintf("%s of %s requested: %s", action, a.Node, req.Reason)
 	if req.Delay > 0 {
-		text += fmt.Sprintf(" (after %d ms, so that the other side goes first if it is alive)", req.Delay)
+		text += fmt.Sprintf(" (after a fence-race delay of %d ms)", req.Delay)
 	}
 	m.out.Warnf("fence-asked", a.Node, "%s", text)
 	m.out.Record(incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason,
@@ -65,14 +66,16 @@ func (m *Machine) clientName() string { return "pacemaker-controld." + strconv.I
 // access. The other node relies on it, and both would write.
 func (m *Machine) explainNoUnfencing(node string) string {
 	if x := m.c.Member(node); x != nil && m.incarnations.IsFenced(*x) {
-		return node + " has been fenced in this incarnation: it is given access when its stack has been started anew"
+		return node + " has been fenced: it is not unfenced until its cluster stack has restarted"
 	}
 	if !m.c.View.TwoNode {
 		return ""
 	}
 	for _, d := range m.c.View.Departed { // both of two nodes keep quorum in a partition
-		if d.How == api.DepartureLost && m.incarnations.FenceOf(d.Name, d.Incarnation) == nil && m.c.Member(d.Name) == nil {
-			return d.Name + " was lost before " + node + " had access, and may have fenced it: access is given when " + d.Name + " is fenced or back"
+		if d.How == api.DepartureLost && m.incarnations.FenceOf(d.Name, d.Incarnation) == nil &&
+			m.c.Member(d.Name) == nil {
+			return d.Name + " was lost before " + node + " was unfenced, and may have fenced it: unfencing waits " +
+				"until " + d.Name + " is fenced or back"
 		}
 	}
 	return ""
@@ -80,7 +83,7 @@ func (m *Machine) explainNoUnfencing(node string) string {
 
 func (m *Machine) explain(r *request) string {
 	if r.action == "on" {
-		return r.target + " needs access to what its resources use"
+		return r.target + " must be unfenced before it can run resources"
 	}
 	if d := m.c.Departure(r.target); d != nil {
 		return fmt.Sprintf("%s %s: %s", r.target, d.How, d.Reason)
@@ -89,9 +92,9 @@ func (m *Machine) explain(r *request) string {
 		return "crmd on " + r.target + " does not answer: " + x.Problem
 	}
 	if why := m.plan.Reasons[r.target]; why != "" {
-		return "the scheduler wants " + r.target + " fenced: " + why
+		return "the scheduler requires fencing of " + r.target + ": " + why
 	}
-	return "the scheduler wants " + r.target + " fenced"
+	return "the scheduler requires fencing of " + r.target
 }
 
 // classify says why a node is fenced that was not lost, "" if the plan does not say.

@@ -32,7 +32,8 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 			Took: durationOf(result)})
 		m.out.Add(Succeeded{api.FenceEvent{Target: r.target, Action: r.action, State: api.FenceDone,
 			Client: m.clientName(), Incarnation: r.incarnation, Result: result}})
-		m.out.Notef("fence-done", r.target, "%s of %s is confirmed by %s after %d ms", r.action, r.target, result.Delegate, result.Done-result.Started)
+		m.out.Notef("fence-done", r.target, "%s of %s was confirmed by %s after %d ms",
+			r.action, r.target, result.Delegate, result.Done-result.Started)
 		m.confirm(r.target, r.action, r.incarnation)
 	} else {
 		m.backOff(now, r, result)
@@ -52,7 +53,8 @@ func (m *Machine) confirm(target, action string, incarnation api.Incarnation) {
 	switch id, last := m.c.Incarnation(target); {
 	case action == "on":
 	case last != incarnation:
-		m.out.Notef("fence-late", target, "%s has started anew since; what it runs now is not touched by the fence of its earlier incarnation", target)
+		m.out.Notef("fence-late", target,
+			"%s has restarted since it was fenced; that fence action does not affect its current resources", target)
 		m.out.Add(ConfirmedLate{target, incarnation})
 	default:
 		m.out.Add(Confirmed{target, id, incarnation})
@@ -87,8 +89,8 @@ func (m *Machine) backOff(now time.Time, r *request, result api.FenceResult) {
 	b.until = now.Add(pause)
 	m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, By: result.Delegate, Reason: b.reason,
 		Attempt: b.failures, Next: pause})
-	m.out.Warnf("fence-failed", r.target, "%s of %s failed (attempt %d): %s; next try in %s, nothing that the node may run is started elsewhere until then",
-		r.action, r.target, b.failures, b.reason, pause)
+	m.out.Warnf("fence-failed", r.target, "%s of %s failed (attempt %d): %s; retrying in %s. The node's "+
+		"resources are not recovered until fencing succeeds", r.action, r.target, b.failures, b.reason, pause)
 }
 
 // observe takes the fences that other clients have asked for. This node's own come as a Result, earlier or later.

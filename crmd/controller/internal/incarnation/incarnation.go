@@ -88,10 +88,11 @@ func (m *Machine) leaveIfFenced() []effect.Output {
 	var out effect.List
 	reset := m.c.Option("fence-reaction") == "panic"
 	if reset {
-		out.Warnf("fenced", m.c.Node, "%s has been fenced and still runs: it resets itself, as fence-reaction says", m.c.Node)
+		out.Warnf("fenced", m.c.Node,
+			"%s was fenced but is still running: resetting it, as set by fence-reaction", m.c.Node)
 	} else {
-		out.Warnf("fenced", m.c.Node, "%s has been fenced and still runs: it leaves the cluster at once, and stops only its floating addresses. "+
-			"Find out why it was fenced; hcs cluster start brings it back", m.c.Node)
+		out.Warnf("fenced", m.c.Node, "%s was fenced but is still running: it leaves the cluster at once, and "+
+			"stops only its floating addresses. Find out why it was fenced, then run hcs cluster start", m.c.Node)
 	}
 	return append(out, Leave{Reset: reset})
 }

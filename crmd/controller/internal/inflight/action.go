@@ -60,7 +60,8 @@ func (a *Action) describe() lrm.InFlight {
 	o := &a.Order
 	key, _ := lrm.ParseKey(o.Key)
 	return lrm.InFlight{Place: lrm.Place{Node: a.Node, Resource: o.Rsc}, Class: o.Class, Provider: o.Provider,
-		Type: o.Type, Task: o.Task, Key: key, FeatureSet: o.FeatureSet, Digest: lrm.Digest(lrm.DigestParams(o.Params, 0)),
+		Type: o.Type, Task: o.Task, Key: key, FeatureSet: o.FeatureSet,
+		Digest:        lrm.Digest(lrm.DigestParams(o.Params, 0)),
 		MigrateSource: o.Meta["migrate_source"], MigrateTarget: o.Meta["migrate_target"]}
 }
 
@@ -77,7 +78,8 @@ func NewLaunch(c *cluster.State, a *graph.Action, waited time.Duration) Launch {
 		text += fmt.Sprintf(", after it waited %d ms for the throttle", waited.Milliseconds())
 	}
 	return Launch{Text: text,
-		Action: Action{Node: node, Task: a.Task, Work: transition.WorkOf(a), ID: a.ID, Transition: c.Transition, Order: o},
+		Action: Action{Node: node, Task: a.Task, Work: transition.WorkOf(a), ID: a.ID, Transition: c.Transition,
+			Order: o},
 		Began: &incident.Began{Key: o.Key, Task: a.Task, Resource: o.Rsc, Node: node, Waited: waited,
 			Changes: o.Task != "monitor" && o.Task != graph.TaskNotify && o.Kind == api.OrderOp}}
 }

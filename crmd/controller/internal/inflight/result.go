@@ -110,7 +110,7 @@ func describe(ev api.OpEvent) string {
 
 // expire records a failure for an action without a result. If the result comes later, it replaces the record.
 func (m *Machine) expire(now time.Time, a *graph.Action) {
-	m.out.Warnf("op-lost", a.Key, "%s on %s gave no result in time", a.Key, a.Node)
+	m.out.Warnf("op-lost", a.Key, "%s on %s timed out without a result", a.Key, a.Node)
 	key := m.c.TransitionKey(a)
 	for k, x := range m.actions {
 		if x.ID == a.ID && x.Transition == m.c.Transition {

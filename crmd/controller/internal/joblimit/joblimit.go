@@ -34,7 +34,8 @@ func (p *Policy) Settings(node string) throttle.Config {
 	if !c.OwnActionLimit && c.NodeActionLimit == p.All.NodeActionLimit {
 		c.NodeActionLimit = p.Cluster.IntOption("node-action-limit", c.NodeActionLimit)
 	}
-	if s := p.Cluster.Option("load-threshold"); s != "" && !c.OwnLoadThreshold && c.LoadThreshold == p.All.LoadThreshold {
+	if s := p.Cluster.Option("load-threshold"); s != "" && !c.OwnLoadThreshold &&
+		c.LoadThreshold == p.All.LoadThreshold {
 		if percent, err := strconv.ParseFloat(strings.TrimSuffix(s, "%"), 64); err == nil {
 			c.LoadThreshold = percent / 100
 		}

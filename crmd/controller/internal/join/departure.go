@@ -40,7 +40,8 @@ func (m *Machine) markDeparted(d api.Departed) {
 	}
 	m.out.Add(effect.NodeLost{Node: d.Name})
 	if !m.c.IsFencingEnabled() {
-		m.out.Warnf("unfenced", d.Name, "%s counts as down although fencing is disabled and nothing proves it", d.Name)
+		m.out.Warnf("unfenced", d.Name,
+			"%s is assumed to be down without confirmation, because fencing is disabled", d.Name)
 		m.out.Add(effect.ConfirmedDown{ID: d.ID, Incarnation: d.Incarnation})
 	}
 	switch fence := m.incarnations.FenceOf(d.Name, d.Incarnation); {
@@ -100,8 +101,9 @@ func classifyLoss(d api.Departed) api.EvidenceCode {
 func (m *Machine) shutDown(a *graph.Action) {
 	ready := m.members[a.Node].IsReady()
 	if ready {
-		m.c.EditStatus(a.Node).Update(livestatus.State{Expected: livestatus.Down, Join: livestatus.Down, Origin: "shutdown"})
-		m.out.Notef("shutdown", a.Node, "%s has stopped its resources and leaves", a.Node)
+		m.c.EditStatus(a.Node).Update(livestatus.State{Expected: livestatus.Down, Join: livestatus.Down,
+			Origin: "shutdown"})
+		m.out.Notef("shutdown", a.Node, "%s has stopped its resources and is leaving", a.Node)
 		m.out.Add(effect.Send{Node: a.Node,
 			Order: api.Order{Kind: api.OrderShutdown, Key: m.c.TransitionKey(a).String()}})
 	}

@@ -194,7 +194,8 @@ func (m *Machine) supervise(now time.Time, x *Member) {
 	}
 	if grace := m.grace(); x.phase == joining && m.mayFail(x) && !now.Before(x.since.Add(grace)) {
 		x.phase = failed
-		m.out.Warnf("crm-lost", x.Name, "crmd on %s has not answered for %s (%s): the node counts as failed", x.Name, grace, x.Problem)
+		m.out.Warnf("crm-lost", x.Name, "crmd on %s has not answered for %s (%s): treating the node as failed",
+			x.Name, grace, x.Problem)
 		m.markUnclean("crm_gone", incident.Lost{Node: x.Name, Reason: "its crmd does not answer: " + x.Problem,
 			Code: api.LossCRMUnreachable}, "crmd on "+x.Name+" does not answer")
 	}
@@ -206,7 +207,7 @@ func (m *Machine) expel(x *Member) {
 	if x == nil || !m.incarnations.IsFenced(x.Member) {
 		return
 	}
-	x.phase, x.Problem, x.inherited = joining, "it has been fenced; its stack has to be started anew", false
+	x.phase, x.Problem, x.inherited = joining, "it has been fenced; restart its cluster stack", false
 	if m.wasOnline(x) {
 		m.markUnclean("fenced_incarnation", incident.Lost{Node: x.Name, Reason: x.Problem, Fenced: true},
 			x.Name+" was fenced")

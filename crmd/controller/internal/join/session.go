@@ -68,7 +68,7 @@ func (m *Machine) takeReport(now time.Time, up api.Updates) {
 	}
 	x.Jobs = up.Jobs
 	if up.Lost {
-		m.markDisconnected(now, Disconnected{up.Node, up.Session, "it had to drop reports that nobody took"})
+		m.markDisconnected(now, Disconnected{up.Node, up.Session, "its queue of undelivered reports overflowed"})
 		return
 	}
 	for _, u := range up.Updates {

@@ -202,7 +202,7 @@ func (m *Machine) complete() {
 		node := o.Meta["migrate_target"]
 		if x := m.members.Member(node); x != nil && x.HasJoined && !m.incarnations.IsFenced(x.Member) {
 			m.out.Add(inflight.Launch{Action: inflight.Unplanned(node, o),
-				Text:  fmt.Sprintf("%s on %s, to which it was sent", lrm.OpKey(resource, o.Task, 0), node),
+				Text:  fmt.Sprintf("%s on %s, its migration target", lrm.OpKey(resource, o.Task, 0), node),
 				Began: &incident.Began{Key: o.Key, Task: o.Task, Resource: resource, Node: node, Changes: true}})
 		}
 	}

@@ -58,7 +58,7 @@ func (m *Machine) reprobe() {
 		}
 		n.DeleteResource(resource)
 		m.out.Add(effect.Send{Node: node, Order: api.Order{Kind: api.OrderDelete, Rsc: resource}})
-		m.out.Notef("sent", resource, "%s may have been sent to %s, and is looked for there", resource, node)
+		m.out.Notef("sent", resource, "%s may have migrated to %s; probing it there", resource, node)
 	}
 }
 
@@ -93,9 +93,11 @@ func (m *Machine) NeedsProbeAfter(a *inflight.Action) bool {
 func (m *Machine) AddToPlanInput(in *lrm.PlanInput) {
 	for _, resource := range slices.Sorted(maps.Keys(m.sent)) {
 		meta := m.sent[resource].Meta
-		if op := m.c.StatusOf(meta["migrate_source"]).Resource(resource).MigrateTo(); op != nil && op.LastRCChange != 0 {
+		if op := m.c.StatusOf(meta["migrate_source"]).Resource(resource).MigrateTo(); op != nil &&
+			op.LastRCChange != 0 {
 			in.Migrations = append(in.Migrations,
-				lrm.Migration{Target: lrm.Place{Node: meta["migrate_target"], Resource: resource}, Sent: op.LastRCChange})
+				lrm.Migration{Target: lrm.Place{Node: meta["migrate_target"], Resource: resource},
+					Sent: op.LastRCChange})
 		}
 	}
 	for _, n := range m.c.Status.Nodes() {

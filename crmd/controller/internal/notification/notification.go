@@ -125,7 +125,8 @@ func (m *Machine) sendInherited(g *graph.Graph) {
 			o.Meta["notify_type"], o.Meta["notify_key_type"] = "post", "post"
 			o.Meta["notify_key_operation"] = outcomes[task].name
 			m.out.Add(inflight.Launch{Action: inflight.Unplanned(node, o),
-				Text: lrm.OpKey(o.Rsc, "post_notify_"+task, 0) + " on " + node + ", of which the last DC has not told it"})
+				Text: lrm.OpKey(o.Rsc, "post_notify_"+task, 0) + " on " + node +
+					", a notification that the previous DC did not send"})
 		}
 	}
 	clear(m.inherited)

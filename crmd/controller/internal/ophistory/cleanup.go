@@ -96,7 +96,8 @@ func (m *Machine) clear(a *graph.Action) {
 		task := a.Meta("operation")
 		interval, _ := strconv.ParseInt(a.Meta("interval"), 10, 64)
 		m.out.Add(
-			attribute.ClearFailures{Resources: regexp.QuoteMeta(resource), Node: a.Node, Task: task, IntervalMs: interval},
+			attribute.ClearFailures{Resources: regexp.QuoteMeta(resource), Node: a.Node, Task: task,
+				IntervalMs: interval},
 			effect.Send{Node: a.Node, Order: api.Order{Kind: api.OrderClearFail, Key: m.c.TransitionKey(a).String(),
 				Rsc: resource, Task: task, Interval: interval}})
 	}

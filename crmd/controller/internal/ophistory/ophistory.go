@@ -108,7 +108,8 @@ func (m *Machine) replaceHistory(node string, a *api.Enlisted) {
 	n := m.c.EditStatus(node)
 	if m.c.BoolOption("shutdown-lock", false) { // the node has forgotten what its clean shutdown has locked to it
 		for _, r := range n.Resources() {
-			if r.IsLocked() && !slices.ContainsFunc(resources, func(o *livestatus.Resource) bool { return o.ID() == r.ID() }) {
+			if r.IsLocked() &&
+				!slices.ContainsFunc(resources, func(o *livestatus.Resource) bool { return o.ID() == r.ID() }) {
 				resources = append(resources, r.WithoutOps())
 			}
 		}
@@ -123,7 +124,7 @@ func (m *Machine) replaceHistory(node string, a *api.Enlisted) {
 func (m *Machine) parse(node string, texts []string) (resources []*livestatus.Resource) {
 	for _, text := range texts {
 		if r, err := livestatus.ParseResource(text); err != nil {
-			m.out.Warnf("protocol", node, "history from %s is not readable: %v", node, err)
+			m.out.Warnf("protocol", node, "cannot read the resource history from %s: %v", node, err)
 		} else {
 			resources = append(resources, r)
 		}
@@ -136,7 +137,7 @@ func (m *Machine) update(in Update) {
 	case in.XML != "":
 		r, err := livestatus.ParseResource(in.XML)
 		if err != nil {
-			m.out.Warnf("protocol", in.Node, "history of %s from %s is not readable: %v", in.Rsc, in.Node, err)
+			m.out.Warnf("protocol", in.Node, "cannot read the history of %s from %s: %v", in.Rsc, in.Node, err)
 			return
 		}
 		if in.Event == nil && old.LastFailure() != nil && r.LastFailure() == nil {

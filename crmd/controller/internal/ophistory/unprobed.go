@@ -100,7 +100,7 @@ func (m *Machine) showRemoved() {
 			}
 			if m.c.StatusOf(node).Resource(id) == nil && !configured.has(id) {
 				m.c.EditStatus(node).SetResource(u.resources[id])
-				m.out.Notef("removed", id, "%s was started on %s, and is not in the configuration any more", id, node)
+				m.out.Notef("removed", id, "%s was started on %s, but is no longer in the configuration", id, node)
 			}
 		}
 	}

@@ -207,7 +207,8 @@ func (m *Machine) schedule(now time.Time) {
 			return
 		}
 		c := m.parts.Cluster
-		m.out.Notef("transition", c.Node, "transition %d gives way to a new plan while %d of its actions still run", c.Transition, len(t.engine.Pending()))
+		m.out.Notef("transition", c.Node, "transition %d was superseded by a new plan, with %d actions still in flight",
+			c.Transition, len(t.engine.Pending()))
 		m.out.Add(Superseded{t.engine})
 		t.engine, t.graph = nil, nil
 	}
@@ -244,7 +245,7 @@ func (m *Machine) accept(in Scheduled) {
 	m.run.busy = false
 	switch {
 	case in.Err != nil:
-		m.out.Warnf("plan", c.Node, "the scheduler refused the configuration: %v", in.Err)
+		m.out.Warnf("plan", c.Node, "the scheduler rejected the configuration: %v", in.Err)
 	case m.wanted.reason != "" && (m.run.stale < maxStale || c.View.Stale):
 		m.run.stale++
 	default:

@@ -28,7 +28,8 @@ type current struct {
 }
 
 func (t *current) hasAction(matches func(*graph.Action) bool) bool {
-	return t.graph != nil && slices.ContainsFunc(t.graph.Synapses, func(s *graph.Synapse) bool { return matches(s.Action) })
+	return t.graph != nil &&
+		slices.ContainsFunc(t.graph.Synapses, func(s *graph.Synapse) bool { return matches(s.Action) })
 }
 
 func (t *current) shutsDown(node string) bool {
@@ -41,7 +42,8 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	probes, silent := m.parts.Histories.Probes(), m.parts.Members.ListSilent()
 	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter, probesUntil: probes.Until,
 		hasSilentMembers: len(silent) > 0,
-		leavesStopped:    slices.ContainsFunc(in.Changes, func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
+		leavesStopped: slices.ContainsFunc(in.Changes,
+			func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
 	m.reportDuplicates(in.Duplicates)
 	m.recheck = m.nextRecheck(now, in.Graph.RecheckBy)
 	m.recovery = m.recovery.update(in.Graph, in.Changes)
@@ -52,7 +54,8 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 		in.Changes = nil
 	}
 	if t.hasSilentMembers && len(in.Changes) > 0 {
-		m.out.Warnf("transition", c.Node, "nothing is started or moved until it is known what runs on %s", strings.Join(silent, ", "))
+		m.out.Warnf("transition", c.Node, "nothing is started or moved until resources have been probed on %s",
+			strings.Join(silent, ", "))
 		in.Changes = nil
 	}
 	if n := len(in.Graph.Synapses); n > 0 {
@@ -168,7 +171,8 @@ func (m *Machine) finish(s transition.Summary) {
 	}
 	deadlocked, progressed := s.Text() == "Terminated", len(m.run.changed) > 0
 	if deadlocked {
-		m.out.Warnf("transition", c.Node, "transition %d cannot be completed: %d actions wait for something that will not happen", c.Transition, s.Incomplete)
+		m.out.Warnf("transition", c.Node, "transition %d cannot be completed: %d actions have unsatisfiable "+
+			"dependencies", c.Transition, s.Incomplete)
 	}
 	// Progress may have broken the cycle. Without any, the same plan would come again.
 	m.noLiveMigration = deadlocked && !progressed &&

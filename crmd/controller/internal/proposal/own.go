@@ -37,7 +37,8 @@ func (m *Machine) maintain(now time.Time) {
 	res, err := cib.Apply(m.parts.Documents.With(m.head), cib.Command{Op: cib.OpReplace, Section: "configuration",
 		Input: doc.Child("configuration"), Client: "crmd", User: "hacluster", Origin: c.Node, Now: now.Unix()})
 	if err != nil {
-		m.out.Warnf("configuration", c.Node, "cannot write the cluster's own entries (%s): %v", what, err)
+		m.out.Warnf("configuration", c.Node,
+			"cannot write the CIB entries that the cluster maintains (%s): %v", what, err)
 		return
 	}
 	m.propose(res.Doc, Write{})
@@ -69,7 +70,8 @@ func (m *Machine) listMemberNodes() (list []status.Node) {
 func (m *Machine) listAbsentNodes() (list []status.Node) {
 	for e := range cib.Section(m.head, "nodes").Tags("node") {
 		key := status.Node{ID: e.ID(), Name: e.Get("uname")}
-		if m.parts.Members.Member(key.Name) == nil && e.Get("type") != "remote" && m.parts.Cluster.Status.Find(key) != nil {
+		if m.parts.Members.Member(key.Name) == nil && e.Get("type") != "remote" &&
+			m.parts.Cluster.Status.Find(key) != nil {
 			list = append(list, key)
 		}
 	}

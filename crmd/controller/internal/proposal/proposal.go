@@ -33,10 +33,12 @@ func (t Temporary) Error() string { return t.Err.Error() }
 
 // Refusals. With each of them, nothing was done.
 var (
-	ErrNotDC       = errors.New("this node is not the DC any more; try again")
-	ErrBusy        = fmt.Errorf("the change was not made: %d others are waiting for the configuration log", MaxQueued)
-	errBaseLost    = Temporary{errors.New("the change was not made, because an earlier one has failed; try again")}
-	errModeChanged = Temporary{errors.New("the change was not made, because the configuration log has lost or found its majority; try again")}
+	ErrNotDC = errors.New("this node is no longer the DC; try again")
+	ErrBusy  = fmt.Errorf("the change was not made: %d other changes are already queued for the raft log",
+		MaxQueued)
+	errBaseLost    = Temporary{errors.New("the change was not made, because an earlier one failed; try again")}
+	errModeChanged = Temporary{errors.New(
+		"the change was not made, because raft lost or regained its majority; try again")}
 )
 
 // Input is an event for the machine.
@@ -190,7 +192,8 @@ func (m *Machine) submit() {
 	}
 	group := []Proposal{m.queue[0].Proposal}
 	for _, q := range m.queue[1:] {
-		if last := group[len(group)-1]; len(group) >= m.cfg.MaxGroup || q.Old != last.New || q.With != nil || last.With != nil {
+		if last := group[len(group)-1]; len(group) >= m.cfg.MaxGroup || q.Old != last.New || q.With != nil ||
+			last.With != nil {
 			break
 		}
 		group = append(group, q.Proposal)
@@ -223,7 +226,8 @@ func (m *Machine) takeResult(now time.Time, in Committed) {
 		m.deferred = nil
 		if q.ticket == 0 {
 			m.own.retryAt = now.Add(m.cfg.Retry)
-			m.out.Warnf("configuration", m.parts.Cluster.Node, "the cluster's own entries could not be written: %v", in.Err)
+			m.out.Warnf("configuration", m.parts.Cluster.Node,
+				"cannot write the CIB entries that the cluster maintains: %v", in.Err)
 		}
 	}
 	m.queue, m.submitted = slices.Delete(m.queue, 0, 1), m.submitted-1

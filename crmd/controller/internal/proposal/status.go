@@ -43,7 +43,8 @@ func (m *Machine) replaceStatus(next *cibxml.Element, replaced bool) {
 	live := m.parts.Cluster.Status
 	next = lrm.WithoutPlanInput(cmp.Or(next, status.Empty()))
 	for _, key := range m.listMemberNodes() {
-		if n, given := live.Find(key), status.Find(next, key); n != nil && n.XML() != given && (replaced || given == nil) {
+		if n, given := live.Find(key), status.Find(next, key); n != nil && n.XML() != given &&
+			(replaced || given == nil) {
 			next = next.WithChild(given, n.XML())
 		}
 	}
@@ -53,7 +54,7 @@ func (m *Machine) replaceStatus(next *cibxml.Element, replaced bool) {
 	live.Load(next)
 	m.restoreStoppedNodes()
 	m.out.Replan("Status changed by a command")
-	m.out.Trigger(api.CauseAsked, "", "a command has changed the status section, for example a ticket")
+	m.out.Trigger(api.CauseAsked, "", "a command changed the status section, for example a ticket")
 }
 
 // restoreStoppedNodes puts configured nodes that are known to be down back into the status section, after a command has
@@ -62,7 +63,8 @@ func (m *Machine) restoreStoppedNodes() {
 	c := m.parts.Cluster
 	for _, d := range c.View.Departed {
 		key := status.NodeOf(d.ID, d.Name)
-		if c.Section("nodes").Find("node", key.ID) != nil && c.Status.Find(key) == nil && m.parts.Incarnations.IsDown(d) {
+		if c.Section("nodes").Find("node", key.ID) != nil && c.Status.Find(key) == nil &&
+			m.parts.Incarnations.IsDown(d) {
 			c.Status.Ensure(key).Update(livestatus.Stopped("recalled"))
 		}
 	}

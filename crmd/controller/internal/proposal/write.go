@@ -66,7 +66,8 @@ func (m *Machine) prepare(res cib.Result, cmd cib.Command) *cibxml.Element {
 			return c.IsConfigured(name) || c.Member(name) != nil
 		})
 		for _, name := range removed {
-			m.out.Warnf("configuration", name, "%s is no node of this cluster: its entry in the new configuration is left out", name)
+			m.out.Warnf("configuration", name,
+				"%s is not a node of this cluster: its entry in the new configuration is ignored", name)
 		}
 		if cmd.XPath == "" {
 			doc = managed.WithAgentState(doc, m.head)

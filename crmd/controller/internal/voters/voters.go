@@ -146,7 +146,8 @@ func (m *Machine) canElect() bool {
 }
 
 // recover re-bootstraps raft when every missing voter is confirmed down. Otherwise they could have a majority, and
-// accept changes that this node does not know. It also does so when all voters are members, but too many have new disks.
+// accept changes that this node does not know. It also does so when all voters are members, but too many have new
+// disks.
 func (m *Machine) recover(now time.Time) {
 	c := m.c
 	if !c.View.Quorum.Quorate || m.canElect() || m.IsRebootstrapping(now) {
@@ -165,12 +166,13 @@ func (m *Machine) recover(now time.Time) {
 		}
 	}
 	m.rebootstrap = now.Add(retryInterval)
-	reason := fmt.Sprintf("every missing voter of %v is fenced or left", c.Raft.Voters)
+	reason := fmt.Sprintf("every missing voter of %v was fenced or shut down cleanly", c.Raft.Voters)
 	if c.HasRaftMajority() {
-		reason = fmt.Sprintf("too many voters of %v have lost their log", c.Raft.Voters)
+		reason = fmt.Sprintf("too many voters of %v have lost their raft log", c.Raft.Voters)
 	}
 	if !c.IsFencingEnabled() {
-		reason = fmt.Sprintf("fencing is disabled, so the missing voters of %v COUNT AS FENCED although nothing proves it", c.Raft.Voters)
+		reason = fmt.Sprintf("fencing is disabled, so the missing voters of %v COUNT AS FENCED without confirmation",
+			c.Raft.Voters)
 		m.out.Warnf("raft", c.Node, "%s", reason)
 	}
 	m.out.Add(Rebootstrap{reason})
