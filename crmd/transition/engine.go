@@ -3,7 +3,6 @@
 package transition
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -79,8 +78,11 @@ type synapse struct {
 	outdated bool // it must not start any more
 	deadline time.Time
 	held     time.Time // since when only a limit keeps it from starting; zero when that is not so
-	heldBy   Limit
-	recovers bool // it belongs to a recovery
+	recovers bool      // it belongs to a recovery
+	index    int       // in the graph
+	// lane is set while it waits there, in the order of rank and urgency.
+	lane          *lane
+	rank, urgency int
 }
 
 // Engine runs one graph. One goroutine owns it.
@@ -93,14 +95,20 @@ type Engine struct {
 	refused    map[string]bool // resources that could not be started before
 	abort      Abort
 	finished   bool
+
+	inFlight    []*synapse // in the order of the graph
+	released    []*synapse // their last input has ended since the last step
+	lanes       map[laneKey]*lane
+	ended       int // how many are confirmed or have failed
+	hasOutdated bool
 }
 
 // New makes an engine for a graph. If the work of an action is already in flight because an earlier transition started it,
 // the engine does not start it again but waits for its result.
 func New(g *graph.Graph, limits Limits, inFlight []Work, now time.Time) *Engine {
 	e := &Engine{graph: g, limits: limits, byAction: make(map[int]*synapse), dependents: make(map[int][]*synapse)}
-	for _, gs := range g.Synapses {
-		s := &synapse{Synapse: gs, missing: len(gs.Inputs)}
+	for i, gs := range g.Synapses {
+		s := &synapse{index: i, Synapse: gs, missing: len(gs.Inputs)}
 		e.synapses = append(e.synapses, s)
 		e.byAction[gs.Action.ID] = s
 		for _, in := range gs.Inputs {
@@ -153,10 +161,10 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 		e.limits = in.Limits
 	}
 	out = append(out, e.expire(now)...)
-	out = append(out, e.fire(now)...)
-	if s, over := e.over(); over && !e.finished {
+	out = append(out, e.dispatch(now)...)
+	if !e.finished && len(e.inFlight) == 0 && !e.hasQueued() {
 		e.finished = true
-		out = append(out, Finished{s})
+		out = append(out, Finished{e.Counts()})
 	}
 	return out
 }
@@ -164,8 +172,8 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 // Deadline is when Step has to be called with Wake; the zero time means never.
 func (e *Engine) Deadline() time.Time {
 	var next time.Time
-	for _, s := range e.synapses {
-		if s.state == fired && (next.IsZero() || s.deadline.Before(next)) {
+	for _, s := range e.inFlight {
+		if next.IsZero() || s.deadline.Before(next) {
 			next = s.deadline
 		}
 	}
@@ -186,14 +194,14 @@ func (e *Engine) done(in Done) {
 }
 
 func (e *Engine) confirm(s *synapse) {
-	s.state = confirmed
+	e.end(s, confirmed)
 	e.release(s, s.failure)
 }
 
 // fail ends an action that did not do what it should. Instances that were notified before the action are notified after it
 // as well. A fence that failed has changed nothing, so no instance is notified of it.
 func (e *Engine) fail(s *synapse) {
-	s.state = failed
+	e.end(s, failed)
 	if s.Action.Task != graph.TaskFence {
 		e.release(s, true)
 	}
@@ -203,6 +211,9 @@ func (e *Engine) release(s *synapse, failure bool) {
 	for _, d := range e.dependents[s.Action.ID] {
 		d.missing--
 		d.failure = d.failure || failure
+		if d.missing == 0 {
+			e.released = append(e.released, d)
+		}
 	}
 }
 
@@ -218,13 +229,14 @@ func (s *synapse) ready() bool {
 func (e *Engine) aborted(in Abort) {
 	if in.Priority > e.abort.Priority {
 		e.abort = in
+		e.requeue()
 	}
 }
 
 func (e *Engine) nodeLost(node string) {
-	for _, s := range e.synapses {
-		if s.state == fired && s.Action.Node == node && s.Action.Task != graph.TaskFence {
-			s.state = failed
+	for _, s := range slices.Clone(e.inFlight) {
+		if s.Action.Node == node && s.Action.Task != graph.TaskFence {
+			e.end(s, failed)
 			e.aborted(Abort{Priority: graph.Infinity, Reason: "Node failure: " + node})
 		}
 	}
@@ -232,56 +244,12 @@ func (e *Engine) nodeLost(node string) {
 
 func (e *Engine) expire(now time.Time) []Output {
 	var out []Output
-	for _, s := range e.synapses {
-		if s.state == fired && !now.Before(s.deadline) {
+	for _, s := range slices.Clone(e.inFlight) {
+		if !now.Before(s.deadline) {
 			e.fail(s)
 			e.aborted(Abort{Priority: graph.Infinity, Reason: "Action lost: " + s.Action.Key})
 			out = append(out, Expired{s.Action})
 		}
-	}
-	return out
-}
-
-// fire starts everything that may start: first pseudo actions, until none of them is ready, then the others by urgency.
-func (e *Engine) fire(now time.Time) []Output {
-	if e.finished {
-		return nil
-	}
-	for again := true; again; {
-		again = false
-		for _, s := range e.synapses {
-			if s.ready() && s.Action.Kind == graph.Pseudo {
-				e.confirm(s)
-				again = true
-			}
-		}
-	}
-	var ready []*synapse
-	for _, s := range e.synapses {
-		if s.ready() && s.Priority >= e.abort.Priority {
-			ready = append(ready, s)
-		}
-	}
-	slices.SortStableFunc(ready, func(a, b *synapse) int {
-		return cmp.Or(cmp.Compare(e.rank(a), e.rank(b)), cmp.Compare(e.urgency(a.Action), e.urgency(b.Action)),
-			cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Action.ID, b.Action.ID))
-	})
-	var out []Output
-	busy := e.usage()
-	for _, s := range ready {
-		if s.heldBy = e.findLimit(busy, s); s.heldBy != "" {
-			if s.held.IsZero() {
-				s.held = now
-			}
-			continue
-		}
-		run := Run{Action: s.Action}
-		if !s.held.IsZero() {
-			run.Waited = now.Sub(s.held)
-		}
-		s.state, s.held, s.deadline = fired, time.Time{}, now.Add(e.timeout(s.Action))
-		busy.add(e, s)
-		out = append(out, run)
 	}
 	return out
 }
@@ -318,10 +286,8 @@ func (e *Engine) Needs(node string) bool {
 // Pending are the actions in flight.
 func (e *Engine) Pending() []*graph.Action {
 	var out []*graph.Action
-	for _, s := range e.synapses {
-		if s.state == fired {
-			out = append(out, s.Action)
-		}
+	for _, s := range e.inFlight {
+		out = append(out, s.Action)
 	}
 	return out
 }

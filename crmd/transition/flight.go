@@ -71,7 +71,7 @@ func (e *Engine) adopt(inFlight []Work, now time.Time) {
 	}
 	for _, s := range e.synapses {
 		if a := s.Action; a.Kind != graph.Pseudo && running[WorkOf(a)] && !e.begunAnew(s) {
-			s.state, s.deadline = fired, now.Add(e.timeout(a))
+			e.begin(now, s)
 		}
 	}
 	for _, s := range e.synapses {
@@ -141,9 +141,9 @@ func (e *Engine) tooLate(s *synapse) bool {
 	if a.Kind == graph.Pseudo || a.Task != graph.TaskNotify || a.Meta("notify_type") != "pre" {
 		return false
 	}
-	stops := slices.ContainsFunc(e.synapses, func(x *synapse) bool {
+	stops := slices.ContainsFunc(e.inFlight, func(x *synapse) bool {
 		b := x.Action
-		return x.state == fired && b.Task == "stop" && b.Node == a.Node && b.Resource != nil && b.Resource.ID == a.Resource.ID
+		return b.Task == "stop" && b.Node == a.Node && b.Resource != nil && b.Resource.ID == a.Resource.ID
 	})
 	return stops && !e.begunAnew(s)
 }
@@ -154,9 +154,10 @@ func (e *Engine) Adopted() []*graph.Action { return e.Pending() }
 // Leave keeps actions of resources, and the shutdown of nodes, from starting, because the graph was made without something that
 // is known now, or will be soon. They may be done already, or not be needed.
 func (e *Engine) Leave(outdated func(a *graph.Action) bool) {
+	e.requeue()
 	for _, s := range e.synapses {
 		if s.state == waiting && s.Action.Kind != graph.Pseudo && (s.Action.Resource != nil || s.Action.Task == graph.TaskShutdown) && outdated(s.Action) {
-			s.outdated = true
+			s.outdated, e.hasOutdated = true, true
 		}
 	}
 }
@@ -165,9 +166,10 @@ func (e *Engine) Leave(outdated func(a *graph.Action) bool) {
 // ended, has to be followed by; no limit keeps them back.
 func (e *Engine) Yield() {
 	e.limits = Limits{}
+	e.requeue()
 	for _, s := range e.synapses {
 		if s.state == waiting && s.Action.Kind != graph.Pseudo && (s.Action.Task != graph.TaskNotify || s.Action.Meta("notify_type") != "post") {
-			s.outdated = true
+			s.outdated, e.hasOutdated = true, true
 		}
 	}
 }

@@ -63,12 +63,16 @@ func (e *Engine) urgency(a *graph.Action) int {
 }
 
 // Refused names the resources that could not be started before.
-func (e *Engine) Refused(resources map[string]bool) { e.refused = resources }
+func (e *Engine) Refused(resources map[string]bool) {
+	e.refused = resources
+	e.requeue()
+}
 
 // Prioritize names the resources that are being recovered. Their actions go before routine work, and only other
 // recovery counts against their limits, so that a slow routine start cannot delay a failover. Batch, and the Maximum of
 // a Strict node, still count every action.
 func (e *Engine) Prioritize(recovering func(resource string) bool) {
+	e.requeue()
 	for _, s := range e.synapses {
 		a := s.Action
 		s.recovers = a.Task == graph.TaskFence ||
@@ -95,10 +99,8 @@ type usage struct{ all, recovery *load }
 
 func (e *Engine) usage() usage {
 	u := usage{newLoad(), newLoad()}
-	for _, s := range e.synapses {
-		if s.state == fired {
-			u.add(e, s)
-		}
+	for _, s := range e.inFlight {
+		u.add(e, s)
 	}
 	return u
 }
@@ -206,8 +208,8 @@ type Held struct {
 func (e *Engine) Held() []Held {
 	var out []Held
 	for _, s := range e.synapses {
-		if s.state == waiting && !s.held.IsZero() {
-			out = append(out, Held{s.Action, s.held, s.heldBy})
+		if s.lane != nil {
+			out = append(out, Held{s.Action, s.held, s.lane.heldBy})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Held) int { return a.Since.Compare(b.Since) })

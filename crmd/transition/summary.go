@@ -22,10 +22,10 @@ func (s Summary) Text() string {
 	}
 }
 
-// over reports whether nothing is in flight and nothing more can start.
-func (e *Engine) over() (Summary, bool) {
+// Counts is the state of the graph now.
+func (e *Engine) Counts() Summary {
 	s := Summary{AbortPriority: e.abort.Priority, Reason: e.abort.Reason}
-	idle, outdated := true, false
+	outdated := false
 	for _, x := range e.synapses {
 		outdated = outdated || x.outdated
 		switch {
@@ -33,10 +33,8 @@ func (e *Engine) over() (Summary, bool) {
 			s.Complete++
 		case x.state == fired:
 			s.Pending++
-			idle = false
 		case x.ready() && x.Priority >= e.abort.Priority:
 			s.Fired++ // a limit keeps it from starting
-			idle = false
 		case x.Priority < e.abort.Priority:
 			s.Skipped++
 		default:
@@ -46,13 +44,16 @@ func (e *Engine) over() (Summary, bool) {
 	if outdated { // the actions that wait for them are left out too
 		s.Skipped, s.Incomplete = s.Skipped+s.Incomplete, 0
 	}
-	return s, idle
+	return s
 }
 
-// Counts is the state of the graph now.
-func (e *Engine) Counts() Summary {
-	s, _ := e.over()
-	return s
+// Remaining is the number of actions that are in flight or may still start.
+func (e *Engine) Remaining() int {
+	if e.abort.Priority == 0 && !e.hasOutdated {
+		return len(e.synapses) - e.ended
+	}
+	s := e.Counts()
+	return s.Pending + s.Fired + s.Incomplete
 }
 
 // Log is the log line about the end of a transition. It has Pacemaker's form because scripts look for it.
