@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -135,8 +136,12 @@ func (m *machine) Apply(entry *raft.Log) any {
 
 // apply makes the content after an entry, and remembers whose change that was.
 func (m *machine) apply(before *content.Content, entry *raft.Log, change content.Change) (*content.Content, error) {
-	next, err := before.Apply(entry.Index, change, m.patch)
-	request := entry.Extensions
+	request, err := checkTermGuard(entry)
+	if err != nil {
+		change = content.SetEpoch{} // changes nothing but the index
+	}
+	next, applyErr := before.Apply(entry.Index, change, m.patch)
+	err = cmp.Or(err, applyErr)
 	if err != nil {
 		request = nil
 	}
