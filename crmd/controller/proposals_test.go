@@ -24,10 +24,17 @@ type counting struct {
 	results   []Committed
 	asked     map[int][2]int // counter and old value, by ticket
 	raised    map[[2]int]bool
+	// followers are the proposals of a group after its first. They fail with the one before.
+	followers map[int]bool
+	groups    int
+	failed    bool
 }
 
-func newCounting(t *testing.T) *counting {
+func newCounting(t *testing.T) *counting { return newGroupCounting(t, 0) }
+
+func newGroupCounting(t *testing.T, maxGroup int) *counting {
 	c := &counting{world: &world{t: t, now: time.Unix(100000, 0), keys: make(map[string]string)}, asked: make(map[int][2]int), raised: make(map[[2]int]bool)}
+	c.maxGroup, c.followers = maxGroup, make(map[int]bool)
 	for _, line := range []string{"cluster n1 n1 n2 n3", "options x0=0 x1=0", "raft leader=n1", "view ring=1 members=n1,n2,n3"} {
 		c.take(c.verb(strings.Fields(line)))
 	}
@@ -40,6 +47,11 @@ func (c *counting) take(out []Output) {
 		switch o := o.(type) {
 		case Propose:
 			c.submitted = append(c.submitted, o)
+		case ProposeGroup:
+			c.submitted, c.groups = append(c.submitted, o.Proposals...), c.groups+1
+			for _, p := range o.Proposals[1:] {
+				c.followers[p.ID] = true
+			}
 		case Answer:
 			if from := c.asked[o.Ticket]; o.Err == nil && c.raised[from] {
 				c.t.Fatalf("two clients were told that they have raised x%d from %d", from[0], from[1])
@@ -65,18 +77,22 @@ func (c *counting) raise(counter int) {
 func (c *counting) commit() Committed {
 	p := c.submitted[0]
 	c.submitted = c.submitted[1:]
+	if c.followers[p.ID] && c.failed {
+		return Committed{ID: p.ID, Err: content.ErrStale}
+	}
 	diff := cib.Diff(p.Old, p.New, cib.DiffOptions{AttributeOrder: true})
 	var err error
 	c.log, err = c.log.Apply(c.log.Index+1, content.Patch{Base: content.Version(p.Old), Version: content.Version(p.New), Diff: diff.XML().Compact()}, content.ApplyPatch)
+	c.failed = err != nil
 	return Committed{ID: p.ID, Err: err}
 }
 
 // The log knows a patch's base by its version. A DC that has lost count of its proposals makes a second configuration with the same version, and what
 // it builds on that one must not be applied to the first.
 func TestWrite_IsAppliedOnlyToWhatItWasJudgedBy(t *testing.T) {
-	raised := 0
-	for seed := range uint64(100) {
-		c, random := newCounting(t), rand.New(rand.NewPCG(seed, 0))
+	raised, groups := 0, 0
+	for seed := range uint64(200) {
+		c, random := newGroupCounting(t, int(seed%2)*8), rand.New(rand.NewPCG(seed, 0))
 		for ring := 2; ring < 100; ring += 2 {
 			switch step := random.IntN(10); {
 			case step < 4:
@@ -96,10 +112,10 @@ func TestWrite_IsAppliedOnlyToWhatItWasJudgedBy(t *testing.T) {
 				c.take(c.verb(strings.Fields(fmt.Sprintf("view ring=%d members=n1,n2,n3", ring+1))))
 			}
 		}
-		raised += len(c.raised)
+		raised, groups = raised+len(c.raised), groups+c.groups
 	}
-	if raised < 100 {
-		t.Errorf("only %d writes were acknowledged", raised)
+	if raised < 200 || groups < 50 {
+		t.Errorf("only %d writes were acknowledged, with %d groups", raised, groups)
 	}
 }
 

@@ -118,8 +118,7 @@ func (m *Machine) Status() api.CRMStatus {
 		Transition: c.Transition, Voters: slices.Clone(c.Raft.Voters), ClusterEpoch: c.Raft.Epoch,
 		Unreachable: make(map[string]string), Unfenced: m.FenceFailures()}
 	if e := m.plans.Engine(); e != nil {
-		n := e.Counts()
-		s.Pending = n.Pending + n.Fired + n.Incomplete
+		s.Pending = e.Remaining()
 	}
 	for _, name := range m.members.Names() {
 		if x := m.members.Member(name); !x.IsReady() && x.Problem != "" {

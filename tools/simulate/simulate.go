@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/compile"
 	"github.com/holdfast-ha/holdfast/sched/isotime"
@@ -154,6 +155,9 @@ func (s *session) schedule(ctx context.Context, m *model.Model, in sched.Input) 
 	s.out.beginTransition()
 	complete := x.run(r.Transition.Walk())
 	s.out.endTransition()
+	if status := s.fake.doc.Child("status"); status != nil { // the operations that were in flight have ended
+		*status = *lrm.WithoutPlanInput(status)
+	}
 	for _, e := range x.errs {
 		s.out.fail(e)
 	}

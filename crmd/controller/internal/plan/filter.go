@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
@@ -67,6 +68,18 @@ func (m *Machine) applyFilters() {
 		}
 	}
 	for _, row := range filters {
-		m.current.engine.Leave(func(a *graph.Action) bool { return row.defers(f, a) })
+		var keys []string
+		m.current.engine.Leave(func(a *graph.Action) bool {
+			defers := row.defers(f, a)
+			if defers {
+				keys = append(keys, a.Key)
+			}
+			return defers
+		})
+		if len(keys) > 0 {
+			c := m.parts.Cluster
+			m.out.Notef("deferred", c.Node, "transition %d defers %s: %s", c.Transition, configdiff.Shorten(keys),
+				row.reason)
+		}
 	}
 }

@@ -1,0 +1,51 @@
+package election_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
+)
+
+func TestCampaign_BacksOffWhileRaftElectsNobody(t *testing.T) {
+	c := fixture.New()
+	var seconds []int
+	for s := range 25 {
+		out := c.Role.Step(fixture.Now.Add(time.Duration(s)*time.Second), election.Wake{})
+		if len(effect.Of[election.Campaign](out)) > 0 {
+			seconds = append(seconds, s)
+		}
+	}
+	if want := []int{1, 4, 10, 22}; !slices.Equal(seconds, want) {
+		t.Errorf("campaigns after %v s, want %v", seconds, want)
+	}
+}
+
+func TestActingDC_IsTheMemberWithTheLongestLog(t *testing.T) {
+	for index, leads := range map[uint64]bool{0: true, 9: false} {
+		c := fixture.New()
+		c.Raft.Voters = append(c.Raft.Voters, "n4", "n5", "n6")
+		c.Role.Step(fixture.Now, election.ViewChanged{})
+		if out := c.Role.Step(fixture.Now, election.Wake{}); len(effect.Of[election.AskPositions](out)) != 1 ||
+			c.Role.Leads() {
+			t.Fatalf("before the answers: %v", out)
+		}
+		c.Role.Step(fixture.Now, election.Position{Node: "n2"})
+		c.Role.Step(fixture.Now, election.Position{Node: "n3", At: api.LogPosition{Index: index}})
+		if c.Role.Step(fixture.Now, election.Wake{}); c.Role.IsActing() != leads {
+			t.Errorf("n3 is at index %d, and n1 acts: %v", index, c.Role.IsActing())
+		}
+	}
+}
+
+func TestFenced_NodeResignsAlthoughItLeadsRaft(t *testing.T) {
+	c := fixture.NewLed()
+	c.Role.Step(fixture.Now, election.Fenced{})
+	if out := c.Role.Step(fixture.Now, election.Wake{}); len(effect.Of[election.Resigned](out)) != 1 || c.Role.Leads() {
+		t.Errorf("got %v", out)
+	}
+}

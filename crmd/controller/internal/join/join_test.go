@@ -1,0 +1,58 @@
+package join_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+func TestSilentMember_FailsAfterTheGracePeriod(t *testing.T) {
+	c := fixture.NewLed()
+	c.Members.Step(fixture.Now, join.Disconnected{Node: "n2", Session: "s"})
+	for _, x := range []struct {
+		after time.Duration
+		lost  int
+	}{{fixture.Grace - time.Millisecond, 0}, {fixture.Grace, 1}, {2 * fixture.Grace, 0}} {
+		if out := c.Members.Step(fixture.Now.Add(x.after),
+			join.Wake{}); len(effect.Of[effect.NodeLost](out)) != x.lost {
+			t.Errorf("after %s: %v", x.after, out)
+		}
+	}
+	if st := c.StatusOf("n2").State(); st.Controller != livestatus.Offline || st.Expected != livestatus.Member {
+		t.Errorf("n2 is not unclean: %+v", st)
+	}
+}
+
+func TestReport_CountsOnceAndOnlyFromTheJoinedSession(t *testing.T) {
+	c := fixture.NewLed()
+	for _, x := range []struct {
+		session string
+		want    int
+	}{{"old", 0}, {"s", 2}, {"s", 0}} {
+		up := api.Updates{Node: "n2", Session: x.session, Updates: []api.NodeUpdate{{Seq: 1}, {Seq: 2}}}
+		if out := c.Members.Step(fixture.Now, join.Reported{Updates: up}); len(effect.Of[join.Update](out)) != x.want {
+			t.Errorf("session %s: %v", x.session, out)
+		}
+	}
+}
+
+func TestLeaveMessage_AloneIsNoCleanShutdown(t *testing.T) {
+	for _, stopped := range []bool{false, true} {
+		c := fixture.NewLed()
+		if stopped {
+			c.Members.Step(fixture.Now, join.ShutDown{Action: &graph.Action{Node: "n3"}})
+		}
+		d := c.LoseLast()
+		d.How = api.DepartureLeft
+		out := c.Members.Step(fixture.Now, join.Departed{Departed: d})
+		if clean := len(effect.Of[join.LeftCleanly](out)) == 1; clean != stopped {
+			t.Errorf("resources stopped: %v, outputs: %v", stopped, out)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package migration_test
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+func TestMigration_IsAnnouncedAndCompletedWithoutItsTransition(t *testing.T) {
+	c := fixture.NewLed()
+	m := migration.New(c.State, c.Incarnations, c.Members, inflight.New(c.State, c.Members))
+	to := fixture.Action(1, "migrate_to", "n2", "migrate_target", "n3")
+	from := fixture.Action(2, "migrate_from", "n3", "migrate_target", "n3")
+	m.Step(fixture.Now,
+		migration.Planned{Graph: &graph.Graph{Synapses: []*graph.Synapse{{Action: to}, {Action: from}}}})
+	out := m.Step(fixture.Now, migration.Begin{Action: to})
+	sent := effect.Of[effect.Send](out)
+	if len(out) != 1 || sent[0].Node != "n3" || sent[0].Order.Kind != api.OrderExpect {
+		t.Fatalf("at first: %+v", out)
+	}
+	out = m.Step(fixture.Now, migration.Acknowledged{Key: sent[0].Order.Key, Proceed: true})
+	m.Step(fixture.Now, migration.Landed{Action: &effect.Of[inflight.Launch](out)[0].Action, OK: true})
+	last := effect.Of[inflight.Launch](m.Step(fixture.Now, migration.Complete{}))
+	if len(last) != 1 || last[0].Action.Node != "n3" || last[0].Action.Task != "migrate_from" {
+		t.Errorf("at last: %+v", last)
+	}
+}
