@@ -26,6 +26,7 @@ type incidents struct {
 	planner  *planner.Planner
 	observer *observer.Observer
 	counts   *counts
+	burst    saveBurst
 	kept     map[string]bool // inputs of the scheduler that were read; only the loop touches it
 	log      *slog.Logger
 }
@@ -88,17 +89,24 @@ func (i *incidents) alarms(raised, cleared []api.Alarm) {
 // step lets the machine write. Only the loop calls it.
 func (i *incidents) step(now time.Time, ev incident.Event) {
 	for _, o := range i.machine.Step(now, ev) {
-		was, _ := i.archive.Head(o.Incident.ID)
-		if !i.archive.Put(o.Incident) {
-			continue
+		if !i.burst.postpone(now, ev, o.Incident) {
+			i.save(o.Incident)
 		}
-		if o.Incident.Ended != 0 && was.Ended == 0 { // late news of what is over does not count again
-			i.counts.incident(o.Incident)
-		}
-		i.exchange.Share(archive.Parcel{Incidents: []api.Incident{o.Incident}})
-		for _, dec := range o.Incident.Decision {
-			i.keepInput(archive.InputName(o.Incident.ID, dec.Transition), dec.Input)
-		}
+	}
+}
+
+// save archives an incident, and sends it to the other members.
+func (i *incidents) save(in api.Incident) {
+	was, _ := i.archive.Head(in.ID)
+	if !i.archive.Put(in) {
+		return
+	}
+	if in.Ended != 0 && was.Ended == 0 { // late news of what is over does not count again
+		i.counts.incident(in)
+	}
+	i.exchange.Share(archive.Parcel{Incidents: []api.Incident{in}})
+	for _, dec := range in.Decision {
+		i.keepInput(archive.InputName(in.ID, dec.Transition), dec.Input)
 	}
 }
 

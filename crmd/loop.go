@@ -25,10 +25,12 @@ func (d *Daemon) loop(ctx context.Context) {
 	d.calls.Run(ctx, loop.Owner{
 		Before: d.views.Doubt,
 		Deadline: func() time.Time {
-			return loop.Earliest(d.control.machine.Deadline(), d.incidents.machine.Deadline(), d.operations.confirm.Deadline())
+			return loop.Earliest(d.control.machine.Deadline(), d.incidents.machine.Deadline(), d.operations.confirm.Deadline(),
+				d.incidents.burst.deadline())
 		},
 		Wake: func(now time.Time) {
 			d.control.step(now, controller.Wake{})
+			d.incidents.saveDeferred()
 			d.incidents.step(now, incident.Wake{})
 			d.operations.judge(now, confirm.Wake{})
 		},

@@ -16,6 +16,9 @@ var nodeKeys = []string{"id", "links", "votes", "throttle"}
 
 // FileDiff compares the sections of two cluster files that are not part of the CIB. An invalid text counts as empty.
 func FileDiff(old, new string) []SettingChange {
+	if old == new {
+		return nil
+	}
 	before, after := settings(old), settings(new)
 	var list []SettingChange
 	keys := map[string]bool{}

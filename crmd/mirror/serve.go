@@ -38,8 +38,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.forget(node)
 	tick := time.NewTicker(mirrorEvery)
 	defer tick.Stop()
+	var pacer pacer
 	for {
-		now := s.Now()
+		now, began, pause := s.Now(), time.Now(), time.Duration(0)
 		if !now.Leads {
 			return
 		}
@@ -53,10 +54,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 					s.Gone(node, session, err.Error())
 					return
 				}
+				pause = pacer.next(began, time.Now())
 			}
 			sent, version, log = status, v, now.Log
 			s.note(node, status)
 		}
+		time.Sleep(pause)
 		select {
 		case <-now.Next:
 		case <-tick.C:
@@ -69,6 +72,32 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+}
+
+// Each update costs both nodes a pass over the status section. So in a burst, updates are spaced and carry many changes
+// each: after more than freeTime of work within a second, the pause is costFactor times the work, up to maxPause.
+const (
+	freeTime   = 10 * time.Millisecond
+	costFactor = 30
+	maxPause   = 100 * time.Millisecond
+)
+
+// pacer spaces the updates of one follower.
+type pacer struct {
+	windowEnd time.Time
+	spent     time.Duration
+}
+
+// next returns the pause after an update.
+func (p *pacer) next(began, ended time.Time) time.Duration {
+	if began.After(p.windowEnd) {
+		p.windowEnd, p.spent = began.Add(time.Second), 0
+	}
+	before := p.spent
+	if p.spent += ended.Sub(began); before <= freeTime {
+		return 0
+	}
+	return min(costFactor*ended.Sub(began), maxPause)
 }
 
 // step leads from the section that was sent to the present one.

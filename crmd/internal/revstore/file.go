@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -42,12 +43,20 @@ func encode(h revision.Header, before, after revision.State) ([]byte, error) {
 		}
 	}
 	var out bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // the level is valid
+	z := compressors.Get().(*gzip.Writer)
+	defer compressors.Put(z)
+	z.Reset(&out)
 	enc := json.NewEncoder(z)
 	enc.SetEscapeHTML(false)
 	err := errors.Join(enc.Encode(h), enc.Encode(b), z.Close())
 	return out.Bytes(), err
 }
+
+// compressors are reused, because making one costs more than compressing a small CIB.
+var compressors = sync.Pool{New: func() any {
+	z, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
+	return z
+}}
 
 // reversePatch returns the patch from after to before, or "" if it would not restore before exactly.
 func reversePatch(before, after *cibxml.Element) string {

@@ -76,9 +76,9 @@ func (s *Store) Record(c revision.Commit) {
 		return
 	}
 	s.queueMu.Lock()
-	if len(s.queue) < maxQueued {
-		s.queue = append(s.queue, c)
-	} else {
+	if s.queue = append(s.queue, c); len(s.queue) > maxQueued { // the oldest would be evicted first
+		s.queue[0] = revision.Commit{}
+		s.queue = s.queue[1:]
 		s.dropped.Add(1)
 	}
 	s.queueMu.Unlock()
@@ -96,6 +96,7 @@ func (s *Store) Run(ctx context.Context) {
 	for {
 		select {
 		case <-s.wake:
+			s.awaitEndOfBurst(ctx)
 			s.writeQueue(ctx)
 		case done := <-s.flushes:
 			s.writeQueue(ctx)
@@ -103,6 +104,25 @@ func (s *Store) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// A burst lasts while burstCommits arrive within each burstInterval, and until half of the queue is full.
+const (
+	burstCommits  = 4
+	burstInterval = 50 * time.Millisecond
+)
+
+// awaitEndOfBurst keeps the history's flushes from competing with raft's.
+func (s *Store) awaitEndOfBurst(ctx context.Context) {
+	for before := 0; ctx.Err() == nil; time.Sleep(burstInterval) {
+		s.queueMu.Lock()
+		queued := len(s.queue)
+		s.queueMu.Unlock()
+		if queued < before+burstCommits || queued >= maxQueued/2 {
+			return
+		}
+		before = queued
 	}
 }
 
