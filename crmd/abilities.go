@@ -6,10 +6,8 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"net/http"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -34,11 +32,14 @@ type abilities struct {
 	mu   sync.Mutex
 	by   map[string]bool
 	last map[string]api.Incarnation // the incarnation that was asked
+	// protocols are those of the nodes that have answered since this crmd started.
+	protocols map[string]protocol
 }
 
 // load reads what was kept. Without it, or if it is damaged, nothing is known, which is the safe side.
 func (a *abilities) load() error {
 	a.by, a.last = make(map[string]bool), make(map[string]api.Incarnation)
+	a.protocols = make(map[string]protocol)
 	raw, err := os.ReadFile(a.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -55,9 +56,21 @@ func (a *abilities) know(node string) bool {
 	return a.by[node]
 }
 
-func (a *abilities) note(node string, able bool) error {
+// allSpeak reports whether every configured node is known to have that protocol.
+func (a *abilities) allSpeak(p protocol) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	v := a.view()
+	return v != nil && !slices.ContainsFunc(v.Nodes, func(n api.ConfiguredNode) bool {
+		return n.Name != a.node && a.protocols[n.Name] < p
+	})
+}
+
+func (a *abilities) note(node string, p protocol) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.protocols[node] = p
+	able := p >= protocolBatches
 	if had, known := a.by[node]; known && had == able {
 		return nil
 	}
@@ -76,6 +89,7 @@ func (a *abilities) fresh(v *api.View) (names []string) {
 	for _, m := range v.Members {
 		if m.Name != a.node && a.last[m.Name] != m.Incarnation {
 			a.last[m.Name] = m.Incarnation
+			delete(a.protocols, m.Name)
 			names = append(names, m.Name)
 		}
 	}
@@ -102,14 +116,11 @@ const meetRetry = 2 * time.Second
 
 // ask reports whether the node answered.
 func (a *abilities) ask(ctx context.Context, node string) bool {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	err := a.client(node).Call(ctx, http.MethodGet, pathClient+api.PathApply, nil, nil)
-	older := err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusNotFound))
-	if err != nil && !older {
+	p, err := fetchProtocol(ctx, a.client(node))
+	if err != nil {
 		return false
 	}
-	if err := a.note(node, !older); err != nil {
+	if err := a.note(node, p); err != nil {
 		a.log.Warn("cannot save a node's version; if this node restarts while that node is down, changes to the "+
 			"cluster file and the CIB are not atomic until it returns", "node", node, "err", err)
 	}

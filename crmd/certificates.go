@@ -119,7 +119,7 @@ func (c *certificates) ask(ctx context.Context, node, path string, in, out any) 
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	err := c.client(node).Call(ctx, http.MethodPost, path, in, out)
-	if err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusNotFound)) {
+	if ipc.IsUnknownRoute(err) {
 		return errors.New("its version cannot renew certificates; upgrade it")
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 )
@@ -18,13 +19,7 @@ type control struct {
 	decided func(now time.Time)
 
 	ticket  int
-	tickets map[int]chan answer // of the requests that wait for an answer
-}
-
-// answer ends a client's request.
-type answer struct {
-	value any
-	err   error
+	tickets map[int]chan controller.Answer // of the requests that wait for an answer
 }
 
 // step lets the machine decide. Only the loop calls it.
@@ -48,30 +43,42 @@ func (c *control) input(in controller.Input) error {
 func (c *control) report(in controller.Input) { _ = c.input(in) }
 
 // ask gives the machine an input that it answers, and waits for the answer.
-func (c *control) ask(ctx context.Context, build func(ticket int) controller.Input) (any, error) {
-	reply := make(chan answer, 1)
+func (c *control) ask(ctx context.Context, build func(ticket int) controller.Input) (controller.Answer, error) {
+	reply := make(chan controller.Answer, 1)
 	err := c.calls.Post(func(now time.Time) {
 		c.ticket++
 		c.tickets[c.ticket] = reply
 		c.step(now, build(c.ticket))
 	})
 	if err != nil {
-		return nil, err
+		return controller.Answer{}, err
 	}
 	select {
 	case a := <-reply:
-		return a.value, a.err
+		return a, a.Err
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return controller.Answer{}, ctx.Err()
 	case <-c.calls.Ended():
-		return nil, errStopping
+		return controller.Answer{}, errStopping
 	}
+}
+
+// write gives the machine a command for the CIB.
+func (c *control) write(ctx context.Context, in controller.CIBCommand) (api.CIBReply, error) {
+	a, err := c.ask(ctx, func(ticket int) controller.Input { in.Ticket = ticket; return in })
+	return a.Write, err
+}
+
+// setAttribute changes a transient attribute.
+func (c *control) setAttribute(ctx context.Context, u api.AttrUpdate) error {
+	_, err := c.ask(ctx, func(ticket int) controller.Input { return controller.AttrRequest{Ticket: ticket, Update: u} })
+	return err
 }
 
 // answer ends a client's request. Only the loop calls it.
 func (c *control) answer(a controller.Answer) {
 	if reply := c.tickets[a.Ticket]; reply != nil {
 		delete(c.tickets, a.Ticket)
-		reply <- answer{a.Value, a.Err}
+		reply <- a
 	}
 }

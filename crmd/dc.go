@@ -31,24 +31,28 @@ type toDC struct {
 // dcWait is how long a command waits for a DC while one is being elected.
 const dcWait = 10 * time.Second
 
-// do does something on the DC: here when this node is it, else by passing the request on. While the DC changes, it tries
-// again. What must not be done twice needs change.
-func (t toDC) do(r *http.Request, body, out any, here func(ctx context.Context) (any, error)) (any, error) {
+// noReply is the reply of a request that has none.
+type noReply struct{}
+
+// runOnDC calls here if this node is the DC, and otherwise forwards the request. It retries while the DC changes, so
+// what is not idempotent needs writeOnDC.
+func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context) (T, error)) (T, error) {
+	var zero T
 	give := time.Now().Add(dcWait)
 	var doubt error // of the first try that may have been carried out
 	for {
 		s, err := t.snaps.await(r.Context(), time.Until(give), func(s *snapshot) bool { return s.dc != "" })
 		if err != nil {
-			return nil, cmp.Or(unanswered(doubt), ipc.Errorf(api.CodeNotConnected, "this cluster has no DC at the moment (%v)", err))
+			return zero, cmp.Or(unanswered(doubt), ipc.Errorf(api.CodeNotConnected, "this cluster has no DC at the moment (%v)", err))
 		}
-		v, end, err := t.try(r, s, body, out, here)
+		v, end, err := tryOnDC(t, r, s, body, here)
 		switch {
 		case end == settled:
 			return v, err
 		case t.forwarded && end == unknown:
-			return nil, ipc.Errorf(api.CodeIndeterminate, "%v", err)
+			return zero, ipc.Errorf(api.CodeIndeterminate, "%v", err)
 		case t.forwarded && end == undone:
-			return nil, ipc.Errorf(api.CodeNotConnected, "%v", err)
+			return zero, ipc.Errorf(api.CodeNotConnected, "%v", err)
 		case end == unknown && doubt == nil:
 			doubt, give, t.request.repeated = err, time.Now().Add(dcWait), true // only the next DC can tell
 		}
@@ -56,7 +60,7 @@ func (t toDC) do(r *http.Request, body, out any, here func(ctx context.Context) 
 			if doubt != nil {
 				err = unanswered(doubt)
 			}
-			return nil, err
+			return zero, err
 		}
 		select { // the DC is changing
 		case <-time.After(retryPause):
@@ -84,25 +88,31 @@ const (
 	unknown               // nobody knows whether the change was made
 )
 
-func (t toDC) try(r *http.Request, s *snapshot, body, out any, here func(ctx context.Context) (any, error)) (v any, end ending, err error) {
+func tryOnDC[T any](t toDC, r *http.Request, s *snapshot, body any,
+	here func(context.Context) (T, error)) (v T, end ending, err error) {
+	var zero T
 	named := t.named()
 	if s.leads {
 		v, err = here(r.Context())
 		switch {
 		case named && (errors.Is(err, store.ErrUncertain) || errors.Is(err, errStopping)):
-			return nil, unknown, err
+			return zero, unknown, err
 		case errors.As(err, new(controller.Temporary)):
-			return nil, early, err
+			return zero, early, err
 		case !s.acting && isNotLeader(err):
-			return nil, undone, err
+			return zero, undone, err
 		}
 		return v, settled, err
 	}
 	if t.forwarded {
-		return nil, undone, fmt.Errorf("%s is no longer the DC", t.node)
+		return zero, undone, fmt.Errorf("%s is no longer the DC", t.node)
 	}
 	ctx, cancel := t.snaps.whileMember(r.Context(), s.dc)
 	defer cancel()
+	var out any = &v
+	if _, none := out.(*noReply); none {
+		out = nil
+	}
 	err = t.client(s.dc).Call(ctx, r.Method, pathClient+t.uri(r.URL), body, out)
 	if err != nil && named {
 		err = t.request.abbreviate(err)
@@ -110,11 +120,11 @@ func (t toDC) try(r *http.Request, s *snapshot, body, out any, here func(ctx con
 	refused := (*ipc.Error)(nil)
 	switch said := errors.As(err, &refused); {
 	case said && refused.Code == api.CodeNotConnected, err != nil && !said && !named:
-		return nil, undone, err
+		return zero, undone, err
 	case said && refused.Code == api.CodeIndeterminate && named, err != nil && !said:
-		return nil, unknown, err
+		return zero, unknown, err
 	}
-	return out, settled, err
+	return v, settled, err
 }
 
 func (t toDC) named() bool { return t.request != nil && t.request.name != "" }
@@ -129,19 +139,23 @@ func (t toDC) uri(u *url.URL) string {
 	return named.RequestURI()
 }
 
-// change is do for what is written to the configuration log. make gets the name of the request. If an earlier try has made the change already,
-// made answers instead, and gets the version of the CIB that came of it.
-func (t toDC) change(r *http.Request, body, out any, make func(ctx context.Context, request string) (any, error), made func(version string) any) (any, error) {
+// writeOnDC is runOnDC for a change, which is made once even if the request is retried.
+func writeOnDC[T any](t toDC, r *http.Request, body any, w write[T]) (T, error) {
 	if t.forwarded {
 		t.request = decodeRequest(r.URL.Query())
 	} else {
 		t.request = &request{name: revision.RequestName(rand.Text(), t.author(r)), sent: t.once.log.Point()}
 	}
-	return t.do(r, body, out, func(ctx context.Context) (any, error) { return t.once.do(ctx, *t.request, make, made) })
+	return runOnDC(t, r, body, func(ctx context.Context) (T, error) { return w.commitOnce(ctx, t.once, *t.request) })
 }
 
-// nothing is what a change without a value answers.
-func nothing(string) any { return nil }
+// commitOnDC is writeOnDC for a request without a body or a reply.
+func commitOnDC(t toDC, r *http.Request, commit func(ctx context.Context, request string) error) error {
+	_, err := writeOnDC(t, r, nil, write[noReply]{commit: func(ctx context.Context, request string) (noReply, error) {
+		return noReply{}, commit(ctx, request)
+	}})
+	return err
+}
 
 // from asks another node for what this request asks for, and reports whether the request names one.
 func (t toDC) from(r *http.Request, path string, out any) (elsewhere bool, err error) {

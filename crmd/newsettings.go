@@ -2,7 +2,6 @@ package crmd
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -26,8 +25,7 @@ func listNewSettings(f *clusterfile.File) (names []string) {
 	return names
 }
 
-// checkNewSettings refuses a change that adds such settings while a member is too old for them. The versions that read
-// them have the route for health checks.
+// checkNewSettings refuses a change that adds such settings while a member is too old for them.
 func (a *abilities) checkNewSettings(ctx context.Context, now, next *clusterfile.File) error {
 	known := listNewSettings(now)
 	added := slices.DeleteFunc(listNewSettings(next), func(name string) bool { return slices.Contains(known, name) })
@@ -35,10 +33,7 @@ func (a *abilities) checkNewSettings(ctx context.Context, now, next *clusterfile
 		if m.Name == a.node || len(added) == 0 {
 			continue
 		}
-		one, cancel := context.WithTimeout(ctx, callTimeout)
-		err := a.client(m.Name).Call(one, http.MethodGet, pathClient+api.PathHealthCheck, nil, nil)
-		cancel()
-		if ipc.IsUnknownRoute(err) {
+		if p, err := fetchProtocol(ctx, a.client(m.Name)); err == nil && p < protocolGroups {
 			return ipc.Errorf(api.CodeConfig, "cannot set %s: the version of Holdfast on %s cannot read it; "+
 				"upgrade that node first", strings.Join(added, ", "), m.Name)
 		}

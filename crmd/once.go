@@ -65,26 +65,38 @@ func decodeRequest(q url.Values) *request {
 	return r
 }
 
-// do makes the change of a request, or finds that it is made. A request without a name is one of its own.
-func (o *once) do(ctx context.Context, r request, make func(ctx context.Context, request string) (any, error), made func(version string) any) (any, error) {
+// write is a change that is committed to the raft log, with a reply of type T.
+type write[T any] struct {
+	// commit makes the change. It gets the ID of the request.
+	commit func(ctx context.Context, request string) (T, error)
+	// replay answers instead if an earlier attempt has made it. It gets the version of the CIB that came of that.
+	// If it is nil, the reply is zero.
+	replay func(version string) T
+}
+
+// commitOnce makes the change of a request, unless it is made already. A request without an ID is always new.
+func (w write[T]) commitOnce(ctx context.Context, o *once, r request) (reply T, err error) {
 	if r.name == "" {
-		return make(ctx, "")
+		return w.commit(ctx, "")
 	}
 	end, err := o.begin(ctx, r.name)
 	if err != nil {
-		return nil, err
+		return reply, err
 	}
 	defer end()
-	version, is := o.log.Made(r.name)
-	if !is && r.repeated {
-		if version, is, err = o.log.Fate(ctx, r.name, r.sent); err != nil {
-			return nil, err
+	version, made := o.log.Made(r.name)
+	if !made && r.repeated {
+		if version, made, err = o.log.Fate(ctx, r.name, r.sent); err != nil {
+			return reply, err
 		}
 	}
-	if is {
-		return made(version), nil
+	if !made {
+		return w.commit(context.WithoutCancel(ctx), r.name) // a retry has to learn how it has ended
 	}
-	return make(context.WithoutCancel(ctx), r.name) // whoever repeats the request has to learn how it has ended
+	if w.replay != nil {
+		reply = w.replay(version)
+	}
+	return reply, nil
 }
 
 // begin waits for the end of an earlier try.

@@ -60,7 +60,7 @@ func TestChange_IsMadeOnceAlthoughItsAnswerIsLost(t *testing.T) {
 				t.Fatal("n2 did not ask the DC")
 			}
 			out, err := n2.cib(api.CIBRequest{Op: "query", Local: true, Section: "resources"})
-			version := strings.TrimSuffix(v.(*api.CIBReply).Version, "0") // the status changes meanwhile
+			version := strings.TrimSuffix(v.(api.CIBReply).Version, "0") // the status changes meanwhile
 			if err != nil || strings.Count(out.XML, "<primitive ") != 1 || !strings.HasPrefix(out.Version, version) {
 				t.Errorf("%+v, %v; the answer was %+v", out, err, v)
 			}
@@ -78,7 +78,7 @@ func TestChange_SaysThatItMayHaveBeenMade(t *testing.T) {
 			silent.lost = func() {}
 			return ipc.NewClientOn(node, silent)
 		}}
-		_, err := dc.change(httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil, nil, nil, nothing)
+		err := commitOnDC(dc, httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil)
 		if ipcCode(err) != api.CodeTimeout || !strings.Contains(err.Error(), "may have been made") {
 			t.Errorf("%v", err)
 		}
@@ -109,7 +109,7 @@ func twoNodes(log requestLog, way *lossy, change func(context.Context, string) (
 	n1 := toDC{node: "n1", snaps: there, forwarded: true, once: &once{log: log, open: make(map[string]chan struct{})}}
 	way.to = func() http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			v, err := n1.change(r, nil, nil, change, nothing)
+			v, err := writeOnDC(n1, r, nil, write[any]{commit: change})
 			finish(w, v, err)
 		})
 	}
@@ -131,7 +131,7 @@ func TestChange_IsNotRefusedWhileItMayHaveBeenMade(t *testing.T) {
 				n2 := twoNodes(&c.log, &lossy{lost: func() {}}, func(context.Context, string) (any, error) {
 					return nil, ipc.Errorf(api.CodeNoSuchObject, "no such object")
 				})
-				_, err := n2.change(httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil, nil, nil, nothing)
+				err := commitOnDC(n2, httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil)
 				if ipcCode(err) != c.code || c.code == 0 && err != nil {
 					t.Errorf("the answer is %v, and should have the code %d", err, c.code)
 				}
@@ -152,7 +152,7 @@ func TestChange_OutlastsATemporaryRefusal(t *testing.T) {
 				}
 				return nil, controller.Temporary{Err: ipc.Errorf(api.CodeNoQuorum, "read-only")}
 			})
-			_, err := n2.change(httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil, nil, nil, nothing)
+			err := commitOnDC(n2, httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil)
 			if ipcCode(err) != code || code == 0 && err != nil {
 				t.Errorf("the answer is %v, and should have the code %d", err, code)
 			}

@@ -29,6 +29,8 @@ func (d *Daemon) perform(now time.Time, o controller.Output) {
 		d.couriers.ShareWith(o.Node, o.Entries)
 	case controller.Propose:
 		d.raft.propose(o)
+	case controller.ProposeGroup:
+		d.raft.proposeGroup(o, d.abilities.allSpeak(protocolGroups))
 	case controller.AskProgress:
 		d.raft.askProgress(o.Nodes)
 	case controller.Note:

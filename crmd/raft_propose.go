@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
@@ -40,8 +39,8 @@ func (t together) batch(cib content.Change) content.Change {
 // propose hands a change of the CIB to the log, and reports its result.
 func (r *raft) propose(o controller.Propose) {
 	var change content.Change
-	if patch := cib.Diff(o.Old, o.New, cib.DiffOptions{AttributeOrder: true}); patch != nil {
-		change = content.Patch{Base: content.Version(o.Old), Version: content.Version(o.New), Diff: patch.XML().Compact()}
+	if patch, changes := makePatch(o); changes {
+		change = patch
 	}
 	if t, ok := o.With.(together); ok {
 		if t.trial != nil {

@@ -64,19 +64,20 @@ func relinks(now, next *clusterfile.File) bool {
 
 // apply is the DC's part. As long as a node would not understand a change in one step, file and CIB are changed
 // one after the other.
-func (r *reconfiguration) apply(ctx context.Context, cmd *cib.Command, t together, request string) (any, error) {
+func (r *reconfiguration) apply(ctx context.Context, cmd *cib.Command, t together,
+	request string) (none api.ApplyReply, _ error) {
 	if r.store.Content().Trial != nil {
-		return nil, trialError(content.ErrTrial)
+		return none, trialError(content.ErrTrial)
 	}
 	if cmd != nil && len(t.changes) > 0 || t.trial != nil {
 		switch names := r.abilities.older(ctx, false); {
 		case len(names) > 0 && t.trial != nil:
-			return nil, ipc.Errorf(api.CodeError, "--confirm-within needs every node to run this version of "+
+			return none, ipc.Errorf(api.CodeError, "--confirm-within needs every node to run this version of "+
 				"Holdfast: upgrade or start %s first, or remove nodes that will not return (hcs node remove)",
 				strings.Join(names, ", "))
 		case len(names) > 0:
 			if err := r.store.ProposeFor(ctx, "file-"+request, t.changes[0]); err != nil {
-				return nil, err
+				return none, err
 			}
 			t.changes = nil
 		}
@@ -86,21 +87,21 @@ func (r *reconfiguration) apply(ctx context.Context, cmd *cib.Command, t togethe
 	case cmd != nil:
 		v, err := r.commit(ctx, *cmd, t, request)
 		if err != nil {
-			return nil, trialError(err)
+			return none, trialError(err)
 		}
 		version = v
 	case len(t.changes) > 0 || t.trial != nil:
 		if err := r.store.ProposeFor(ctx, request, t.batch(nil)); err != nil {
-			return nil, trialError(err)
+			return none, trialError(err)
 		}
 	}
 	return r.reply(version), nil
 }
 
 // reply tells of an applied change, with the version of the CIB that came of it, "" for the present one.
-func (r *reconfiguration) reply(version string) any {
+func (r *reconfiguration) reply(version string) api.ApplyReply {
 	now := r.store.Content()
-	return &api.ApplyReply{Version: cmp.Or(version, content.Version(now.Doc)), File: now.File.Version, Unconfirmed: unconfirmed(now.Trial)}
+	return api.ApplyReply{Version: cmp.Or(version, content.Version(now.Doc)), File: now.File.Version, Unconfirmed: unconfirmed(now.Trial)}
 }
 
 // commit has the machine write to the CIB, together with other changes, and returns the CIB's version.
@@ -109,9 +110,8 @@ func (r *reconfiguration) commit(ctx context.Context, cmd cib.Command, t togethe
 	if len(t.changes) > 0 || t.trial != nil {
 		in.With = t
 	}
-	v, err := r.control.ask(ctx, func(ticket int) controller.Input { in.Ticket = ticket; return in })
-	version, _ := v.(string)
-	return version, err
+	reply, err := r.control.write(ctx, in)
+	return reply.Version, err
 }
 
 // trialError gives refusals of the store their exit codes.

@@ -165,7 +165,7 @@ func TestApply_MindsNodesThatMayComeBackWithAnOlderVersion(t *testing.T) {
 	}
 
 	for _, name := range []string{"n1", "n2"} { // either may be the DC by now
-		if err := c.node(name).d.abilities.note("n3", false); err != nil { // as if it had been an older one
+		if err := c.node(name).d.abilities.note("n3", protocolFirst); err != nil { // as if it had been an older one
 			t.Fatal(err)
 		}
 	}

@@ -44,49 +44,47 @@ func (c cibRoutes) cib(r *http.Request) (any, error) {
 	}
 	cmd.Origin, cmd.Now = c.dc.origin(r), time.Now().Unix()
 	_, cmd.UTCOffset = time.Now().Zone()
-	var out api.CIBReply
-	v, err := c.dc.forUser(req.User).change(r, req, &out,
-		func(ctx context.Context, request string) (any, error) { return c.write(ctx, cmd, request) },
-		func(version string) any { return &api.CIBReply{Version: version} })
+	reply, err := writeOnDC(c.dc.forUser(req.User), r, req, write[api.CIBReply]{
+		commit: func(ctx context.Context, request string) (api.CIBReply, error) { return c.write(ctx, cmd, request) },
+		replay: func(version string) api.CIBReply { return api.CIBReply{Version: version} }})
 	if err != nil {
 		return nil, err
 	}
-	c.awaitVersion(r.Context(), v.(*api.CIBReply).Version)
-	return v, nil
+	c.awaitVersion(r.Context(), reply.Version)
+	return reply, nil
 }
 
 // lagLimit is how long a node whose configuration is behind waits for the DC before it answers with what it has.
 const lagLimit = time.Second
 
 // query chooses whose copy is read. A command that reads an old one would find nothing to change or to delete, and report success.
-func (c cibRoutes) query(r *http.Request, cmd cib.Command, req api.CIBRequest) (any, error) {
-	var out api.CIBReply
-	here := func(context.Context) (any, error) { return c.read(cmd, req) }
+func (c cibRoutes) query(r *http.Request, cmd cib.Command, req api.CIBRequest) (api.CIBReply, error) {
+	here := func(context.Context) (api.CIBReply, error) { return c.read(cmd, req) }
 	if req.Latest {
-		return c.dc.do(r, req, &out, here)
+		return runOnDC(c.dc, r, req, here)
 	}
 	if s := c.dc.snaps.load(); !req.Local && c.lag.behind(s) {
 		ctx, cancel := context.WithTimeout(r.Context(), lagLimit)
 		defer cancel()
-		if v, end, err := c.dc.try(r.WithContext(ctx), s, req, &out, here); end == settled {
+		if v, end, err := tryOnDC(c.dc, r.WithContext(ctx), s, req, here); end == settled {
 			return v, err
 		}
 	}
 	return c.read(cmd, req)
 }
 
-func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest) (any, error) {
+func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest) (api.CIBReply, error) {
 	doc := c.dc.snaps.doc()
 	if doc == nil {
-		return nil, rights.ErrNoConfiguration
+		return api.CIBReply{}, rights.ErrNoConfiguration
 	}
 	view, check, err := acl.Guard(doc, req.User, req.Groups)
 	if err != nil {
-		return nil, err
+		return api.CIBReply{}, err
 	}
 	res, err := cib.Apply(view, cmd)
 	if err != nil {
-		return nil, err
+		return api.CIBReply{}, err
 	}
 	reply := api.CIBReply{Version: cib.VersionOf(doc).String(), Note: res.Note, Partial: check != nil && !view.Equal(doc)}
 	if res.Output != nil {
@@ -106,23 +104,12 @@ func (c cibRoutes) mayWrite(cmd *cib.Command, req api.CIBRequest) error {
 	return err
 }
 
-func (c cibRoutes) write(ctx context.Context, cmd cib.Command, request string) (any, error) {
-	v, err := c.control.ask(ctx, func(ticket int) controller.Input {
-		return controller.CIBCommand{Ticket: ticket, Command: cmd, Request: request}
-	})
+func (c cibRoutes) write(ctx context.Context, cmd cib.Command, request string) (api.CIBReply, error) {
+	reply, err := c.control.write(ctx, controller.CIBCommand{Command: cmd, Request: request})
 	if errors.Is(err, content.ErrStale) { // the controller had not heard of the last change yet
 		err = controller.Temporary{Err: err}
 	}
-	if err != nil {
-		return nil, err
-	}
-	switch v := v.(type) {
-	case cib.Result: // of a write that did not change the configuration
-		return &api.CIBReply{Note: v.Note, Version: cib.VersionOf(v.Doc).String()}, nil
-	case string:
-		return &api.CIBReply{Version: v}, nil
-	}
-	return nil, fmt.Errorf("cannot write to the CIB: the controller answered %v", v)
+	return reply, err
 }
 
 // visible is how long a command waits for its change to reach this node's copy, so that what it reads next

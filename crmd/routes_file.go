@@ -38,20 +38,20 @@ func (f fileRoutes) put(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, ipc.Errorf(api.CodeConfig, "%v", err)
 	}
-	var out api.ClusterFile
-	return f.dc.change(r, in, &out, func(ctx context.Context, request string) (any, error) {
+	commit := func(ctx context.Context, request string) (api.ClusterFile, error) {
 		next, err := f.reconfiguration.nextFile(ctx, in, file.File)
 		if err != nil {
-			return nil, err
+			return api.ClusterFile{}, err
 		}
 		if err := f.reconfiguration.store.ProposeFor(ctx, request, content.SetFile{File: next}); err != nil {
-			return nil, trialError(err)
+			return api.ClusterFile{}, trialError(err)
 		}
 		return api.ClusterFile{Version: next.Version, Text: next.Text}, nil
-	}, func(string) any {
+	}
+	return writeOnDC(f.dc, r, in, write[api.ClusterFile]{commit: commit, replay: func(string) api.ClusterFile {
 		have := f.reconfiguration.store.File()
 		return api.ClusterFile{Version: have.Version, Text: have.Text}
-	})
+	}})
 }
 
 // maxConfirm keeps a change that was forgotten from being undone when nobody remembers it.
@@ -95,11 +95,10 @@ func (f fileRoutes) apply(r *http.Request) (any, error) {
 			return nil, ipc.Errorf(api.CodeConfig, "invalid rollback configuration: %v", err)
 		}
 	}
-	var out api.ApplyReply
-	v, err := f.dc.change(r, in, &out, func(ctx context.Context, request string) (any, error) {
+	commit := func(ctx context.Context, request string) (api.ApplyReply, error) {
 		next, err := f.reconfiguration.nextFile(ctx, in.File, file.File)
 		if err != nil {
-			return nil, err
+			return api.ApplyReply{}, err
 		}
 		t := together{}
 		if next.Text != f.reconfiguration.store.File().Text {
@@ -109,11 +108,12 @@ func (f fileRoutes) apply(r *http.Request) (any, error) {
 			t.trial = &content.Trial{Until: time.Now().Add(within).UnixMilli(), By: req.User, File: f.reconfiguration.store.File().Text, Before: before}
 		}
 		return f.reconfiguration.apply(ctx, cmd, t, request)
-	}, f.reconfiguration.reply)
+	}
+	v, err := writeOnDC(f.dc, r, in, write[api.ApplyReply]{commit: commit, replay: f.reconfiguration.reply})
 	if err != nil {
 		return nil, err
 	}
-	f.awaitVersion(r.Context(), v.(*api.ApplyReply).Version)
+	f.awaitVersion(r.Context(), v.Version)
 	return v, nil
 }
 
@@ -127,23 +127,23 @@ func (f fileRoutes) confirm(r *http.Request) (any, error) {
 	if t == nil {
 		return nil, trialError(content.ErrNoTrial)
 	}
-	return f.dc.change(r, nil, nil, func(ctx context.Context, request string) (any, error) {
-		return nil, trialError(f.reconfiguration.store.ProposeFor(ctx, request, content.EndTrial{ID: t.ID}))
-	}, nothing)
+	return nil, commitOnDC(f.dc, r, func(ctx context.Context, request string) error {
+		return trialError(f.reconfiguration.store.ProposeFor(ctx, request, content.EndTrial{ID: t.ID}))
+	})
 }
 
 // revert takes the change that waits back, before its time.
 func (f fileRoutes) revert(r *http.Request) (any, error) {
-	return f.dc.change(r, nil, nil, func(ctx context.Context, request string) (any, error) {
+	return nil, commitOnDC(f.dc, r, func(ctx context.Context, request string) error {
 		t := f.reconfiguration.store.Content().Trial
 		if t == nil {
-			return nil, trialError(content.ErrNoTrial)
+			return trialError(content.ErrNoTrial)
 		}
 		if err := f.reconfiguration.takeBack(ctx, t, request); err != nil {
-			return nil, trialError(err)
+			return trialError(err)
 		}
 		// The loop answers before it publishes, so a read right after the reply could still show the change.
 		f.awaitVersion(ctx, content.Version(f.reconfiguration.store.Content().Doc))
-		return nil, nil
-	}, nothing)
+		return nil
+	})
 }

@@ -36,8 +36,7 @@ func (i incidentRoutes) notes(r *http.Request) (any, error) {
 		return nil, err
 	}
 	subject := r.URL.Query().Get("subject")
-	var out []api.Note
-	return i.dc.do(r, nil, &out, func(context.Context) (any, error) {
+	return runOnDC(i.dc, r, nil, func(context.Context) ([]api.Note, error) {
 		return rights.Keep(i.planner.Notes(), func(n api.Note) bool { return sight.Note(n) && (subject == "" || n.Subject == subject) }), nil
 	})
 }

@@ -35,7 +35,7 @@ func (n nodeRoutes) setAttr(r *http.Request) (any, error) {
 	if err := rights.MaySetAttr(r.Context(), n.dc.snaps.doc(), n.dc.snaps.load().status.View.Nodes, judged); err != nil {
 		return nil, err
 	}
-	return n.control.ask(r.Context(), func(ticket int) controller.Input { return controller.AttrRequest{Ticket: ticket, Update: u} })
+	return nil, n.control.setAttribute(r.Context(), u)
 }
 
 func (n nodeRoutes) getAttr(r *http.Request) (any, error) {
@@ -67,9 +67,11 @@ func (n nodeRoutes) cleanup(r *http.Request) (any, error) {
 	if err := rights.MayCleanUp(r.Context(), n.dc.snaps.doc(), req); err != nil {
 		return nil, err
 	}
-	var out api.CleanupReply
-	return n.dc.do(r, req, &out, func(ctx context.Context) (any, error) {
-		return n.control.ask(ctx, func(ticket int) controller.Input { return controller.Cleanup{Ticket: ticket, Request: req} })
+	return runOnDC(n.dc, r, req, func(ctx context.Context) (*api.CleanupReply, error) {
+		a, err := n.control.ask(ctx, func(ticket int) controller.Input {
+			return controller.Cleanup{Ticket: ticket, Request: req}
+		})
+		return a.Cleanup, err
 	})
 }
 
@@ -102,10 +104,10 @@ func (n nodeRoutes) remove(r *http.Request) (any, error) {
 	// One command: a node that is configured, and of which nothing is known, would be fenced.
 	cmd := cib.Command{Op: cib.OpDelete, All: true, Client: "crmd", User: "hacluster", Origin: n.dc.origin(r), Now: time.Now().Unix(),
 		XPath: fmt.Sprintf("/cib/configuration/nodes/node[@uname='%[1]s']|/cib/status/node_state[@uname='%[1]s']", n.spelled(name))}
-	return n.dc.change(r, nil, nil, func(ctx context.Context, request string) (any, error) {
+	return nil, commitOnDC(n.dc, r, func(ctx context.Context, request string) error {
 		_, err := n.write(ctx, onBehalfOf(request, cmd), request)
-		return nil, err
-	}, nothing)
+		return err
+	})
 }
 
 // spelled is a node's name as the configuration spells it.
@@ -132,15 +134,16 @@ func (n nodeRoutes) shutdown(r *http.Request) (any, error) {
 		n.departure.ifOutsider(n.control)
 	}
 	u := api.AttrUpdate{Op: "update", Name: "shutdown", Node: node, Value: strconv.FormatInt(time.Now().Unix(), 10), Dampen: -1}
-	return n.control.ask(r.Context(), func(ticket int) controller.Input { return controller.AttrRequest{Ticket: ticket, Update: u} })
+	return nil, n.control.setAttribute(r.Context(), u)
 }
 
 // transfer hands the DC's role to another node.
 func (n nodeRoutes) transfer(r *http.Request) (any, error) {
 	node := r.URL.Query().Get("node")
-	return n.dc.do(r, nil, nil, func(ctx context.Context) (any, error) {
+	_, err := runOnDC(n.dc, r, nil, func(ctx context.Context) (noReply, error) {
 		ctx, cancel := context.WithTimeout(ctx, recoverTimeout)
 		defer cancel()
-		return nil, n.raft.store.Transfer(ctx, node)
+		return noReply{}, n.raft.store.Transfer(ctx, node)
 	})
+	return nil, err
 }

@@ -85,7 +85,7 @@ func TestToDC_TriesAgainWhatWasNotDone(t *testing.T) {
 	} {
 		snaps.latest.Store(&snapshot{dc: "n1", leads: true, acting: c.acting, next: make(chan struct{})})
 		calls := 0
-		_, err := toDC{node: "n1", snaps: snaps, forwarded: c.forwarded}.do(r, nil, nil, func(context.Context) (any, error) {
+		_, err := runOnDC(toDC{node: "n1", snaps: snaps, forwarded: c.forwarded}, r, nil, func(context.Context) (any, error) {
 			calls++
 			if calls <= len(c.refusals) {
 				return nil, c.refusals[calls-1]

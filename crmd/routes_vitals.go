@@ -128,11 +128,10 @@ func (v vitalsRoutes) throttle(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out api.ThrottleStatus
-	return v.dc.do(r, nil, &out, func(ctx context.Context) (any, error) {
+	return runOnDC(v.dc, r, nil, func(ctx context.Context) (api.ThrottleStatus, error) {
 		t, err := loop.Ask(ctx, v.control.calls, func() api.ThrottleStatus { return v.control.machine.Throttle(time.Now()) })
 		if err != nil {
-			return nil, err
+			return t, err
 		}
 		var all sync.WaitGroup
 		for i := range t.Nodes {

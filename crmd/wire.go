@@ -115,9 +115,9 @@ func (d *Daemon) wireLoop(file *config) {
 		return schedule(doc, now)
 	}, d.log)
 	d.worker = worker.New(d.node, d.session, runtime.NumCPU())
-	d.control = control{calls: d.calls, perform: d.perform, decided: d.decided, tickets: make(map[int]chan answer),
+	d.control = control{calls: d.calls, perform: d.perform, decided: d.decided, tickets: make(map[int]chan controller.Answer),
 		machine: controller.New(controller.Config{Node: d.node, ID: d.id, UUID: newUUID(), Version: version.Number, FeatureSet: cib.FeatureSet,
-			Watchdog: guarded(guardPid), Throttle: file.throttles(), Times: d.cfg.Times})}
+			Watchdog: guarded(guardPid), Throttle: file.throttles(), Times: d.cfg.Times, MaxGroup: maxGroup})}
 	d.timeline = timeline{node: d.node, log: d.log}
 	d.attributes = attributes{path: filepath.Join(dirs.Run, "crmd", "attributes.json"), machine: d.control.machine, log: d.log}
 }

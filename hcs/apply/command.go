@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -233,7 +232,7 @@ func (p *Plan) commit(ctx context.Context, s *session.Session, within time.Durat
 	defer crm.Close()
 	var reply api.ApplyReply
 	err = crm.Call(ctx, http.MethodPost, api.PathApply, req, &reply)
-	if err != nil && strings.Contains(err.Error(), http.StatusText(http.StatusNotFound)) {
+	if ipc.IsUnknownRoute(err) {
 		if within > 0 {
 			return "", session.Fail(api.CodeError, "nothing was changed: the cluster's DC runs an older version of "+
 				"Holdfast, which cannot roll a change back automatically; upgrade every node first, or apply "+
