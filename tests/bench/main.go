@@ -57,6 +57,8 @@ var scenarios = []scenario{
 	{"detectors", 8, compareDetectors, 0},
 	{"detection", 3, detection, 300},
 	{"detection-simulated", 0, detectionSimulated, 0},
+	{"writes", 3, concurrentWrites, 0},
+	{"mass-failover", 3, massFailover, 0},
 	{"link-down", 0, linkDown, 0},
 }
 
