@@ -31,7 +31,8 @@ func Decide(p acl.Policy, who ipc.Caller, needs ipc.Right) error {
 	case needs == ipc.Reader:
 		return ipc.Errorf(api.CodePermission, "Permission denied: access control is on, and user %s has no role that may read the CIB (/cib)", who.User)
 	}
-	return ipc.Errorf(api.CodePermission, "Permission denied: access control is on, and this needs a role that may write the whole CIB (/cib), which user %s has not", who.User)
+	return ipc.Errorf(api.CodePermission, "Permission denied: access control is on, and user %s has no role that "+
+		"may write the whole CIB (/cib)", who.User)
 }
 
 func exempt(who ipc.Caller) bool { return who.Self || acl.Exempt(who.User) }
@@ -55,9 +56,11 @@ func Told(dirs paths.Dirs) ipc.Gate {
 		}
 		p, err := read(file(dirs))
 		if errors.Is(err, fs.ErrNotExist) {
-			return ipc.Errorf(api.CodePermission, "Permission denied: crmd has not run on this node since it booted, so nobody knows yet what user %s may do; root may do everything", who.User)
+			return ipc.Errorf(api.CodePermission, "Permission denied: crmd has not run on this node since it "+
+				"booted, so the permissions of user %s are unknown; run the command as root", who.User)
 		} else if err != nil {
-			return ipc.Errorf(api.CodePermission, "Permission denied: what user %s may do cannot be found out: %v", who.User, err)
+			return ipc.Errorf(api.CodePermission, "Permission denied: cannot determine the permissions of user %s: %v",
+				who.User, err)
 		}
 		return Decide(p, who, needs)
 	}

@@ -144,7 +144,8 @@ func (d *Daemon) views(w http.ResponseWriter, r *http.Request) {
 // prevent it.
 func (d *Daemon) leaveRequest(r *http.Request) (any, error) {
 	if r.URL.Query().Get("veto") == "1" && d.holders.Load() > 0 {
-		return nil, ipc.Errorf(api.CodeUnsafe, "resources may run on this node: stop it with `hcs cluster stop`, or use --force")
+		return nil, ipc.Errorf(api.CodeUnsafe,
+			"resources may be running on this node: stop it with `hcs cluster stop`, or use --force")
 	}
 	d.end(true)
 	return nil, nil
@@ -156,7 +157,7 @@ func (d *Daemon) fencedRequest(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if in.ID == d.self.ID {
-		return nil, ipc.Errorf(api.CodeInvalidParam, "node %d is this node, and alive", in.ID)
+		return nil, ipc.Errorf(api.CodeInvalidParam, "node %d is this node, which is alive", in.ID)
 	}
 	_, err := d.core.give(r.Context(), engine.Fenced{ID: in.ID, Incarnation: in.Incarnation})
 	return nil, err
@@ -248,7 +249,7 @@ func (d *Daemon) cmapPut(r *http.Request) (any, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if _, there := k.list[e.Key]; !there && len(k.list) >= maxUserKeys {
-		return nil, ipc.Errorf(api.CodeError, "there are %d keys already, no more are possible", maxUserKeys)
+		return nil, ipc.Errorf(api.CodeError, "cannot add a key: the limit of %d keys is reached", maxUserKeys)
 	}
 	if k.list == nil {
 		k.list = make(map[string]api.CmapEntry)

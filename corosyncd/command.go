@@ -59,10 +59,11 @@ func (d *Daemon) commands(ctx context.Context) error {
 				seen[c.From] = &heard{}
 			}
 			if !d.current(c) || !seen[c.From].first(c) {
-				d.cfg.Log.Warn("ignored a command that was repeated or meant for an earlier start of this node", "node", c.From, "do", c.Do)
+				d.cfg.Log.Warn("ignored a command that was replayed or meant for an earlier run of corosyncd",
+					"node", c.From, "do", c.Do)
 				continue
 			}
-			d.cfg.Log.Info("another member has sent a command", "node", c.From, "do", c.Do)
+			d.cfg.Log.Info("received a command from another member", "node", c.From, "do", c.Do)
 			if err := d.obey(ctx, c); err != nil {
 				d.cfg.Log.Warn("another member's command failed", "node", c.From, "do", c.Do, "err", err)
 			}

@@ -151,7 +151,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 		d.waitToStop(ctx, gctx)
 		return nil
 	})
-	d.cfg.Log.Info("corosyncd runs", "version", version.Number, "cluster", d.file.Load().Cluster.Name, "node", d.self.Name, "id", d.self.ID, "token", d.file.Load().Totem.Effective())
+	d.cfg.Log.Info("corosyncd started",
+		"version", version.Number, "cluster", d.file.Load().Cluster.Name, "node", d.self.Name, "id", d.self.ID, "token", d.file.Load().Totem.Effective())
 	if _, real := d.cfg.Network.(links.Host); real {
 		for link, a := range d.self.Links {
 			if host.MTU(a.String(), 0) == 0 {
@@ -213,7 +214,8 @@ func (d *Daemon) waitToStop(ctx, inner context.Context) {
 	case <-ctx.Done():
 		if n := d.holders.Load(); n > 0 {
 			d.interrupted.Store(true)
-			d.cfg.Log.Warn("stopping without a goodbye, because resources may run here; the other nodes wait for a restart for the token and stall_grace")
+			d.cfg.Log.Warn("stopping without a leave message, because resources may be running here; the other " +
+				"nodes wait token + stall_grace for a restart")
 		} else {
 			goodbye = true
 		}

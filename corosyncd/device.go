@@ -128,7 +128,7 @@ func (d *Daemon) takeCredentials(ctx context.Context, data []byte) error {
 	if err := n.Write(dir); err != nil {
 		return ipc.Errorf(api.CodeCantCreate, "certificates for the quorum device server: %v", err)
 	}
-	d.cfg.Log.Info("took new certificates for the quorum device server", "dir", filepath.Clean(dir))
+	d.cfg.Log.Info("installed new certificates for the quorum device server", "dir", filepath.Clean(dir))
 	return d.device.Reconnect(ctx)
 }
 
@@ -137,7 +137,7 @@ func (d *Daemon) wantCredentials() {
 	for _, m := range d.core.latest.Load().Members {
 		if m.ID != d.self.ID {
 			if err := d.tell(m, gossip.Command{Do: doWantCredentials}); err != nil {
-				d.cfg.Log.Debug("ask for certificates", "node", m.Name, "err", err)
+				d.cfg.Log.Debug("cannot fetch the quorum device certificates", "node", m.Name, "err", err)
 			}
 		}
 	}

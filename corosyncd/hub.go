@@ -89,7 +89,7 @@ func (h *hub) publish(v *api.View) {
 		select {
 		case s.views <- v:
 		default:
-			h.d.cfg.Log.Warn("disconnected a client that does not read its views")
+			h.d.cfg.Log.Warn("disconnected a client that stopped reading membership views")
 			h.drop(s)
 		}
 	}
@@ -178,7 +178,7 @@ func (h *hub) unsubscribe(s *subscriber) {
 	})
 }
 
-var errEnded = errors.New("corosyncd is ending")
+var errEnded = errors.New("corosyncd is stopping")
 
 // view is the current view, nil before the first, and how often each node has joined.
 func (h *hub) view(ctx context.Context) (v *api.View, joins map[api.NodeID]int, err error) {

@@ -22,11 +22,13 @@ func (d *Daemon) collect(ctx context.Context) string {
 		v := d.core.latest.Load()
 		quorumMetrics(&p, v)
 		linkMetrics(&p, v, links, time.Now())
-		p.Gauge("holdfast_corosync_token_seconds", "How long a node may be silent.").Add(float64(v.Token) / 1000)
-		p.Gauge("holdfast_corosync_worst_lateness_seconds", "The greatest delay of corosyncd's own loop since it started.").Add(worst.Seconds())
+		p.Gauge("holdfast_corosync_token_seconds",
+			"The token timeout: how long a node may be silent.").Add(float64(v.Token) / 1000)
+		p.Gauge("holdfast_corosync_worst_lateness_seconds",
+			"Maximum scheduling delay of corosyncd's main loop since it started.").Add(worst.Seconds())
 	}
 	prot := d.cfg.Protection
-	g := p.Gauge("holdfast_corosync_protection", "Whether a protection against starvation is in force.")
+	g := p.Gauge("holdfast_corosync_protection", "Whether a protection against CPU or memory starvation is in effect.")
 	g.Set(prot.Realtime, "kind", "realtime")
 	g.Set(prot.Locked, "kind", "locked_memory")
 	g.Set(prot.OOMProtected, "kind", "oom")
@@ -51,15 +53,17 @@ func quorumMetrics(p *exposition.Page, v *api.View) {
 	}
 	p.Gauge("holdfast_corosync_members", "Members of this node's view.").Add(float64(len(v.Members)))
 	p.Gauge("holdfast_corosync_nodes", "Configured nodes.").Add(float64(len(v.Nodes)))
-	p.Counter("holdfast_corosync_ring_seq", "Sequence of the view; it rises with every change of the membership.").Add(float64(v.Ring.Seq))
-	p.Gauge("holdfast_corosync_view_stale", "Whether this node stood still so long that others may have lost it.").Set(v.Stale)
+	p.Counter("holdfast_corosync_ring_seq",
+		"Sequence number of the view; it increases with every membership change.").Add(float64(v.Ring.Seq))
+	p.Gauge("holdfast_corosync_view_stale",
+		"Whether this node stalled for so long that others may have declared it lost.").Set(v.Stale)
 }
 
 // linkMetrics: a ring of Corosync is a link here; it is faulty when it is down to any member.
 func linkMetrics(p *exposition.Page, v *api.View, links []api.LinkStatus, now time.Time) {
 	up := p.Gauge("holdfast_link_up", "Whether a heartbeat link to a node works.")
-	rtt := p.Gauge("holdfast_link_rtt_seconds", "Smoothed round trip on a link.")
-	silent := p.Gauge("holdfast_link_silent_seconds", "For how long nothing has come on a link.")
+	rtt := p.Gauge("holdfast_link_rtt_seconds", "Smoothed round-trip time of a link.")
+	silent := p.Gauge("holdfast_link_silent_seconds", "Time since the last packet was received on a link.")
 	sent := p.Counter("holdfast_link_sent_total", "Heartbeats sent on a link.")
 	received := p.Counter("holdfast_link_received_total", "Heartbeats received on a link.")
 	lost := p.Counter("holdfast_link_lost_total", "Heartbeats that were lost on a link.")

@@ -42,7 +42,7 @@ func (d *Daemon) reload(ctx context.Context) error {
 	if err := d.reloadKeys(ctx); err != nil {
 		return err
 	}
-	d.cfg.Log.Info("took over the changed cluster file", "nodes", len(file.Nodes), "token", file.Totem.Effective())
+	d.cfg.Log.Info("applied the changed cluster file", "nodes", len(file.Nodes), "token", file.Totem.Effective())
 	return nil
 }
 

@@ -80,7 +80,7 @@ func (d *Daemon) reloadKeys(ctx context.Context) error {
 	if next.Digest() == d.clusterKeys.ring.Digest() {
 		return nil
 	}
-	d.cfg.Log.Info("took over the changed cluster keys", "keys", len(next), "sealing", next.Sealing())
+	d.cfg.Log.Info("applied the changed cluster keys", "keys", len(next), "sealing", next.Sealing())
 	return d.useRing(ctx, next)
 }
 
@@ -117,7 +117,7 @@ func (d *Daemon) takeKey(ctx context.Context, c gossip.Command) error {
 func (d *Daemon) changeKey(ctx context.Context, in api.KeyChange) (api.KeyStatus, error) {
 	ctx = context.WithoutCancel(ctx)
 	if !d.clusterKeys.turn.TryLock() {
-		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "this node is changing the cluster key already")
+		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "this node is already rotating the cluster key")
 	}
 	defer d.clusterKeys.turn.Unlock()
 	if lead := d.core.latest.Load().Members; len(lead) == 0 || lead[0].ID != d.self.ID {
@@ -125,7 +125,8 @@ func (d *Daemon) changeKey(ctx context.Context, in api.KeyChange) (api.KeyStatus
 	}
 	absent := d.absent()
 	if len(absent) > 0 && !in.Force {
-		return api.KeyStatus{}, ipc.Errorf(api.CodeUnsafe, "%s would keep the old key and be shut out: start it first, or use --force and copy %s there before it starts again",
+		return api.KeyStatus{}, ipc.Errorf(api.CodeUnsafe, "%s would keep the old key and be locked out: start it "+
+			"first, or use --force and copy %s there before it starts again",
 			strings.Join(absent, ", "), d.cfg.Dirs.GossipKey())
 	}
 	e, err := keyring.Generate()
@@ -137,14 +138,14 @@ func (d *Daemon) changeKey(ctx context.Context, in api.KeyChange) (api.KeyStatus
 	}
 	before := d.clusterKeys.now()
 	if before.Has(e.ID) && len(before) == 1 {
-		return api.KeyStatus{}, ipc.Errorf(api.CodeInvalidParam, "this is the key that the cluster has already")
+		return api.KeyStatus{}, ipc.Errorf(api.CodeInvalidParam, "the cluster already uses this key")
 	}
 	if err := d.settleKeys(ctx, before); err != nil {
-		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "the cluster key stays as it was: %v", err)
+		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "the cluster key was not changed: %v", err)
 	}
 	if err := d.turnKey(ctx, e, absent); err != nil {
 		d.unturnKey(ctx, before.Only(before.Sealing()), e)
-		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "the cluster key stays as it was: %v", err)
+		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "the cluster key was not changed: %v", err)
 	}
 	if err := d.step(ctx, gossip.Command{Do: onlyKey, Key: uint32(e.ID)}, nil); err != nil {
 		return api.KeyStatus{}, ipc.Errorf(api.CodeError, "the new cluster key is in use, but the old one is still accepted: %v", err)
@@ -157,9 +158,9 @@ func (d *Daemon) changeKey(ctx context.Context, in api.KeyChange) (api.KeyStatus
 // notLeading says which node changes keys. It is always the same one, so that two changes never meet.
 func notLeading(members []api.Member) string {
 	if len(members) == 0 {
-		return "this node is in no view yet"
+		return "this node has no membership view yet"
 	}
-	return fmt.Sprintf("the member with the lowest id leads changes of the key: run this on %s", members[0].Name)
+	return fmt.Sprintf("key rotation must run on the member with the lowest id: run this on %s", members[0].Name)
 }
 
 // settleKeys ends a change that broke off, so that every member has the sealing key alone.
@@ -197,7 +198,7 @@ func (d *Daemon) turnKey(ctx context.Context, e keyring.Entry, absent []string) 
 	// Whoever leaves from here on has the new key in its file and follows the others when it is back.
 	for _, name := range d.absent() {
 		if !slices.Contains(absent, name) {
-			return fmt.Errorf("%s has left meanwhile and may not have the new key", name)
+			return fmt.Errorf("%s left during the rotation and may not have the new key", name)
 		}
 	}
 	if err := d.step(ctx, gossip.Command{Do: useKey, Key: uint32(e.ID)}, nil); err != nil {
@@ -238,9 +239,9 @@ func (d *Daemon) followKey(ctx context.Context) {
 				continue
 			}
 			since = now
-			d.cfg.Log.Info("the other nodes encrypt with another cluster key; this node does so now too", "key", id)
+			d.cfg.Log.Info("the other nodes use a different cluster key; switched to it", "key", id)
 			if err := d.setKeys(ctx, func(r keyring.Ring) keyring.Ring { return r.Sealed(id) }); err != nil {
-				d.cfg.Log.Warn("cannot change to the cluster key of the other nodes", "key", id, "err", err)
+				d.cfg.Log.Warn("cannot switch to the other nodes' cluster key", "key", id, "err", err)
 			}
 		case <-ctx.Done():
 			return
@@ -272,7 +273,7 @@ func (d *Daemon) step(ctx context.Context, c gossip.Command, e *keyring.Entry) e
 		if e != nil {
 			var err error
 			if c.Secret, err = keyring.Wrap(*e, metas[m.Name].Public); err != nil {
-				d.cfg.Log.Warn("a member cannot be sent the new cluster key yet", "node", m.Name, "err", err)
+				d.cfg.Log.Warn("cannot send the new cluster key to a member yet", "node", m.Name, "err", err)
 				continue // followedAfter repeats the step, and names who is left
 			}
 		}
@@ -321,7 +322,8 @@ func (d *Daemon) followedAfter(ctx context.Context, step func() error, digests .
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return ipc.Errorf(api.CodeTimeout, "%s did not follow within %s; its log says why", strings.Join(missing, ", "), keyTimeout)
+			return ipc.Errorf(api.CodeTimeout, "%s did not apply the key within %s; see its log",
+				strings.Join(missing, ", "), keyTimeout)
 		}
 	}
 }

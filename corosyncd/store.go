@@ -37,7 +37,7 @@ func openStore(dir string, log *slog.Logger) *store {
 		err = json.Unmarshal(raw, &s.state)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("the saved state cannot be read; starting without it", "file", s.path, "err", err)
+		log.Warn("cannot read the saved state; starting without it", "file", s.path, "err", err)
 	}
 	return s
 }

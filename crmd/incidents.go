@@ -123,7 +123,7 @@ func (i *incidents) keepInput(name, file string) {
 			return // of another node, which has sent it
 		}
 		if err != nil {
-			i.log.Warn("the scheduler's input is not kept with the incident", "file", file, "err", err)
+			i.log.Warn("cannot store the scheduler input with the incident", "file", file, "err", err)
 			return
 		}
 		i.archive.PutInput(name, data)

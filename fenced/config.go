@@ -62,7 +62,7 @@ func (d *Daemon) read(name string, v any) bool {
 		err = json.Unmarshal(raw, v)
 	}
 	if err != nil {
-		d.log.Error("a saved file cannot be read and is ignored", "file", d.path(name), "err", err)
+		d.log.Error("cannot read a saved file; ignoring it", "file", d.path(name), "err", err)
 		return false
 	}
 	return true
@@ -148,7 +148,8 @@ func (d *Daemon) catchUp(ctx context.Context, version string) {
 		select {
 		case <-now.next:
 		case <-ctx.Done():
-			d.log.Warn("a request needs a newer fencing configuration, which has not arrived; the present one is used", "wanted", version, "has", now.version)
+			d.log.Warn("a request needs a newer fencing configuration, which has not arrived; using the current one",
+				"wanted", version, "has", now.version)
 			return
 		}
 	}
@@ -177,7 +178,8 @@ func (d *Daemon) watchdog(ms int64) time.Duration {
 	}
 	timeout, set := sbdconf.WatchdogTimeout(sbdSetting("SBD_WATCHDOG_TIMEOUT"))
 	if !set {
-		d.log.Warn("stonith-watchdog-timeout is negative, but SBD_WATCHDOG_TIMEOUT is set nowhere; watchdogs are not trusted for fencing")
+		d.log.Warn("stonith-watchdog-timeout is negative, but SBD_WATCHDOG_TIMEOUT is not set; watchdogs are not " +
+			"trusted for fencing")
 		return 0
 	}
 	return 2 * timeout

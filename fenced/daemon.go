@@ -111,7 +111,7 @@ func New(cfg Config) (*Daemon, error) {
 		return nil, err
 	}
 	if err := os.MkdirAll(cfg.Dirs.State("fenced"), 0o700); err != nil {
-		return nil, fmt.Errorf("make fenced's directory: %w", err)
+		return nil, fmt.Errorf("cannot create fenced's state directory: %w", err)
 	}
 	d := &Daemon{cfg: cfg, log: cfg.Log, file: read, identity: pki.Keep(cfg.Dirs.PKI(), id), node: self.Name, port: file.Cluster.FencedPort,
 		calls: loop.New(maxCalls, errStopping), dirty: make(chan struct{}, 1), learning: make(chan struct{}, maxLearning),
@@ -209,7 +209,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	// The loop has ended, so that its state is nobody's.
 	if serr := errors.Join(d.saveHistory(d.state.fencer.History("")), d.keep("guards.json", d.state.fencer.Guards()), d.keep("pace.json", d.state.exec.Paces()),
 		d.keep("mappings.json", d.state.mappings.book.Saved())); serr != nil {
-		d.log.Error("the fencing history cannot be saved", "err", serr)
+		d.log.Error("cannot save the fencing history", "err", serr)
 	}
 	if errors.Is(err, context.Canceled) {
 		return nil

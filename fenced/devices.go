@@ -25,7 +25,8 @@ func (d *Daemon) handleDevices(mux *ipc.Mux) {
 			err = ipc.Errorf(api.CodeInvalidParam, "a device needs an id and an agent")
 		}
 		if err == nil {
-			d.log.Info("a command has registered a fence device", "device", dev.ID, "agent", dev.Agent, "by", d.who(r.Context()))
+			d.log.Info("a client registered a fence device",
+				"device", dev.ID, "agent", dev.Agent, "by", d.who(r.Context()))
 			err = d.post(func(now time.Time) { d.give(now, device.Register{Device: d.choose(dev)}) })
 		}
 		d.reply(w, err, nil)

@@ -24,7 +24,7 @@ func (d *Daemon) passGuard(w http.ResponseWriter, r *http.Request) {
 	}
 	p, err := query(r.Context(), d, func() *peer { return d.state.peers[node] })
 	if err == nil && p == nil {
-		err = ipc.Errorf(api.CodeNoSuchObject, "%s is not a member of the cluster right now", node)
+		err = ipc.Errorf(api.CodeNoSuchObject, "%s is not currently a member of the cluster", node)
 	}
 	var out api.Guard
 	if err == nil {

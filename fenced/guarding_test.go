@@ -61,7 +61,7 @@ func TestGuard_IsSetUpOnAnotherNode(t *testing.T) {
 	if n1.Must(http.MethodGet, api.PathGuard, nil, &own); own.Node != "n1" || len(own.Settings) != 0 {
 		t.Errorf("n1, which nobody has set up, is %+v", own)
 	}
-	if err := n1.Call(http.MethodGet, api.PathGuard+"?node=n9", nil, nil); err == nil || !strings.Contains(err.Error(), "n9 is not a member") {
+	if err := n1.Call(http.MethodGet, api.PathGuard+"?node=n9", nil, nil); err == nil || !strings.Contains(err.Error(), "n9 is not currently a member") {
 		t.Errorf("a node that does not exist: %v", err)
 	}
 }
@@ -78,7 +78,7 @@ func TestGuard_NamesEverythingThatStandsInTheWay(t *testing.T) {
 	if err == nil {
 		t.Fatal("nonsense is taken")
 	}
-	for _, want := range []string{"there is no setting SBD_OPTS", "SBD_STARTMODE may not contain", "SBD_WATCHDOG_TIMEOUT", "there is no watchdog", "it is not a block device"} {
+	for _, want := range []string{"unknown setting SBD_OPTS", "SBD_STARTMODE may not contain", "SBD_WATCHDOG_TIMEOUT", "there is no watchdog", "it is not a block device"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is missing in: %v", want, err)
 		}

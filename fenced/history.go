@@ -38,7 +38,7 @@ func (d *Daemon) keepHistory(ctx context.Context) {
 		err = errors.Join(d.saveHistory(events), d.keep("guards.json", guards), d.keep("pace.json", paces),
 			d.keep("mappings.json", saved))
 		if err != nil && !failed {
-			d.log.Error("the fencing history cannot be saved", "err", err)
+			d.log.Error("cannot save the fencing history", "err", err)
 		}
 		failed = err != nil
 	}

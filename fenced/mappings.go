@@ -69,7 +69,7 @@ func (d *Daemon) judgeMappings() {
 		case v.State == api.MappingWrong && old != v.Detail:
 			d.log.Error("a fence device cannot fence a node", "device", v.Device, "node", v.Node, "err", v.Detail)
 		case v.State != api.MappingWrong && old != "":
-			d.log.Info("a fence device is no longer known to be wrong", "device", v.Device, "node", v.Node)
+			d.log.Info("a fence device's mapping error has cleared", "device", v.Device, "node", v.Node)
 		}
 	}
 	d.later(device.Verifications{Routes: routes})

@@ -31,7 +31,8 @@ func (d *Daemon) collect(ctx context.Context) string {
 		figureMetrics(&p, visible(ctx, d, pathhealth.Figures(f.history), func(x api.FenceFigure) string { return x.Device }))
 		wayMetrics(&p, visible(ctx, d, f.ways, func(x api.FenceWay) string { return x.Device }))
 		deviceMetrics(&p, visible(ctx, d, f.devices, func(x api.FenceDeviceStatus) string { return x.ID }))
-		p.Gauge("holdfast_fence_pending", "Fencing operations in progress that this node conducts.").Add(float64(f.pending))
+		p.Gauge("holdfast_fence_pending",
+			"Fencing operations in progress that this node coordinates.").Add(float64(f.pending))
 	}
 	p.Gauge("holdfast_fence_view_known", "Whether corosyncd's views reach fenced.").Set(d.view.State() == views.Connected)
 	sbdMetrics(ctx, &p, &d.disks)
@@ -50,8 +51,9 @@ func historyMetrics(p *exposition.Page, history []api.FenceEvent) {
 		}
 	}
 	n := p.Gauge("holdfast_fence_history", "Entries of the cluster's fencing history.")
-	at := p.Gauge("holdfast_fence_last_time_seconds", "When the last one of them was asked for, in Unix time.")
-	took := p.Gauge("holdfast_fence_last_duration_seconds", "How long the last one of them took from request to proof.")
+	at := p.Gauge("holdfast_fence_last_time_seconds", "Unix time at which the last of these operations was requested.")
+	took := p.Gauge("holdfast_fence_last_duration_seconds",
+		"Duration of the last of these operations, from request to confirmation.")
 	for k, c := range count {
 		label := []string{"target", k.target, "action", k.action, "state", k.state}
 		n.Add(float64(c), label...)
@@ -63,7 +65,7 @@ func historyMetrics(p *exposition.Page, history []api.FenceEvent) {
 }
 
 func deviceMetrics(p *exposition.Page, devices []api.FenceDeviceStatus) {
-	ok := p.Gauge("holdfast_fence_device_ok", "Whether nothing is wrong with a fence device on this node.")
+	ok := p.Gauge("holdfast_fence_device_ok", "Whether a fence device is healthy on this node.")
 	verified := p.Gauge("holdfast_fence_device_verified", "Whether a fence device has answered on this node.")
 	for _, x := range devices {
 		label := []string{"device", x.ID, "agent", x.Agent, "driver", x.Driver}
@@ -74,8 +76,10 @@ func deviceMetrics(p *exposition.Page, devices []api.FenceDeviceStatus) {
 
 // wayMetrics are what the regular probes of this node's devices say.
 func wayMetrics(p *exposition.Page, ways []api.FenceWay) {
-	ok := p.Gauge("holdfast_fence_path_ok", "Whether the last probe of a fence device from this node succeeded and nothing else is known against it.")
-	broken := p.Gauge("holdfast_fence_path_broken", "Whether the way from this node to a fence device counts as broken.")
+	ok := p.Gauge("holdfast_fence_path_ok",
+		"Whether the last probe of a fence device from this node succeeded, with no other known fault.")
+	broken := p.Gauge("holdfast_fence_path_broken",
+		"Whether the path from this node to a fence device is considered broken.")
 	took := p.Gauge("holdfast_fence_path_probe_seconds", "How long the last probe took.")
 	failures := p.Counter("holdfast_fence_path_failures_total", "Probes that failed.")
 	for _, w := range ways {
@@ -89,7 +93,8 @@ func wayMetrics(p *exposition.Page, ways []api.FenceWay) {
 // figureMetrics are how the devices have done, on all nodes, as far as the history reaches back.
 func figureMetrics(p *exposition.Page, figures []api.FenceFigure) {
 	done := p.Gauge("holdfast_fence_operations", "Operations of a fence device in the history, by outcome.")
-	took := p.Gauge("holdfast_fence_duration_seconds", "How long successful operations of a fence device took, from request to proof.")
+	took := p.Gauge("holdfast_fence_duration_seconds",
+		"How long successful operations of a fence device took, from request to confirmation.")
 	for _, f := range figures {
 		label := []string{"device", f.Device, "node", f.Node, "action", f.Action}
 		done.Add(float64(f.Succeeded), append(label, "outcome", "succeeded")...)

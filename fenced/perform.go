@@ -161,7 +161,8 @@ func (d *Daemon) call(c device.Call) {
 		begin := time.Now()
 		r := d.drive(ctx, inspectNatively(c))
 		cancel()
-		d.log.Log(d.ctx, level, "fence agent ended", "device", c.Device, "action", c.Action, "node", c.Target, "rc", r.RC,
+		d.log.Log(d.ctx, level, "fence agent exited",
+			"device", c.Device, "action", c.Action, "node", c.Target, "rc", r.RC,
 			"status", r.Status.String(), "reason", r.Reason, "took", time.Since(begin).Round(time.Millisecond))
 		_ = d.post(func(now time.Time) {
 			delete(d.state.running, c.ID)

@@ -40,7 +40,8 @@ func (d *Daemon) chooseAll(devices []api.FenceDevice) []api.FenceDevice {
 			left[dev.ID] = why
 		}
 		if why != "" && d.state.left[dev.ID] != why {
-			d.log.Warn("the installed agent serves a fence device, because Holdfast's own driver does not know how to",
+			d.log.Warn("using the installed fence agent, because Holdfast's driver does not support this device's "+
+				"configuration",
 				"device", dev.ID, "agent", dev.Agent, "err", why)
 		}
 		dev.Driver = name

@@ -65,7 +65,7 @@ func (d *Daemon) serveFence(w http.ResponseWriter, r *http.Request, forwarded bo
 	d.catchUp(r.Context(), req.Config)
 	from := req.Client
 	if forwarded {
-		from += " by way of " + mesh.Peer(r.Context())
+		from += " via " + mesh.Peer(r.Context())
 	}
 	result := make(chan api.FenceResult, 1)
 	err := d.post(func(now time.Time) {
@@ -109,7 +109,8 @@ func (d *Daemon) putConfig(w http.ResponseWriter, r *http.Request) {
 	d.spawn(d.checkBudget)
 	d.log.Info("new fencing configuration", "version", c.Version, "devices", len(c.Devices), "levels", len(c.Levels))
 	if err := d.save(c); err != nil {
-		d.log.Error("the fencing configuration cannot be saved: after a restart, this node can fence only when crmd has sent it again", "err", err)
+		d.log.Error("cannot save the fencing configuration: after a restart, this node cannot fence until crmd has "+
+			"sent it again", "err", err)
 	}
 	ipc.Reply(w, nil)
 }
@@ -159,7 +160,7 @@ func (d *Daemon) serveConfirm(w http.ResponseWriter, r *http.Request) {
 	}
 	c.By = d.who(r.Context())
 	if err := d.audit(c, ""); err != nil {
-		ipc.Fail(w, ipc.Errorf(api.CodeIO, "record who confirms that %s is down: %v", c.Target, err))
+		ipc.Fail(w, ipc.Errorf(api.CodeIO, "cannot record who confirmed that %s is down: %v", c.Target, err))
 		return
 	}
 	id := newID()
@@ -175,7 +176,7 @@ func (d *Daemon) serveConfirm(w http.ResponseWriter, r *http.Request) {
 	case res := <-result:
 		if !res.Proven() {
 			if err := d.audit(c, res.Reason); err != nil {
-				d.log.Error("audit.log cannot be written: it does not say that a confirmation was refused", "node", c.Target, "err", err)
+				d.log.Error("cannot record a refused confirmation in audit.log", "node", c.Target, "err", err)
 			}
 			ipc.Fail(w, ipc.Errorf(api.CodeUnsafe, "confirm %s: %s", c.Target, res.Reason))
 			return

@@ -142,12 +142,12 @@ func TestSwitchover_LeavesNoConstraint(t *testing.T) {
 		"it works": {func(x *shop, _ func()) { x.now(says("n2", "primary 0 3 9 - - 0"), says("n1", "standby 0 3 9 n2 - 0")) },
 			api.CodeOK, "Moved shop-clone from n1 to n2.", ""},
 		"it would go back": {func(x *shop, _ func()) { x.promotes("n2"); x.now(says("n2", "primary 0 3 9 - - 0")) },
-			api.CodeOK, "It would go back at once without the constraint cli-prefer-shop-clone", wish},
+			api.CodeOK, "Without the constraint cli-prefer-shop-clone", wish},
 		"it is interrupted":    {func(_ *shop, interrupt func()) { interrupt() }, api.CodeError, "interrupted", earlier},
 		"nobody is promoted":   {func(*shop, func()) {}, api.CodeError, "n2 was not promoted", earlier},
-		"crmd is started anew": {func(x *shop, _ func()) { _ = x.end(); time.AfterFunc(time.Second, x.up) }, api.CodeError, "taken back", earlier},
+		"crmd is started anew": {func(x *shop, _ func()) { _ = x.end(); time.AfterFunc(time.Second, x.up) }, api.CodeError, "constraint was removed", earlier},
 		"crmd is gone for good": {func(x *shop, interrupt func()) { _ = x.end(); interrupt(); x.hurry <- struct{}{} }, api.CodeError,
-			"It has no effect any more from 2026-11-21 20:45:00 on. To remove it before that: hcs resource clear shop-clone", wish},
+			"It expires at 2026-11-21 20:45:00. To remove it earlier: hcs resource clear shop-clone", wish},
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newShop(t, record, says("n1", "primary 0 2 9 - - 0"), says("n2", "standby 0 2 9 n1 - 0"))
@@ -181,11 +181,11 @@ func TestFailover_GivesUpWhatOnlyTheLostHad(t *testing.T) {
 		says         []string
 		history      string
 	}{
-		"the best of the rest": {"", "yes\n", "5 n2 - 3 1 n2 7", api.CodeOK, []string{"The newest commits of shop (term 3) may be only on n1", "2026-11-21 20:15:00, 15min ago", "not known", "n2 is the primary of shop now"},
-			"5 0 n2 1795293000 an~administrator~gave~up~what~only~n1~had"},
-		"another one": {"n3", "yes\n", "5 n3 - 3 1 n3 7", api.CodeOK, []string{"n3 is the primary of shop now"}, "5 0 n3 1795293000 an~administrator~gave~up~what~only~n1~had"},
+		"the best of the rest": {"", "yes\n", "5 n2 - 3 1 n2 7", api.CodeOK, []string{"The newest commits of shop (term 3) may be only on n1", "2026-11-21 20:15:00, 15min ago", "unknown", "n2 is now the primary of shop"},
+			"5 0 n2 1795293000 an~administrator~forced~a~failover~without~n1"},
+		"another one": {"n3", "yes\n", "5 n3 - 3 1 n3 7", api.CodeOK, []string{"n3 is now the primary of shop"}, "5 0 n3 1795293000 an~administrator~forced~a~failover~without~n1"},
 		"no":          {"", "no\n", "4 n1 north 3 1 n1 7", api.CodeError, []string{"lose every commit", "nothing was changed"}, ""},
-		"one without": {"n1", "yes\n", "4 n1 north 3 1 n1 7", api.CodeError, []string{"shop does not run on n1"}, ""},
+		"one without": {"n1", "yes\n", "4 n1 north 3 1 n1 7", api.CodeError, []string{"shop is not running on n1"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newShop(t, "4 n1 north 3 1 n1 7", says("n3", "standby 0 3 1024 - - 0"), says("n2", "standby 0 3 1280 - - 0"), last)
@@ -224,13 +224,13 @@ func TestFailover_Refuses(t *testing.T) {
 		record, lost string
 		attrs        []api.AttrValue
 	}{
-		"n1 is the primary of shop, and no commit": {"4 n1 - 3 1 n1 7", "", []api.AttrValue{says("n1", "primary 0 3 9 - - 0"), n2}},
-		"no commit has to be lost":                 {"4 n1 - 3 2 n1,n2 7", "", []api.AttrValue{n2}},
-		"no server of shop runs":                   {"4 n1 - 3 1 n1 7", "", []api.AttrValue{says("n2", "standby 0 0 0 - - 0")}},
-		"the server on n1 replays its log":         {"4 n1 - 3 1 n1 7", "", []api.AttrValue{says("n1", "standby 0 0 1300 - - 0"), n2}},
-		"shop had no primary yet":                  {"", "", []api.AttrValue{n2}},
-		"n1 is lost and not fenced":                {"4 n1 - 3 1 n1 7", `in_ccm="false" crmd="offline" join="down" expected="member"`, []api.AttrValue{n2}},
-		"the server on n1 may still work":          {"4 n1 - 3 1 n1 7", `in_ccm="true" crmd="online" join="member" expected="member"`, []api.AttrValue{n2}},
+		"n1 is the primary of shop, so no failover": {"4 n1 - 3 1 n1 7", "", []api.AttrValue{says("n1", "primary 0 3 9 - - 0"), n2}},
+		"no commit has to be lost":                  {"4 n1 - 3 2 n1,n2 7", "", []api.AttrValue{n2}},
+		"no running server of shop":                 {"4 n1 - 3 1 n1 7", "", []api.AttrValue{says("n2", "standby 0 0 0 - - 0")}},
+		"the server on n1 is replaying its WAL":     {"4 n1 - 3 1 n1 7", "", []api.AttrValue{says("n1", "standby 0 0 1300 - - 0"), n2}},
+		"shop has never had a primary":              {"", "", []api.AttrValue{n2}},
+		"n1 is lost and not fenced":                 {"4 n1 - 3 1 n1 7", `in_ccm="false" crmd="offline" join="down" expected="member"`, []api.AttrValue{n2}},
+		"the server on n1 may still be running":     {"4 n1 - 3 1 n1 7", `in_ccm="true" crmd="online" join="member" expected="member"`, []api.AttrValue{n2}},
 	} {
 		x := newShop(t, c.record, c.attrs...)
 		x.first(cmp.Or(c.lost, fenced))

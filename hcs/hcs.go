@@ -52,7 +52,8 @@ func Main(ctx context.Context, s *session.Session, args []string) int {
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		if name := verb.Wrapped(args); name != "" {
-			s.Warn("%s has quotes of a printed text, which are part of it now: the shell knows only \" and '", name)
+			s.Warn("%s contains typographic quotes, which became part of the value; the shell recognizes only \" and '",
+				name)
 		}
 		return api.CodeOK
 	}
@@ -75,8 +76,8 @@ Every command has --help, and --json for programs. A change is carried out by th
 		Args: verb.Unknown,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	root.AddGroup(&cobra.Group{ID: "look", Title: "See how it is:"}, &cobra.Group{ID: "cluster", Title: "Cluster and nodes:"},
-		&cobra.Group{ID: "configure", Title: "What runs where:"}, &cobra.Group{ID: "file", Title: "The cluster file:"})
+	root.AddGroup(&cobra.Group{ID: "look", Title: "Status and diagnosis:"}, &cobra.Group{ID: "cluster", Title: "Cluster and nodes:"},
+		&cobra.Group{ID: "configure", Title: "Resources:"}, &cobra.Group{ID: "file", Title: "The cluster file:"})
 	add := func(group string, commands ...*cobra.Command) {
 		for _, c := range commands {
 			c.GroupID = group
@@ -95,7 +96,7 @@ Every command has --help, and --json for programs. A change is carried out by th
 	f := root.PersistentFlags()
 	f.BoolVar(&s.JSON, "json", false, "print JSON for programs")
 	f.BoolVarP(&s.Yes, "yes", "y", false, "answer questions with yes")
-	f.BoolVar(&s.NoColor, "no-color", false, "print without colours; NO_COLOR in the environment does the same")
+	f.BoolVar(&s.NoColor, "no-color", false, "print without colors; the environment variable NO_COLOR does the same")
 	f.StringVar(&s.CIBFile, "cib", "", "work on the configuration in this CIB `file` instead of the cluster's")
 	refuseFiles(s, root)
 	pcs.Words(s, root)

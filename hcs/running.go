@@ -26,7 +26,8 @@ func refuseFiles(s *session.Session, root *cobra.Command) {
 		run := c.RunE
 		c.RunE = func(cmd *cobra.Command, args []string) error {
 			if s.CIBFile != "" {
-				return session.Fail(api.CodeUsage, "%s works on the running cluster, not on a file; leave out --cib", cmd.CommandPath())
+				return session.Fail(api.CodeUsage, "%s works on the running cluster, not on a file; omit --cib",
+					cmd.CommandPath())
 			}
 			return run(cmd, args)
 		}

@@ -137,7 +137,7 @@ func (r *diskReader) findDevice() string {
 }
 
 // errDamaged is a disk that gives back something else than was written.
-var errDamaged = errors.New("what was read is not what was written")
+var errDamaged = errors.New("the data read back differs from the data written")
 
 // probe writes a block, syncs it and reads it back past the cache.
 func (r *diskReader) probe(now time.Time) error {

@@ -59,7 +59,8 @@ func (k *kernelLog) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := k.follow(ctx); err != nil && !told && ctx.Err() == nil {
 			told = true
-			k.log.Info("the kernel's log cannot be read: OOM kills are counted, but not named", "path", k.path, "err", err)
+			k.log.Info("cannot read the kernel log: OOM kills are counted, but their victims are not named",
+				"path", k.path, "err", err)
 		}
 		select {
 		case <-time.After(kmsgRetry):

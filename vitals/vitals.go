@@ -155,7 +155,8 @@ func (s *Sampler) Run(ctx context.Context) error {
 	case <-time.After(farewell):
 		for _, src := range s.sources {
 			if begun := src.busySince(); !begun.IsZero() {
-				s.cfg.Log.Warn("a source of the vitals is stuck in the kernel and left behind", "source", src.name, "for", time.Since(begun).Round(time.Second))
+				s.cfg.Log.Warn("abandoned a vitals source that is stuck in the kernel",
+					"source", src.name, "for", time.Since(begun).Round(time.Second))
 			}
 		}
 	}

@@ -117,7 +117,7 @@ func TestCheck_RefusesWhatMayNotBeWritten(t *testing.T) {
 		{"move", []string{"write #2"}, last, "Permission denied: user bob may not change the order in /cib/configuration/nodes"},
 		{"move one's own", []string{"write node@"}, last, ""},
 		{"rights for himself", []string{"write //resources"}, grant, "Permission denied: user bob may not create /cib/configuration/acls/acl_target[@id='eve']"},
-		{"nothing", nil, start, "Permission denied: user bob may not read any part of the CIB"},
+		{"nothing", nil, start, "Permission denied: user bob may see nothing of the CIB"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

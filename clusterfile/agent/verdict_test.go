@@ -31,7 +31,7 @@ func TestJudge_TellsWrongValuesFromWhatIsNotHere(t *testing.T) {
 			map[string]string{"vgname": "data", "vg_access_mode": "sytem_id"}, []string{"vg_access_mode"}, false},
 		{"a missing parameter", 6, "ocf-exit-reason:Please set OCF_RESKEY_mdadm_conf to the path\n", map[string]string{"md_dev": "/dev/md0"}, []string{""}, false},
 		{"one of several, without its name", 2, "ocf-exit-reason:Some of the instance parameters are invalid\n", map[string]string{"startdelay": "1", "stopdelay": "-1"}, []string{"startdelay, stopdelay"}, false},
-		{"ours", 6, "ocf-exit-reason:the parameter arp_count is \"many\": a number of at least 1 is needed\n", map[string]string{"ip": "10.0.0.1", "arp_count": "many"}, []string{"arp_count"}, false},
+		{"ours", 6, "ocf-exit-reason:the parameter arp_count is \"many\": use a number of at least 1\n", map[string]string{"ip": "10.0.0.1", "arp_count": "many"}, []string{"arp_count"}, false},
 		{"ours, missing", 6, "ocf-exit-reason:set either command, or start, stop and status; start, stop, status is not set\n", nil, []string{""}, false},
 		{"a clone that is not made yet", 6, "ocf-exit-reason:meta parameter misconfigured, expected clone-max -le 2, but found unset.\n", map[string]string{"drbd_resource": "r0"}, nil, true},
 		{"no reason, wrong everywhere", 6, "", map[string]string{"a": "1", "b": "2"}, []string{"a, b"}, false},

@@ -22,7 +22,7 @@ const exitConfig = 78
 func main() { os.Exit(run()) }
 
 func run() int {
-	node := flag.String("node", os.Getenv("HOLDFAST_NODE"), "name of this node in the cluster file; found out by itself when not given")
+	node := flag.String("node", os.Getenv("HOLDFAST_NODE"), "this node's name in the cluster file (default: detected)")
 	show := flag.Bool("version", false, "print the version")
 	flag.Parse()
 	if *show {
@@ -42,7 +42,7 @@ func run() int {
 		return exitConfig
 	}
 	for _, err := range problems {
-		log.Warn("this process is not fully protected from starvation", "err", err)
+		log.Warn("this process is not fully protected from CPU and memory starvation", "err", err)
 	}
 	d, err := corosyncd.New(corosyncd.Config{Dirs: paths.FromEnv(), Node: *node, Protection: protection, Log: log, Level: level})
 	if err != nil {
@@ -50,7 +50,7 @@ func run() int {
 		return exitConfig
 	}
 	if err := crashlog.Track(paths.FromEnv().Run, "corosyncd", log, func() error { return d.Run(ctx) }); err != nil {
-		log.Error("corosyncd ends", "err", err)
+		log.Error("corosyncd is exiting", "err", err)
 		return 1
 	}
 	if d.Interrupted() {

@@ -17,7 +17,8 @@ import (
 )
 
 func main() {
-	level := flag.String("log", "", "least severe level that is logged: debug, info, warn, error (default: HOLDFAST_LOG, else [logging] level of the cluster file)")
+	level := flag.String("log", "",
+		"minimum log level: debug, info, warn, error (default: HOLDFAST_LOG, else [logging] level of the cluster file)")
 	agents := flag.String("agents", "", "directories of fence agents, separated by colons (default: HOLDFAST_FENCE_AGENTS, else /usr/sbin)")
 	show := flag.Bool("version", false, "print the version and exit")
 	flag.Parse()

@@ -22,8 +22,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A daemon of Holdfast on {{ $labels.instance }} does not answer"
-          description: "The node is down or its stack is. See hcs status on another node."
+          summary: "A Holdfast daemon on {{ $labels.instance }} does not answer"
+          description: "The node or its cluster stack is down. See hcs status on another node."
       - alert: HoldfastNoQuorum
         expr: ha_cluster_corosync_quorate == 0
         for: 10s
@@ -39,7 +39,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.node }} is lost and has not been fenced"
-          description: "What it ran is not started elsewhere. hcs stonith history tells why; hcs stonith confirm vouches for the node."
+          description: "Its resources are not recovered. hcs stonith history shows why; if the node is off, run hcs stonith confirm."
       - alert: HoldfastNodeOffline
         expr: max by (node) (ha_cluster_pacemaker_nodes{status="online", type="member"}) == 0
         for: 2m
@@ -61,7 +61,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value | printf \"%.0f\" }} incidents of kind {{ $labels.kind }} within an hour"
-          description: "Each was recovered from, and it goes on. hcs incidents --kind {{ $labels.kind }} lists them; hcs explain ID tells the cause of one."
+          description: "Each was recovered, but they keep recurring. hcs incidents --kind {{ $labels.kind }} lists them; hcs explain ID tells the cause of one."
       - alert: HoldfastIncidentLasts
         expr: max by (kind) (holdfast_incidents_open{kind=~"node-lost|fence|resource-failure", severity!="info"}) > 0
         for: 10m
@@ -69,7 +69,7 @@ groups:
           severity: critical
         annotations:
           summary: "An incident of kind {{ $labels.kind }} has not been recovered from for 10 minutes"
-          description: "hcs incidents --open lists what is not over; hcs explain ID tells what it waits for."
+          description: "hcs incidents --open lists them; hcs explain ID shows what one is waiting for."
       - alert: HoldfastFenceFailed
         expr: max by (target) (holdfast_fence_history{state="failed"}) > 0 and on (target) time() - max by (target) (holdfast_fence_last_time_seconds{state="failed"}) < 3600
         labels:
@@ -84,14 +84,14 @@ groups:
           severity: warning
         annotations:
           summary: "Fence device {{ $labels.device }} does not work"
-          description: "A node whose only device it is cannot be fenced."
+          description: "A node that has no other fence device cannot be fenced."
       - alert: HoldfastFencingOff
         expr: max(ha_cluster_pacemaker_stonith_enabled) == 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "Fencing is switched off"
+          summary: "Fencing is disabled"
           description: "A resource of a lost node may run twice and destroy its data."
       - alert: HoldfastNoDC
         expr: max(holdfast_crm_has_dc) == 0
@@ -99,8 +99,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No node leads the cluster"
-          description: "Nothing is being decided."
+          summary: "The cluster has no DC"
+          description: "The cluster cannot react to failures."
       - alert: HoldfastReadOnly
         expr: max(holdfast_crm_read_only) == 1
         for: 5m
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "The configuration cannot be changed"
-          description: "hcs status tells why: a raft majority is missing, or a lost node is not proven dead."
+          description: "hcs status tells why: a raft majority is missing, or a lost node is not confirmed down."
       - alert: HoldfastResourceFailed
         expr: max by (resource, node) (ha_cluster_pacemaker_resources{status="failed"}) == 1
         for: 1m
@@ -163,7 +163,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} runs one job at a time because of its load"
-          description: "hcs throttle shows the inputs against their thresholds, and what waits."
+          description: "hcs throttle shows each input against its thresholds, and which actions are waiting."
       - alert: HoldfastActionWaits
         expr: max by (node) (holdfast_throttle_longest_wait_seconds) > 30
         labels:
@@ -186,4 +186,4 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.collector }} cannot be read on {{ $labels.instance }}"
-          description: "The daemon behind it does not answer."
+          description: "The daemon that provides these metrics does not answer."

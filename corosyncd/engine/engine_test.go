@@ -132,18 +132,18 @@ func TestStep_RefusesStrangersOnBothSides(t *testing.T) {
 	}{
 		{"another cluster", func(c *Config) { c.Cluster = "shpo" }, []string{
 			`1: refused n2 at 10.0.0.2: it belongs to cluster "shpo", this is cluster "shop"`,
-			`2: n1 of cluster "shop" does not let this node join: it belongs to cluster "shpo"`}},
+			`2: n1 of cluster "shop" refuses to let this node join: it belongs to cluster "shpo"`}},
 		{"the name of another id", func(c *Config) { c.Nodes[1].Name = "n3" }, []string{
-			`1: refused n3 at 10.0.0.2: it calls itself n3 and uses node id 2, which is the id of n2`,
-			`2: n1 of cluster "shop" does not let this node join: it calls itself n3`}},
+			`1: refused n3 at 10.0.0.2: it claims to be n3 and uses node id 2, which is the id of n2`,
+			`2: n1 of cluster "shop" refuses to let this node join: it claims to be n3`}},
 		{"an address of another", func(c *Config) { c.Nodes[1].Addrs = []netip.Addr{addr(9)} }, []string{
-			`1: refused n2 at 10.0.0.9: it is n2 with node id 2 like the node at 10.0.0.2: two nodes have one name`,
-			`2: n1 of cluster "shop" does not let this node join`}},
+			`1: refused n2 at 10.0.0.9: it claims to be n2 with node id 2, as does the node at 10.0.0.2: two nodes have the same name`,
+			`2: n1 of cluster "shop" refuses to let this node join`}},
 		{"an unknown node", func(c *Config) { c.Self, c.Quorum.Self, c.Nodes[1].ID, c.Nodes[1].Name = 7, 7, 7, "n7" }, []string{
 			`1: refused n7 at 10.0.0.2: node n7 with id 7 is not in the cluster file`,
-			`2: n1 of cluster "shop" does not let this node join: node n7`}},
+			`2: n1 of cluster "shop" refuses to let this node join: node n7`}},
 		{"the id of another name", func(c *Config) { c.Self, c.Quorum.Self, c.Nodes[1].ID = 7, 7, 7 }, []string{
-			`1: refused n2 at 10.0.0.2: it calls itself n2 with node id 7, but the id of n2 is 2`}},
+			`1: refused n2 at 10.0.0.2: it claims to be n2 with node id 7, but the id of n2 is 2`}},
 	}
 	for _, c := range cases {
 		other := config(2, 2)
@@ -178,7 +178,7 @@ func TestHold_ARefusedNodeDoesNotActAloneEitherWithTwoNode(t *testing.T) {
 	other.Quorum.TwoNode = true
 	p := newPair(config(1, 2), other)
 	p.run(5 * time.Second)
-	if v := p.view[1]; v.Quorum.Quorate || !strings.Contains(v.Quorum.Reason, "does not let this node join") {
+	if v := p.view[1]; v.Quorum.Quorate || !strings.Contains(v.Quorum.Reason, "refuses to let this node join") {
 		t.Errorf("%+v", v.Quorum)
 	}
 }
@@ -213,14 +213,14 @@ func TestStep_ALifeThatSeemsOldBecomesYounger(t *testing.T) {
 	if v := p.view[0]; v.Member(2) == nil || v.Member(2).Incarnation != 1003 {
 		t.Errorf("%+v", v)
 	}
-	p.said(t, "2: this host's clock is behind")
+	p.said(t, "2: this host's clock is earlier")
 }
 
 func TestSetExpected_SaysWhyNot(t *testing.T) {
 	p := newPair(config(1, 2), config(2, 2))
 	p.run(time.Second)
 	p.take(0, p.es[0].Step(p.now, SetExpected{Votes: 1}))
-	p.said(t, "1 denied: expected votes 1: 2 votes are here already")
+	p.said(t, "1 denied: expected votes 1: 2 votes are already present")
 }
 
 func TestStep_DropsWhatWasRecordedInAnEarlierLife(t *testing.T) {

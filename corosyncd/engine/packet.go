@@ -26,7 +26,8 @@ func (e *Engine) packet(now time.Time, in *Packet) {
 	at := e.linkOf(i, in)
 	if at < 0 || at >= len(p.links) {
 		if n := &e.cfg.Nodes[i]; in.From.IsValid() && (b.Incarnation != p.incarnation || e.detector.Silent(n.ID)) {
-			e.refuse(now, in, fmt.Sprintf("it is %s with node id %d like the node at %s: two nodes have one name, or its address has changed", n.Name, n.ID, n.addrs()))
+			e.refuse(now, in, fmt.Sprintf("it claims to be %s with node id %d, as does the node at %s: two nodes "+
+				"have the same name, or its address has changed", n.Name, n.ID, n.addrs()))
 		}
 		return // a link that is not configured here, or not yet, of a node that is heard on another
 	}
@@ -71,12 +72,13 @@ func (e *Engine) reborn(now time.Time, b *frame.Heartbeat) {
 	if !e.shared {
 		e.cfg.Incarnation = b.ToIncarnation + 1
 		e.member.Rebirth(e.cfg.Incarnation)
-		e.note(true, "this host's clock is behind the time at which corosyncd ran last: set it")
+		e.note(true, "this host's clock is earlier than corosyncd's last run: correct the clock")
 		return
 	}
 	if now.Sub(e.behind) >= noteEvery {
 		e.behind = now
-		e.note(true, fmt.Sprintf("%s has heard a later start of this node's corosyncd and ignores this one: restart corosyncd here", b.Name))
+		e.note(true, fmt.Sprintf("%s has seen a newer incarnation of this node's corosyncd and ignores this one: "+
+			"restart corosyncd here", b.Name))
 	}
 }
 
@@ -195,7 +197,7 @@ func (e *Engine) silent(now time.Time, o detector.Silent) {
 	case o.Ended:
 		why += "; its machine answers, but corosyncd does not run there"
 	case o.Graced:
-		why += ", after it had admitted to be starved"
+		why += ", after it had reported a stall"
 	}
 	e.membership(now, member.Silent{Node: e.member.Index(o.Peer), LastHeard: o.LastHeard, Why: why})
 }

@@ -155,7 +155,8 @@ func (e *Engine) tellMTU(i, k int, m *pathMTU) {
 	}
 	narrow := m.good < m.limit-probeStep
 	if narrow || m.told > 0 {
-		e.note(narrow, fmt.Sprintf("packets of up to %d bytes reach %s on link %d; the interface here takes %d", m.good, e.cfg.Nodes[i].Name, k, m.limit))
+		e.note(narrow, fmt.Sprintf("packets of up to %d bytes reach %s on link %d; the local interface allows %d",
+			m.good, e.cfg.Nodes[i].Name, k, m.limit))
 	}
 	m.told = m.good
 	e.out = append(e.out, Routes{})

@@ -44,12 +44,14 @@ func (e *Engine) stranger(in *Packet) string {
 	case i < 0:
 		for _, n := range e.cfg.Nodes {
 			if n.Name == string(b.Name) {
-				return fmt.Sprintf("it calls itself %s with node id %d, but the id of %s is %d", b.Name, in.Sender, b.Name, n.ID)
+				return fmt.Sprintf("it claims to be %s with node id %d, but the id of %s is %d",
+					b.Name, in.Sender, b.Name, n.ID)
 			}
 		}
 		return fmt.Sprintf("node %s with id %d is not in the cluster file", b.Name, in.Sender)
 	case string(b.Name) != e.cfg.Nodes[i].Name:
-		return fmt.Sprintf("it calls itself %s and uses node id %d, which is the id of %s", b.Name, in.Sender, e.cfg.Nodes[i].Name)
+		return fmt.Sprintf("it claims to be %s and uses node id %d, which is the id of %s",
+			b.Name, in.Sender, e.cfg.Nodes[i].Name)
 	}
 	return ""
 }
@@ -71,7 +73,8 @@ func (e *Engine) refuse(now time.Time, in *Packet, why string) {
 // refusedBy notes that another node does not let this one join. It does not end the daemon: one node with a
 // wrong file must not be able to stop the others, and a file that was corrected there lets this node in.
 func (e *Engine) refusedBy(now time.Time, in Refusal) {
-	why := fmt.Sprintf("%s of cluster %q does not let this node join: %s", in.Refuse.Name, in.Refuse.Cluster, in.Refuse.Reason)
+	why := fmt.Sprintf("%s of cluster %q refuses to let this node join: %s",
+		in.Refuse.Name, in.Refuse.Cluster, in.Refuse.Reason)
 	r := e.remember(in.Refuse.Name, in.From, why, now)
 	if now.Sub(r.noted) >= noteEvery {
 		r.noted = now

@@ -136,7 +136,7 @@ func (e *Engine) endFormer(now time.Time) {
 		r.since = time.Time{}
 		if !r.noted && now.Sub(r.begun) >= relinkPatience {
 			r.noted = true
-			e.note(true, "the links from before the last change stay in use: "+why)
+			e.note(true, "the previous links stay in use: "+why)
 		}
 		return
 	}
@@ -156,7 +156,7 @@ func (e *Engine) endFormer(now time.Time) {
 	e.apply(now, cfg)
 	e.dirty = true
 	e.out = append(e.out, Relinked{})
-	e.note(false, "every node uses the links of the cluster file now; the old ones are closed")
+	e.note(false, "every node now uses the links of the cluster file; closed the old ones")
 }
 
 // needsFormer says why the former links cannot be given up, "" when they can.
@@ -167,7 +167,7 @@ func (e *Engine) needsFormer(now time.Time) string {
 			continue
 		}
 		if e.peers[i].file != e.cfg.FileDigest {
-			return n.Name + " has another cluster file"
+			return n.Name + " has a different cluster file"
 		}
 		if !e.reached(now, i) {
 			return "no link of the cluster file works between this node and " + n.Name

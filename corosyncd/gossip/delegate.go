@@ -37,7 +37,7 @@ func (d *delegate) NotifyMsg(raw []byte) {
 	select {
 	case d.commands <- c:
 	default:
-		d.cfg.Log.Warn("dropped a command of another member: too many at once", "node", c.From, "do", c.Do)
+		d.cfg.Log.Warn("dropped a command from another member: too many at once", "node", c.From, "do", c.Do)
 	}
 }
 

@@ -213,7 +213,7 @@ func (g *Gossip) takePart(ctx context.Context) error {
 		g.setList(nil)
 		// The heartbeats have said goodbye already; this tells whoever missed them.
 		if err := list.Leave(leaveTimeout); err != nil {
-			g.cfg.Log.Debug("gossip goodbye", "err", err)
+			g.cfg.Log.Debug("cannot send the gossip leave message", "err", err)
 		}
 		return list.Shutdown()
 	}
@@ -254,7 +254,7 @@ func (g *Gossip) rejoin(ctx context.Context, list *memberlist.Memberlist, token 
 				return false
 			}
 			if _, err := list.Join([]string{addr}); err != nil {
-				g.cfg.Log.Debug("gossip join", "node", addr, "err", err)
+				g.cfg.Log.Debug("cannot join gossip", "node", addr, "err", err)
 			}
 		}
 	}
@@ -292,16 +292,16 @@ func (g *Gossip) wake(c chan struct{}) {
 func (g *Gossip) SetKeys(keys [][]byte) error {
 	for _, k := range keys {
 		if err := g.keys.AddKey(k); err != nil {
-			return fmt.Errorf("gossip: add a key: %w", err)
+			return fmt.Errorf("gossip: cannot add a key: %w", err)
 		}
 	}
 	if err := g.keys.UseKey(keys[0]); err != nil {
-		return fmt.Errorf("gossip: use a key: %w", err)
+		return fmt.Errorf("gossip: cannot activate a key: %w", err)
 	}
 	for _, k := range g.keys.GetKeys() {
 		if !slices.ContainsFunc(keys, func(want []byte) bool { return bytes.Equal(want, k) }) {
 			if err := g.keys.RemoveKey(k); err != nil {
-				return fmt.Errorf("gossip: remove a key: %w", err)
+				return fmt.Errorf("gossip: cannot remove a key: %w", err)
 			}
 		}
 	}
@@ -343,21 +343,21 @@ func (g *Gossip) node(match func(*Node) bool) (Node, bool) {
 func (g *Gossip) Tell(name string, c Command) error {
 	raw, err := json.Marshal(c)
 	if err != nil {
-		return fmt.Errorf("tell %s to %s: %w", name, c.Do, err)
+		return fmt.Errorf("cannot ask %s to %s: %w", name, c.Do, err)
 	}
 	g.mu.Lock()
 	list := g.list
 	g.mu.Unlock()
 	if list == nil {
-		return fmt.Errorf("tell %s to %s: gossip is not running", name, c.Do)
+		return fmt.Errorf("cannot ask %s to %s: gossip is not running", name, c.Do)
 	}
 	n, ok := g.node(func(n *Node) bool { return n.Name == name })
 	if !ok {
-		return fmt.Errorf("tell %s to %s: there is no such node", name, c.Do)
+		return fmt.Errorf("cannot ask %s to %s: there is no such node", name, c.Do)
 	}
 	to := &memberlist.Node{Name: name, Addr: n.Addrs[0].AsSlice(), Port: uint16(g.cfg.Port)}
 	if err := list.SendReliable(to, raw); err != nil {
-		return fmt.Errorf("tell %s to %s: %w", name, c.Do, err)
+		return fmt.Errorf("cannot ask %s to %s: %w", name, c.Do, err)
 	}
 	return nil
 }

@@ -142,7 +142,7 @@ type failures struct {
 func (f failures) Enabled(context.Context, slog.Level) bool { return true }
 
 func (f failures) Handle(_ context.Context, r slog.Record) error {
-	if r.Message == "gossip join" {
+	if r.Message == "cannot join gossip" {
 		f.joins.Add(1)
 	}
 	return nil

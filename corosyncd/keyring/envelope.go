@@ -46,7 +46,7 @@ func NewEntry(text string) (Entry, error) {
 		return Entry{}, err
 	}
 	if len(r) != 1 {
-		return Entry{}, errors.New("cluster key: one key is wanted")
+		return Entry{}, errors.New("cluster key: expected exactly one key")
 	}
 	return r[0], nil
 }

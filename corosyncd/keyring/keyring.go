@@ -57,13 +57,15 @@ func Parse(text string) (Ring, error) {
 func Load(path string, log *slog.Logger) (Ring, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("cluster key: %w; it is made by `hcs cluster init` and handed out by `hcs cluster join`", err)
+		return nil, fmt.Errorf(
+			"cluster key: %w; it is created by `hcs cluster init` and distributed by `hcs cluster join`", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster key: %w", err)
 	}
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o077 != 0 {
-		log.Warn("the cluster key can be read by others than root; set its mode to 0600", "file", path, "mode", info.Mode().Perm())
+		log.Warn("the cluster key is readable by users other than root; set its mode to 0600",
+			"file", path, "mode", info.Mode().Perm())
 	}
 	r, err := Parse(string(text))
 	if err != nil {

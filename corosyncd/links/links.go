@@ -145,7 +145,7 @@ func (l *Links) read(c *conn) error {
 	for {
 		n, from, err := c.ReadFrom(buf)
 		if err != nil {
-			return fmt.Errorf("receive on %s: %w", c.local, err)
+			return fmt.Errorf("cannot receive on %s: %w", c.local, err)
 		}
 		if now := time.Now(); now.Sub(second) >= time.Second {
 			second, reported = now, false

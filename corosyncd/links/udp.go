@@ -28,7 +28,7 @@ func (Host) ListenPacket(at netip.AddrPort) (PacketConn, error) {
 	u := c.(*net.UDPConn)
 	if err := u.SetReadBuffer(receiveBuffer); err != nil {
 		u.Close()
-		return nil, fmt.Errorf("socket buffer of %s: %w", at, err)
+		return nil, fmt.Errorf("cannot set the socket buffer of %s: %w", at, err)
 	}
 	raw, err := u.SyscallConn()
 	if err != nil {

@@ -72,13 +72,13 @@ func (m *Machine) departed(p *peer, incarnation api.Incarnation) departure {
 	d := departure{silence: silence{incarnation: incarnation, heard: p.quiet.heard}, how: api.DepartureLost}
 	switch {
 	case p.left == incarnation:
-		d.how, d.why = api.DepartureLeft, "said goodbye"
+		d.how, d.why = api.DepartureLeft, "sent a leave message"
 	case !p.alive && p.quiet.incarnation == incarnation:
 		d.silence, d.own = p.quiet, true
 	case p.said.mark(m.self, m.cfg.Incarnation) == frame.MarkOut:
 		d.why = "it has declared this node lost"
 	case !p.alive:
-		d.why = "it is not heard"
+		d.why = "its heartbeats are missing"
 	default:
 		d.why = m.disconnected(p)
 	}
@@ -141,7 +141,8 @@ func (m *Machine) insist(now time.Time) {
 	}
 	for j := range against.All() {
 		m.peers[j].banned = until
-		m.note(true, fmt.Sprintf("%s did not agree on a view within %d ms and is left out for now", m.name(j), m.cfg.Timing.Consensus.Milliseconds()))
+		m.note(true, fmt.Sprintf("%s did not agree on a view within %d ms and is excluded for now",
+			m.name(j), m.cfg.Timing.Consensus.Milliseconds()))
 	}
 	m.unsettled = now
 	m.changed()
@@ -198,7 +199,7 @@ func (m *Machine) notePartial(now time.Time, i, j int) {
 	}
 	who := m.name(m.self) + " hears both"
 	if a == m.self || b == m.self {
-		who = "the other way works"
+		who = "the reverse direction works"
 	}
 	m.note(true, fmt.Sprintf("%s does not hear %s; %s", m.name(a), m.name(b), who))
 }

@@ -209,12 +209,12 @@ func TestLearn_TakesOverWhatAMemberKnows(t *testing.T) {
 	r := echo(m, 1, 101)
 	r.Marks = []MarkedNode{{Node: 3, Mark: frame.MarkOut, Incarnation: 77}}
 	m.Step(start.Add(time.Second), r)
-	if how, incarnation, why, _ := m.Departed(3); how != api.DepartureLost || incarnation != 77 || why != "n2 has lost it" {
+	if how, incarnation, why, _ := m.Departed(3); how != api.DepartureLost || incarnation != 77 || why != "n2 has declared it lost" {
 		t.Errorf("%s %d %q", how, incarnation, why)
 	}
 	r.Marks[0].Mark = frame.MarkLeft
 	m.Step(start.Add(time.Second), r)
-	if how, _, why, _ := m.Departed(3); how != api.DepartureLeft || why != "said goodbye to n2" {
+	if how, _, why, _ := m.Departed(3); how != api.DepartureLeft || why != "sent a leave message to n2" {
 		t.Errorf("%s %q", how, why)
 	}
 }

@@ -65,7 +65,8 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 	m.learn(r)
 	if r.Incarnation == p.gone.incarnation && m.shutOut(p) && p.backNoted != r.Incarnation {
 		p.backNoted = r.Incarnation
-		m.note(true, m.name(r.From)+" is heard again but was not fenced: it stays out of the cluster until it is fenced or its corosyncd is restarted")
+		m.note(true, m.name(r.From)+" is reachable again but was not fenced: it stays out of the cluster until it "+
+			"is fenced or its corosyncd is restarted")
 	}
 	return true
 }
@@ -139,7 +140,8 @@ func (m *Machine) learn(r *Report) {
 			m.learnLeft(p, k, r.From)
 		case m.view.Has(k.Node):
 		case p.gone.incarnation < k.Incarnation && p.fenced < k.Incarnation && p.left < k.Incarnation:
-			p.gone = departure{silence{incarnation: k.Incarnation, why: m.name(r.From) + " has lost it"}, api.DepartureLost, false}
+			p.gone = departure{silence{incarnation: k.Incarnation, why: m.name(r.From) + " has declared it " +
+				"lost"}, api.DepartureLost, false}
 			m.out = append(m.out, Amended{})
 		}
 	}
@@ -151,7 +153,7 @@ func (m *Machine) learnLeft(p *peer, k MarkedNode, from int) {
 		m.changed()
 	}
 	if p.gone.incarnation == k.Incarnation && p.gone.how == api.DepartureLost {
-		p.gone.how, p.gone.why = api.DepartureLeft, "said goodbye to "+m.name(from)
+		p.gone.how, p.gone.why = api.DepartureLeft, "sent a leave message to "+m.name(from)
 		m.out = append(m.out, Amended{})
 	}
 }

@@ -247,7 +247,8 @@ func (d *Device) pass(ctx context.Context, commands [][]string, limit time.Durat
 				Timeout: limit, Grace: termGrace, EndGroup: true, Limit: 4096, Label: "heuristics " + words[0]})
 			ok := err == nil && x.Code == 0 && !x.TimedOut && !x.Cancelled
 			if !ok && !x.Cancelled && ctx.Err() == nil {
-				d.cfg.Log.Warn("a command of the quorum device's heuristics fails", "command", words[0], "code", x.Code, "timed_out", x.TimedOut, "err", err)
+				d.cfg.Log.Warn("a heuristics command of the quorum device failed",
+					"command", words[0], "code", x.Code, "timed_out", x.TimedOut, "err", err)
 			}
 			results <- ok
 		}()

@@ -212,7 +212,7 @@ func TestDevice_CertificatesAreAskedForAndChecked(t *testing.T) {
 	r.use(s)
 	r.until("a server of another name is refused", func() bool {
 		s, _, _ := r.device.Status()
-		return s.Problem == `TLS: the server is not the one it should be: its certificate is that of "Qnetd Server", not of "Somebody"`
+		return s.Problem == `TLS: cannot verify the server's identity: its certificate is for "Qnetd Server", not for "Somebody"`
 	})
 	r.use(r.settings())
 	r.until("and all is well", r.cast(4, true))

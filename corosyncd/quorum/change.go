@@ -9,13 +9,14 @@ func (m *Machine) setExpected(votes int) {
 		m.refuse("expected votes %d: must be at least 1", votes)
 		return
 	case votes < m.total:
-		m.refuse("expected votes %d: %d votes are here already", votes, m.total)
+		m.refuse("expected votes %d: %d votes are already present", votes, m.total)
 		return
 	case votes < m.nodeVotes()+m.cfg.Device.Votes:
-		m.refuse("expected votes %d: %d votes are here already, with those of the quorum device", votes, m.nodeVotes()+m.cfg.Device.Votes)
+		m.refuse("expected votes %d: %d votes are already present, including the quorum device's",
+			votes, m.nodeVotes()+m.cfg.Device.Votes)
 		return
 	case m.quorate && m.total < (votes+2)/2 && !m.cfg.TwoNode:
-		m.refuse("expected votes %d: the %d votes that are here would not be quorate any more", votes, m.total)
+		m.refuse("expected votes %d: the %d votes that are present would no longer be quorate", votes, m.total)
 		return
 	}
 	m.reset(votes)
@@ -37,7 +38,7 @@ func (m *Machine) setVotes(in SetVotes) {
 	need := max((max(m.highestExpected(), total)+2)/2, (total+2)/2)
 	switch {
 	case m.cfg.Device.OneVoteEach && in.Votes != 1:
-		m.refuse("votes of node %d: with the algorithm of the quorum device every node has one vote", in.Node)
+		m.refuse("votes of node %d: the quorum device's algorithm requires one vote per node", in.Node)
 		return
 	case in.Votes < 0:
 		m.refuse("votes of node %d: %d is negative", in.Node, in.Votes)

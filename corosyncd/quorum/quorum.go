@@ -251,7 +251,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 		m.deviceVote(in)
 	case CancelWait:
 		if m.waiting {
-			m.note("an administrator has ended the waiting for all nodes")
+			m.note("an administrator has cancelled wait_for_all")
 			m.waiting, m.mandate = false, true
 			m.count(false)
 		}
@@ -343,9 +343,10 @@ func (m *Machine) Verdict() api.Quorum {
 	case m.waiting && m.cfg.WaitForAll && len(m.members) > 0 && !m.complete():
 		q.Reason = fmt.Sprintf("waiting for all nodes: %d of %d votes are here", m.nodeVotes(), m.awaited())
 	case m.quorate && m.cfg.AutoTieBreaker && m.total < m.quorum:
-		q.Reason = fmt.Sprintf("%d of %d votes: the tie-breaker lets this half go on", m.total, m.expected)
+		q.Reason = fmt.Sprintf("%d of %d votes: this half wins the tie-breaker", m.total, m.expected)
 	case !m.quorate && len(m.members) > 0 && m.total >= m.quorum:
-		q.Reason = fmt.Sprintf("%d of the %d votes that were left: others may act with them until nodes %s are here too, or %d votes", m.total, m.expected, m.missing(), m.most/2+1)
+		q.Reason = fmt.Sprintf("%d of the %d remaining votes: another partition may be quorate until nodes %s join, "+
+			"or %d votes are present", m.total, m.expected, m.missing(), m.most/2+1)
 	default:
 		q.Reason = fmt.Sprintf("%d of %d votes, %d needed", m.total, m.expected, m.quorum)
 	}

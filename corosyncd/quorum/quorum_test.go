@@ -237,8 +237,8 @@ func TestStep_ChecksWhatAnAdministratorAsks(t *testing.T) {
 		in   Input
 		want string
 	}{
-		{SetExpected{Votes: 2}, "3 votes are here already"},
-		{SetExpected{Votes: 9}, "would not be quorate"},
+		{SetExpected{Votes: 2}, "3 votes are already present"},
+		{SetExpected{Votes: 9}, "would no longer be quorate"},
 		{SetVotes{Node: 9, Votes: 1}, "never been seen"},
 		{SetVotes{Node: 2, Votes: -1}, "negative"},
 		{SetExpected{Votes: 4}, ""},
@@ -282,7 +282,7 @@ func TestStep_LoweredVotesHoldForThoseWhoWereThere(t *testing.T) {
 	expect("1 | 2", "")
 	expect("1 2", "1 2")
 	expect("1 3 | 2 4", "")
-	if got, want := w.ms[1].Verdict().Reason, "2 of the 2 votes that were left: others may act with them until nodes 2 are here too, or 3 votes"; got != want {
+	if got, want := w.ms[1].Verdict().Reason, "2 of the 2 remaining votes: another partition may be quorate until nodes 2 join, or 3 votes are present"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	expect("1 2 3", "1 2 3")

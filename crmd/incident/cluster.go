@@ -34,7 +34,7 @@ func (m *Machine) office(now time.Time, leads bool) {
 	}
 	for _, r := range slices.Clone(m.open) {
 		if r.recovers() || r.Kind == api.IncidentQuorum {
-			m.note(now, r, m.node+" is not the DC any more; the next one goes on with this")
+			m.note(now, r, m.node+" is no longer the DC; the next DC takes over this incident")
 			m.open = slices.DeleteFunc(m.open, func(x *record) bool { return x == r })
 			m.foreign = append(m.foreign, r.Incident)
 		}
@@ -51,7 +51,7 @@ func (m *Machine) adopt(now time.Time, r *record) {
 		return
 	}
 	if r.Owner != m.node {
-		m.note(now, r, fmt.Sprintf("%s is the DC now and goes on with what %s began", m.node, r.Owner))
+		m.note(now, r, fmt.Sprintf("%s is now the DC, and continues what %s started", m.node, r.Owner))
 	}
 	r.Owner = m.node
 	m.open = append(m.open, r)
@@ -121,7 +121,7 @@ func (m *Machine) fenceAsked(now time.Time, ev FenceAsked) {
 	r := m.fenceRecord(now, ev.Target, why, ev.Code)
 	text := ev.Action + ": " + ev.Reason
 	if ev.Delay > 0 {
-		text += fmt.Sprintf(", after %d ms so that the other side goes first if it runs", ev.Delay.Milliseconds())
+		text += fmt.Sprintf(", after a fence-race delay of %d ms", ev.Delay.Milliseconds())
 	}
 	m.action(now, r, api.IncidentAction{At: now.UnixMilli(), Kind: "fence", Subject: ev.Target, Node: m.node, Text: text, Key: "fence " + ev.Target})
 	if r.State == api.IncidentBlocked {
@@ -152,13 +152,14 @@ func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
 		}
 		text := ev.Action
 		if ev.Asker != "" {
-			text += ", asked for by " + ev.Asker
+			text += ", requested by " + ev.Asker
 		}
 		m.action(now, r, api.IncidentAction{At: began.UnixMilli(), Kind: "fence", Subject: ev.Target, Node: ev.By, Text: text, Key: key})
 	}
 	text := fmt.Sprintf("confirmed by %s after %d ms", ev.By, ev.Took.Milliseconds())
 	if !ev.OK {
-		text = fmt.Sprintf("failed (attempt %d): %s; next try in %s, nothing that %s may run is started elsewhere until then", ev.Attempt, ev.Reason, ev.Next, ev.Target)
+		text = fmt.Sprintf("failed (attempt %d): %s; retrying in %s. The resources of %s are not recovered until "+
+			"fencing succeeds", ev.Attempt, ev.Reason, ev.Next, ev.Target)
 		r.State = api.IncidentBlocked
 	} else if r.State == api.IncidentBlocked {
 		r.State = api.IncidentOpen // somebody else has fenced the node, or confirmed that it is down

@@ -47,7 +47,8 @@ func diagnose(in *api.Incident) {
 		diagnoseResource(in)
 	case api.IncidentThrottle:
 		in.Cause = api.Cause{Name: "overload", Confidence: api.Certain, Text: "the host was overloaded: " + in.Headline}
-		in.Advice = []string{"hcs throttle shows the inputs against their thresholds, what waits, and what does not have to; its numbers can be changed without a restart."}
+		in.Advice = []string{"hcs throttle shows each input against its thresholds, and which actions are waiting; " +
+			"the thresholds can be changed without a restart."}
 	case api.IncidentMonitor:
 		diagnoseLoad(in)
 	case api.IncidentFence:
@@ -56,7 +57,9 @@ func diagnose(in *api.Incident) {
 		diagnoseLoss(in)
 	}
 	if in.State == api.IncidentBlocked && (in.Kind == api.IncidentLoss || in.Kind == api.IncidentFence) {
-		in.Advice = append([]string{fmt.Sprintf("%[1]s cannot be fenced, and what it ran waits for that. See hcs stonith status %[1]s; if you have made sure that it is off: hcs stonith confirm %[1]s", in.Subject)}, in.Advice...)
+		in.Advice = append([]string{fmt.Sprintf("%[1]s cannot be fenced, so its resources cannot be recovered. See "+
+			"hcs stonith status %[1]s; if you have made sure that it is off: hcs stonith confirm %[1]s",
+			in.Subject)}, in.Advice...)
 	}
 }
 
@@ -74,7 +77,8 @@ func signs(in *api.Incident, node string) []sign {
 				return e.Alarm != nil && e.Alarm.Node == node && e.Alarm.Name == name
 			}
 			if slices.Contains(roots, name) && !slices.ContainsFunc(in.Evidence, known) {
-				out = append(out, sign{name: name, node: node, severity: api.Warning, at: d.At, latest: in.Started, text: "it was raised in the last vitals that the peers hold"})
+				out = append(out, sign{name: name, node: node, severity: api.Warning, at: d.At, latest: in.Started, text: "it " +
+					"was raised in the last vitals that the peers received"})
 			}
 		}
 	}
@@ -210,10 +214,11 @@ func diagnoseResource(in *api.Incident) {
 	list := slices.DeleteFunc(signs(in, in.Node), func(s sign) bool { return slices.Contains(particular, s.name) && !explains(s, first, in) })
 	if silent {
 		if len(list) > 0 {
-			take(in, list, fmt.Sprintf("the agent of %s got no answer in time on a node that was in trouble: %s", in.Subject, list[0].text))
+			take(in, list, fmt.Sprintf("the agent of %s timed out on an unhealthy node: %s", in.Subject, list[0].text))
 			return
 		}
-		in.Cause = api.Cause{Name: "agent", Confidence: api.Possible, Text: fmt.Sprintf("%s did not answer its agent in time, and the host had enough of everything", in.Subject),
+		in.Cause = api.Cause{Name: "agent", Confidence: api.Possible, Text: fmt.Sprintf(
+			"%s did not answer its agent in time, and the host was not overloaded", in.Subject),
 			Because: append([]string{first.Text}, doing(first.Hang)...)}
 		in.Advice = []string{"Look at what the service was doing then; if it is only slow, raise the timeout of its monitor."}
 		return
@@ -222,29 +227,30 @@ func diagnoseResource(in *api.Incident) {
 		return !explains(s, first, in)
 	})
 	if len(list) > 0 {
-		take(in, list, fmt.Sprintf("%s failed on a node that was in trouble: %s", in.Subject, list[0].text))
+		take(in, list, fmt.Sprintf("%s failed on an unhealthy node: %s", in.Subject, list[0].text))
 		in.Cause.Because = append([]string{first.Text}, in.Cause.Because...)
 		return
 	}
-	in.Cause = api.Cause{Name: "agent", Confidence: api.Certain, Text: "the agent answered in time, and said so: " + first.Text, Because: wrote(first)}
+	in.Cause = api.Cause{Name: "agent", Confidence: api.Certain, Text: "the agent answered in time, and reported " +
+		"the failure: " + first.Text, Because: wrote(first)}
 	for _, s := range signs(in, in.Node) {
 		text := s.text
 		if slices.Contains(delaying, s.name) {
-			text = "which makes an answer late, not bad"
+			text = "which can cause a timeout, but not an error"
 		} else if slices.Contains(particular, s.name) {
-			text += "; nothing says that it concerned " + in.Subject
+			text += "; nothing links it to " + in.Subject
 		}
 		in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s was raised on %s %s, %s", s.name, s.node, when(s.at, in.Started), text))
 	}
 	if len(in.Cause.Because) == 0 {
-		in.Cause.Because = []string{"no detector had anything to say against " + in.Node}
+		in.Cause.Because = []string{"no detector raised an alarm on " + in.Node}
 	}
-	happened := "it crashed, was stopped by hand, or refuses its configuration."
+	happened := "it crashed, was stopped by hand, or rejects its configuration."
 	if strings.Contains(first.Text, "_start_0 ") {
-		happened = "it refuses its configuration, or something that it needs is not there."
+		happened = "it rejects its configuration, or a prerequisite is missing."
 	}
 	in.Advice = []string{fmt.Sprintf("Look at the service's own log on %s at that time: %s", in.Node, happened),
-		fmt.Sprintf("hcs resource cleanup %s forgets the failure when it is mended.", in.Subject)}
+		fmt.Sprintf("After fixing the cause, clear the failure with hcs resource cleanup %s.", in.Subject)}
 }
 
 // hung explains a failure with what the processes were doing.
@@ -252,7 +258,7 @@ func hung(in *api.Incident, h *api.Hang) {
 	c := api.Cause{Name: "process.hung", Confidence: api.Certain, Text: h.Reason}
 	if h.Starved != "" {
 		c.Name, c.Confidence = "cpu.overload", api.Likely
-		c.Text = "no answer came although it was tried again and again, on a host that was starved: " + h.Starved
+		c.Text = "repeated attempts timed out, on an overloaded host: " + h.Starved
 		if strings.Contains(h.Starved, "memory") {
 			c.Name = "memory.exhaustion"
 		} else if strings.Contains(h.Starved, "disk") {
@@ -288,16 +294,18 @@ func stateAdvice(h *api.Hang) (out []string) {
 		return slices.ContainsFunc(h.Processes, func(p api.HungProcess) bool { return p.State == state })
 	}
 	if in("T") {
-		out = append(out, "Somebody has stopped it: look for kill -STOP, a debugger or a snapshot script at that time (auditd, shell histories, cron).")
+		out = append(out, "It was stopped by a signal: look for kill -STOP, a debugger or a snapshot script at that "+
+			"time (auditd, shell histories, cron).")
 	}
 	if in("D") {
 		out = append(out, "It waited for a disk or a network file system: look at the kernel's log (dmesg) and at the path to the disk; its kernel stack is above.")
 	}
 	if in("Z") {
-		out = append(out, "Its main process has ended and was not waited for: look at the service's own log.")
+		out = append(out, "Its main process exited and was not reaped: look at the service's own log.")
 	}
 	if len(out) == 0 {
-		out = append(out, "Find out what it waits for: its wchan and kernel stack are above, more is in the service's own log.")
+		out = append(out,
+			"Find out what it waits for: its wchan and kernel stack are shown above; see also the service's own log.")
 	}
 	return out
 }
@@ -318,7 +326,7 @@ func doing(h *api.Hang) (out []string) {
 		out = append(out, text)
 	}
 	if h.Host != nil {
-		out = append(out, "the host then: "+digestText(h.Host))
+		out = append(out, "the host at that time: "+digestText(h.Host))
 	}
 	return out
 }
@@ -334,5 +342,6 @@ func diagnoseLoad(in *api.Incident) {
 	if d := last(in, in.Node); d != nil {
 		in.Cause.Because = append(in.Cause.Because, digestText(d))
 	}
-	in.Advice = []string{"hcs throttle shows what waits; its numbers can be changed without a restart."}
+	in.Advice = []string{"hcs throttle shows which actions are waiting; the thresholds can be changed without a " +
+		"restart."}
 }

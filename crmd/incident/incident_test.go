@@ -93,7 +93,7 @@ func TestLoss_NamesMemoryExhaustionWithTheVictimsLastVitals(t *testing.T) {
 	if d := in.Decision[0]; len(d.Notes) != 2 || d.Notes[1].Why != "n2: 100" || d.Input != "pe-input-3.bz2" {
 		t.Errorf("decision %+v", d)
 	}
-	if !strings.HasPrefix(in.Result, "n1 is proven down, db runs on n2; over after") {
+	if !strings.HasPrefix(in.Result, "n1 is confirmed down, db runs on n2; over after") {
 		t.Errorf("result %q", in.Result)
 	}
 }
@@ -175,7 +175,7 @@ func TestLoss_WithoutQuorumIsToldAsIsolation(t *testing.T) {
 	s.step(Lost{Node: "n1", Reason: "silent", Resources: []string{"db"}}, Quorum{Quorate: false, Reason: "1 of 3 votes"},
 		Planned{Transition: 1, Changes: []Change{{Verb: "Stop", Resource: "db", From: "n1", Blocked: true}}}, Idle{})
 	in := s.only(api.IncidentLoss)
-	if !in.Isolated || in.Cause.Name != "isolated" || in.State != api.IncidentOver || !strings.Contains(in.Headline, "n3 lost contact with n1, and quorum") {
+	if !in.Isolated || in.Cause.Name != "isolated" || in.State != api.IncidentOver || !strings.Contains(in.Headline, "n3 lost contact with n1, and lost quorum") {
 		t.Errorf("%+v", in)
 	}
 }

@@ -74,7 +74,7 @@ func diagnoseFence(in *api.Incident) {
 	in.Cause = api.Cause{Name: api.Unknown, Confidence: api.Unknown,
 		Text: in.Trigger + "; what led to it was not recorded on this node"}
 	if list := only(signs(in, in.Subject), silencing); len(list) > 0 {
-		take(in, list, fmt.Sprintf("%s was in trouble before it was fenced: %s", in.Subject, list[0].text))
+		take(in, list, fmt.Sprintf("%s was unhealthy before it was fenced: %s", in.Subject, list[0].text))
 	}
 }
 
@@ -109,7 +109,7 @@ func diagnoseLiveNode(in *api.Incident) bool {
 	node := in.Subject
 	fenced := slices.IndexFunc(in.Evidence, func(e api.IncidentEvidence) bool { return strings.HasPrefix(e.Text, shotFor) })
 	pathAdvice := []string{"Check routes, firewall rules, VLANs and switch ports between these two nodes.",
-		"Give the cluster a second link over other hardware."}
+		"Give the cluster a second link on separate hardware."}
 	switch {
 	case fenced >= 0:
 		e := in.Evidence[fenced]
@@ -120,9 +120,10 @@ func diagnoseLiveNode(in *api.Incident) bool {
 		}
 	case findCode(in, api.LossCRMUnreachable) != nil:
 		in.Cause = api.Cause{Name: string(api.LossCRMUnreachable), Confidence: api.Certain,
-			Text:    "the heartbeats of " + node + " went on, but the DC could not reach its crmd",
+			Text:    "the heartbeats of " + node + " continued, but the DC could not reach its crmd",
 			Because: []string{findCode(in, api.LossCRMUnreachable).Text, "a firewall, a stopped crmd and a hung one look the same from here"}}
-		in.Advice = []string{"Check that no firewall closes the TCP port of crmd (5420, unless crmd_port is set); hcs doctor tests it.",
+		in.Advice = []string{"Check that no firewall blocks crmd's TCP port (5420, unless crmd_port is set); hcs " +
+			"doctor tests it.",
 			"Read the log of crmd on " + node + " at that time: journalctl -u holdfast-crmd."}
 	case findCode(in, api.LossUnannounced) != nil, findCode(in, api.LossDaemonDown) != nil:
 		in.Cause = api.Cause{Name: string(api.LossDaemonDown), Confidence: api.Certain,
@@ -134,8 +135,9 @@ func diagnoseLiveNode(in *api.Incident) bool {
 		in.Advice = []string{"Read the log of corosyncd on " + node + ": journalctl -u holdfast-corosyncd. Stop a node with hcs cluster stop."}
 	case in.Isolated:
 		in.Cause = api.Cause{Name: "isolated", Confidence: api.Possible, Because: lastVitals(in),
-			Text: fmt.Sprintf("%s no longer heard %s and lost quorum: it was cut off itself, or the others are down", in.Owner, node)}
-		in.Advice = []string{"Look at it from the nodes that had quorum: hcs explain there tells what became of " + in.Owner + "."}
+			Text: fmt.Sprintf("%s lost contact with %s and lost quorum: either it was cut off, or the others are down",
+				in.Owner, node)}
+		in.Advice = []string{"Run hcs explain on a node that had quorum, to see what happened to " + in.Owner + "."}
 	case saw(in, answeredRelay):
 		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Certain,
 			Text: node + " was alive, but the network path between it and another node was broken"}
@@ -147,7 +149,7 @@ func diagnoseLiveNode(in *api.Incident) bool {
 		in.Advice = pathAdvice
 	case findCode(in, api.LossOneWay) != nil && !strained(in, node):
 		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Likely,
-			Text:    node + " was still heard here, but it and another node did not hear each other",
+			Text:    node + " was still reachable from here, but it and another node did not hear each other",
 			Because: []string{findCode(in, api.LossOneWay).Text}}
 		in.Advice = pathAdvice
 	default:
@@ -188,10 +190,11 @@ func diagnoseSilence(in *api.Incident) {
 	node, because := in.Subject, lastVitals(in)
 	list := signs(in, node)
 	able, network := findSilencing(in, list), observed(in, node)
-	cut := fmt.Sprintf("%s was cut off: nothing came over any link, and nothing shows that it was in trouble itself", node)
+	cut := fmt.Sprintf(
+		"%s was cut off: nothing arrived on any link, and nothing shows that the node itself was unhealthy", node)
 	switch {
 	case len(able) > 0:
-		take(in, able, fmt.Sprintf("%s was in trouble before it was lost: %s", node, able[0].text))
+		take(in, able, fmt.Sprintf("%s was unhealthy before it was lost: %s", node, able[0].text))
 		if last(in, node) != nil && !strained(in, node) && able[0].severity != api.Critical && len(able) == 1 {
 			in.Cause.Confidence = api.Possible
 		}
@@ -212,24 +215,27 @@ func diagnoseSilence(in *api.Incident) {
 		}
 		in.Cause.Because = append(in.Cause.Because, because...)
 		in.Advice = append(in.Advice, "Look at the links of "+node+" (ip -s link, the switch ports) at that time.",
-			"Give the cluster a second link over other hardware, and a quorum device where both sides can reach it.")
+			"Give the cluster a second link on separate hardware, and a quorum device where both sides can reach it.")
 	case len(only(list, resetting)) > 0:
 		list = only(list, resetting)
-		take(in, list, fmt.Sprintf("%s had trouble with its disks, after which a watchdog may have reset it: %s", node, list[0].text))
+		take(in, list, fmt.Sprintf("%s had disk problems, after which a watchdog may have reset it: %s",
+			node, list[0].text))
 		in.Cause.Confidence = api.Possible
 	default:
 		in.Cause = api.Cause{Name: api.Unknown, Confidence: api.Unknown, Because: because,
 			Text: fmt.Sprintf("the heartbeats of %s stopped arriving, and no node reported reaching it another way. "+
-				"A power loss, a crash, a freeze and a cut of all its links look the same from here", node)}
+				"A power loss, a crash, a freeze and a failure of all its links look the same from here", node)}
 		in.Advice = []string{"Check the event log of its BMC (ipmitool sel list) for power and hardware, and its kernel log after the boot (journalctl -k -b -1, pstore, kdump).",
-			"If it ran on and only its links were cut, its own records say so as soon as it is back: look here again then."}
+			"If it kept running and only its links failed, its own records will show that once it is back: check " +
+				"this incident again then."}
 		if findCode(in, api.LossRestarted) != nil {
 			in.Cause.Name, in.Cause.Confidence, in.Advice = "node-down", api.Possible, in.Advice[:1]
 			in.Cause.Text = node + " stopped running: it lost its power, crashed or froze. " +
 				"It has restarted since, and has no record of having been cut off"
 		}
 		for _, s := range list {
-			in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s was raised on %s %s, but its heartbeat was on time until it ended", s.name, node, when(s.at, in.Started)))
+			in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s was raised on %s %s, but its heartbeat was "+
+				"on time until it was lost", s.name, node, when(s.at, in.Started)))
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (m *Machine) silenced(now time.Time, node string) {
 		m.drop(in.ID)
 		m.open = append(m.open, r)
 		r.Owner = m.node
-		m.note(now, r, node+" is gone, which ends this")
+		m.note(now, r, node+" is gone, which closes this incident")
 		m.end(now, r, api.IncidentOver)
 	}
 }
@@ -165,7 +165,8 @@ func (m *Machine) testify(now time.Time, in api.Incident) {
 	} else if in.Kind != api.IncidentLoss {
 		return
 	}
-	m.note(now, r, fmt.Sprintf("%s itself wrote then that nothing came from %s: %s", in.Owner, whom, ranOn))
+	m.note(now, r, fmt.Sprintf("%s itself recorded at the time that nothing arrived from %s: %s",
+		in.Owner, whom, ranOn))
 }
 
 // skew is by how much the clocks of two nodes may differ.
@@ -174,7 +175,7 @@ const skew = time.Second
 func (m *Machine) left(now time.Time, ev Left) {
 	m.silenced(now, ev.Node)
 	if r := m.find(func(r *record) bool { return r.recovers() && r.concerns(ev.Node) }); r != nil {
-		m.note(now, r, ev.Node+" left the cluster in order")
+		m.note(now, r, ev.Node+" left the cluster cleanly")
 	}
 }
 
@@ -194,7 +195,7 @@ func (m *Machine) quorum(now time.Time, ev Quorum) {
 		if x.Kind == api.IncidentLoss {
 			m.note(now, x, text)
 			if x.Isolated = !ev.Quorate; x.Isolated {
-				x.Headline = fmt.Sprintf("%s lost contact with %s, and quorum", m.node, x.Subject)
+				x.Headline = fmt.Sprintf("%s lost contact with %s, and lost quorum", m.node, x.Subject)
 			}
 		}
 	}

@@ -70,14 +70,15 @@ func result(r *record) string {
 	case api.IncidentAlarm, api.IncidentThrottle:
 		return "it lasted " + span(took)
 	case api.IncidentMonitor:
-		return fmt.Sprintf("the late answers of %s alone did not count as failures; over after %s", strings.Join(r.Resources, ", "), span(took))
+		return fmt.Sprintf("the monitor timeouts of %s did not count as failures; over after %s",
+			strings.Join(r.Resources, ", "), span(took))
 	case api.IncidentQuorum:
 		return r.Headline
 	}
 	var words []string
 	for _, f := range r.Actions {
 		if isFence(f) && f.Done != 0 && f.OK {
-			words = append(words, fmt.Sprintf("%s is proven down", f.Subject))
+			words = append(words, fmt.Sprintf("%s is confirmed down", f.Subject))
 			break
 		}
 	}
@@ -105,7 +106,7 @@ func result(r *record) string {
 		words = append(words, fmt.Sprintf("%s could not be stopped on %s", r.remains, r.Node))
 	}
 	if r.Kind == api.IncidentMultiple && !r.endedDuplicate() {
-		words = append(words, "the cluster has stopped no copy of "+r.Subject)
+		words = append(words, "the cluster has not stopped any copy of "+r.Subject)
 	}
 	if n := len(words); n > maxWords {
 		words = append(words[:maxWords], fmt.Sprintf("and %d more", n-maxWords))
@@ -121,7 +122,7 @@ func result(r *record) string {
 	switch {
 	case len(words) > 0:
 	case r.Isolated:
-		words = append(words, "nothing was begun without quorum")
+		words = append(words, "nothing was started without quorum")
 	default:
 		words = append(words, "nothing had to be moved")
 	}

@@ -88,7 +88,7 @@ func diagnoseChange(in *api.Incident) {
 	in.Advice = nil
 	if len(triggers) == 0 {
 		in.Cause = api.Cause{Name: api.Unknown, Confidence: api.Unknown,
-			Text: "no request, failure or change of a node was recorded before this plan"}
+			Text: "no request, failure or node change was recorded before this plan"}
 		return
 	}
 	first := triggers[0]

@@ -78,8 +78,8 @@ func crm(p *exposition.Page, f *Facts) {
 	for k, n := range f.Counts.Operations {
 		ops.Add(float64(n), "task", k.Task, "outcome", k.Outcome)
 	}
-	p.Counter("holdfast_throttle_wait_seconds_total", "Time that actions waited for the throttle while this node "+
-		"was the DC.").Add(float64(f.Counts.ThrottleWait) / 1000)
+	p.Counter("holdfast_throttle_wait_seconds_total",
+		"Time that actions waited for the throttle while this node was the DC.").Add(float64(f.Counts.ThrottleWait) / 1000)
 	p.Counter("holdfast_throttle_waits_total",
 		"Actions that waited for the throttle while this node was the DC.").Add(float64(f.Counts.ThrottleWaits))
 	p.Counter("holdfast_alerts_dropped_total", "Alert agents that were not run because too many alerts were queued.").Add(float64(f.Counts.AlertsDropped))

@@ -39,7 +39,8 @@ func (f *File) Load() *clusterfile.File { return f.now.Load() }
 func (f *File) read() (changed bool, err error) {
 	info, err := os.Stat(f.path)
 	if err != nil {
-		return false, fmt.Errorf("cluster file: %w; make one with `hcs cluster init` or join a cluster with `hcs cluster join`", err)
+		return false, fmt.Errorf(
+			"cluster file: %w; create one with `hcs cluster init` or join a cluster with `hcs cluster join`", err)
 	}
 	if f.seen != nil && os.SameFile(info, f.seen) && info.ModTime().Equal(f.seen.ModTime()) && info.Size() == f.seen.Size() {
 		return false, nil
@@ -75,7 +76,7 @@ func (f *File) Follow(ctx context.Context, log *slog.Logger, changed func(*clust
 		switch {
 		case err != nil && err.Error() != said:
 			said = err.Error()
-			log.Error("the cluster file has changed and cannot be read; what it said before stays in force", "err", err)
+			log.Error("cannot read the changed cluster file; keeping the previous settings", "err", err)
 		case another:
 			said = ""
 			log.Info("the cluster file has changed")

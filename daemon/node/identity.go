@@ -17,7 +17,7 @@ import (
 func Certified(dirs paths.Dirs, f *clusterfile.File) (*pki.Identity, *clusterfile.Node, error) {
 	id, err := pki.Load(dirs.PKI())
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; `hcs cluster init` or `hcs cluster join` makes it", err)
+		return nil, nil, fmt.Errorf("%w; `hcs cluster init` or `hcs cluster join` creates it", err)
 	}
 	n := f.Node(id.Name)
 	if n == nil {
@@ -41,7 +41,7 @@ func Find(dirs paths.Dirs, name string, f *clusterfile.File) (*clusterfile.Node,
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, fmt.Errorf("name of this host: %w", err)
+		return nil, fmt.Errorf("cannot get the host name: %w", err)
 	}
 	short, _, _ := strings.Cut(host, ".")
 	for _, n := range []string{host, short} {
@@ -52,7 +52,8 @@ func Find(dirs paths.Dirs, name string, f *clusterfile.File) (*clusterfile.Node,
 	if node := byAddress(f); node != nil {
 		return node, nil
 	}
-	return nil, fmt.Errorf("this host, %s, is none of the nodes in %s, which lists %s: neither its name nor one of its addresses is there; set HOLDFAST_NODE to the node's name",
+	return nil, fmt.Errorf("this host, %s, is not a node in %s, which lists %s: neither its name nor any of its "+
+		"addresses matches; set HOLDFAST_NODE to the node's name",
 		host, dirs.ClusterFile(), names(f))
 }
 

@@ -142,7 +142,7 @@ func TestFollow_TakesEveryGoodFile(t *testing.T) {
 	write(t, dirs, "[cluster\n")
 	select {
 	case said := <-problems:
-		if !strings.Contains(said, "cannot be read") {
+		if !strings.Contains(said, "cannot read") {
 			t.Errorf("the log says %s", said)
 		}
 	case <-time.After(time.Minute):

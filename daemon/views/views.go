@@ -108,7 +108,7 @@ func (f *Follower) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := ipc.WatchAlive(ctx, f.cfg.Corosync, path, f.still.Heard, f.receive)
 		if errors.Is(err, io.EOF) {
-			err = errors.New("corosyncd ended the connection")
+			err = errors.New("corosyncd closed the connection")
 		}
 		if ctx.Err() == nil {
 			f.become(err.Error())
@@ -128,7 +128,8 @@ func (f *Follower) become(state string) {
 	if state == Connected {
 		f.cfg.Log.Info("connected to corosyncd")
 	} else {
-		f.cfg.Log.Warn("no views come from corosyncd; the last one stays in force for the token", "err", state)
+		f.cfg.Log.Warn("corosyncd sends no membership views; the last one stays valid for one token timeout",
+			"err", state)
 	}
 }
 
@@ -149,11 +150,12 @@ func (f *Follower) pass(v api.View) error {
 }
 
 func (f *Follower) noticed(gap time.Duration, silent bool) {
-	what := "this process did not run for a while"
+	what := "this process stalled"
 	if silent {
-		what = "corosyncd was silent for longer than the token"
+		what = "corosyncd was silent for longer than the token timeout"
 	}
-	f.cfg.Log.Warn(what+", so the other nodes may have lost this one; until corosyncd confirms the view, "+f.cfg.Pause, "for", gap.Round(time.Millisecond))
+	f.cfg.Log.Warn(what+", so the other nodes may have declared this one lost; until corosyncd confirms the view, "+
+		f.cfg.Pause, "for", gap.Round(time.Millisecond))
 	_ = f.cfg.Queue.Post(func(time.Time) {}) // the loop calls Doubt first; fails only at the end
 }
 

@@ -116,7 +116,8 @@ func watchdog(_ context.Context, call device.Call, _ *param.Values) device.Resul
 	if call.Action == device.Monitor {
 		return device.Result{}
 	}
-	return native.Failed(lrm.Error, lrm.RCError, "a node's watchdog resets it when it is lost; nobody else can order that")
+	return native.Failed(lrm.Error, lrm.RCError,
+		"a lost node is reset by its own watchdog; no other node can trigger that")
 }
 
 // Run serves the drivers until ctx ends.
@@ -170,9 +171,9 @@ func (s *Set) For(name, agent string) (Driver, error) {
 		}
 	}
 	if name == Native {
-		return nil, fmt.Errorf("there is no native driver for agent %s; leave the driver out, or use driver=legacy", agent)
+		return nil, fmt.Errorf("there is no native driver for agent %s; omit driver, or use driver=legacy", agent)
 	}
-	return nil, fmt.Errorf("there is no driver %q; it is native or legacy, and may be left out", name)
+	return nil, fmt.Errorf("unknown driver %q; use native or legacy, or omit it", name)
 }
 
 // Agents are those that need no program of that name.

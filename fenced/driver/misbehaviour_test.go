@@ -42,7 +42,7 @@ var matrix = []misbehaviour{
 	{name: "slower than the time", faults: bmc.Faults{Delay: 4 * time.Second}, cause: "does not answer", remedy: "login_timeout"},
 	{name: "wrong password", params: map[string]string{"password": "wrong"}, within: time.Second, cause: "refuses", remedy: "check the parameter"},
 	{name: "wrong user", params: map[string]string{"username": "nobody"}, within: time.Second, cause: `user "nobody"`, remedy: "check the parameter"},
-	{name: "no session free", faults: bmc.Faults{Full: true}, cause: "has no session free", remedy: "end sessions of other programs"},
+	{name: "no session free", faults: bmc.Faults{Full: true}, cause: "has no free session", remedy: "close other programs' sessions"},
 	{name: "state flips late", faults: bmc.Faults{Late: 3 * time.Second}, off: true},
 	{name: "off that does not happen", faults: bmc.Faults{Deaf: true}, cause: "has accepted off and reads on", remedy: "by hand"},
 	{name: "off that is told too early", faults: bmc.Faults{Early: 250 * time.Millisecond}, cause: "", remedy: ""},
@@ -64,7 +64,7 @@ var perDriver = map[string]map[string][2]string{
 	"fence_ipmilan": {
 		"silent after the order":     {"does not answer", "second fencing level"},
 		"off that is told too early": {"reads on", "by hand"},
-		"garbage":                    {"answer", "login_timeout"},
+		"garbage":                    {"responses are invalid", "login_timeout"},
 		"state that cannot be told":  {"request failed", "log"},
 		"order that is refused":      {"request failed", "log"},
 		"identity changed":           {"refuses the cipher suite", "parameter cipher"},
@@ -72,10 +72,10 @@ var perDriver = map[string]map[string][2]string{
 	"fence_redfish": {
 		"silent after the order":     {"does not answer", "second fencing level"},
 		"off that is told too early": {"reads on", "by hand"},
-		"garbage":                    {"makes no sense", "redfish_uri"},
+		"garbage":                    {"is invalid", "redfish_uri"},
 		"state that cannot be told":  {"reads unknown", "by hand"},
 		"order that is refused":      {"refuses POST", "log"},
-		"identity changed":           {"another certificate", "ssl_fingerprint"},
+		"identity changed":           {"certificate differs", "ssl_fingerprint"},
 	},
 }
 

@@ -20,7 +20,7 @@ func (f *Fencer) next(op *operation) {
 		if f.now.Before(op.limit) {
 			op.wake = deadline.Earliest(op.wake, op.limit)
 		} else {
-			f.finish(op, failure(lrm.Invalid, "Node "+f.local+" stood still and has no current view of the cluster"))
+			f.finish(op, failure(lrm.Invalid, "Node "+f.local+" stalled and has no current view of the cluster"))
 		}
 		return
 	}
@@ -282,7 +282,8 @@ func (f *Fencer) exhausted(op *operation) {
 		return
 	}
 	if f.watchdogWanted(op) && !f.guarded(op) {
-		op.problem("the watchdog of " + op.req.Target + " is not trusted: when last heard, the node had no guard (sbd without disks) whose watchdog takes at most " + f.config.Watchdog.String())
+		op.problem("the watchdog of " + op.req.Target + " is not trusted: when last seen, the node ran no diskless " +
+			"sbd watcher with a watchdog timeout of at most " + f.config.Watchdog.String())
 	}
 	r := f.shortage(op)
 	if op.began.IsZero() && len(op.problems) > 0 {
@@ -301,7 +302,7 @@ func (f *Fencer) shortage(op *operation) api.FenceResult {
 	case len(op.waiting) > 0:
 		return failure(lrm.Timeout, ReasonNoReplies)
 	case len(op.asked) == 0:
-		return failure(lrm.NoFenceDevice, "No node but '"+op.req.Target+"' itself is there to fence it")
+		return failure(lrm.NoFenceDevice, "No node other than '"+op.req.Target+"' itself is available to fence it")
 	case len(op.offers) == 0:
 		return failure(lrm.NoFenceDevice, "No device configured for target '"+op.req.Target+"'")
 	default:

@@ -61,7 +61,8 @@ func (f *Fencer) watchdogStands(op *operation) bool {
 	here := f.isMember(target)
 	switch {
 	case !f.watchdogCovers(op) || f.view.Stale || here && (!op.cur.member || f.incarnation(target) != op.incarnation):
-		f.executed(Executed{Step: op.cur.step, Result: failure(lrm.Error, "Node '"+target+"' is back, or the quorum is lost, while its watchdog was awaited")})
+		f.executed(Executed{Step: op.cur.step, Result: failure(lrm.Error,
+			"Node '"+target+"' returned, or quorum was lost, while waiting for its watchdog")})
 		return false
 	case !here && op.cur.member:
 		// It has ended, or was cut off before it heard that it is to: then it ends as any lost node does.
@@ -75,7 +76,8 @@ func (f *Fencer) watchdogOver(op *operation) {
 	switch {
 	case !f.watchdogStands(op) || op.cur.deadline.After(f.now):
 	case op.cur.member:
-		f.executed(Executed{Step: op.cur.step, Result: failure(lrm.Timeout, "Node '"+op.req.Target+"' is a member still: its guard has not ended it")})
+		f.executed(Executed{Step: op.cur.step, Result: failure(lrm.Timeout,
+			"Node '"+op.req.Target+"' is still a member: its sbd watcher has not reset it")})
 	default:
 		f.executed(Executed{Step: op.cur.step})
 	}

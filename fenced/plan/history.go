@@ -223,7 +223,7 @@ func (f *Fencer) presumeOrphans() {
 	}
 	for _, e := range f.history.list("") {
 		if e.Pending() && e.Owner != f.local && !f.isMember(e.Owner) {
-			f.presume(e, "Node "+e.Owner+", which conducted it, left before the result was known")
+			f.presume(e, "Node "+e.Owner+", which coordinated it, left before the result was known")
 		}
 	}
 }

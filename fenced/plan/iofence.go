@@ -81,7 +81,7 @@ func (op *operation) anyDevice() []level {
 // accessGone takes the success of a level that took access away, where power is to follow.
 func (f *Fencer) accessGone(op *operation, l *level) {
 	if f.config.IOFence == IOFirst {
-		f.note(false, op, "%s cannot write to the disks any more; its power is switched next", op.req.Target)
+		f.note(false, op, "%s can no longer write to the disks; cutting its power next", op.req.Target)
 		op.accessed = append(op.accessed, l.devices...)
 		f.nextLevel(op)
 		return
@@ -90,8 +90,9 @@ func (f *Fencer) accessGone(op *operation, l *level) {
 		lost: op.lost, planned: true, levels: op.levels[1:], limit: f.now.Add(op.share(op.timeout())), wake: f.now}
 	x.req.ID += followSuffix
 	x.req.Delay = -1 // who stays has been decided
-	x.req.Reason = "power, after access to the disks"
-	f.note(false, op, "%s cannot write to the disks any more, which is sufficient; its power is switched afterwards", op.req.Target)
+	x.req.Reason = "power fencing, after disk fencing"
+	f.note(false, op, "%s can no longer write to the disks, which is sufficient; its power is cut afterwards",
+		op.req.Target)
 	f.succeed(op, l)
 	f.ops = append(f.ops, x)
 	f.announce(x)
@@ -102,6 +103,7 @@ func (f *Fencer) pointless(op *operation) bool {
 	if op.follows == "" || op.cur != nil || len(op.done) > 0 || !f.isMember(op.req.Target) {
 		return false
 	}
-	f.finish(op, failure(lrm.Cancelled, "Node '"+op.req.Target+"' is a member of the cluster again; its power is left alone"))
+	f.finish(op, failure(lrm.Cancelled,
+		"Node '"+op.req.Target+"' is a member of the cluster again; its power is not cut"))
 	return true
 }

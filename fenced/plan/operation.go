@@ -149,7 +149,7 @@ func (f *Fencer) offered(in Offered) {
 	if in.Err != "" {
 		op.lost = append(op.lost, in.Peer)
 		op.problem(in.Peer + ": " + in.Err)
-		f.note(true, op, "%s cannot say whether it can fence %s: %s", in.Peer, op.req.Target, in.Err)
+		f.note(true, op, "%s cannot report whether it can fence %s: %s", in.Peer, op.req.Target, in.Err)
 	}
 }
 
@@ -177,7 +177,7 @@ func (f *Fencer) advance(op *operation) {
 			op.wake = op.limit
 			return
 		}
-		f.note(true, op, "the operation that this request has joined does not end; a new one is started")
+		f.note(true, op, "the operation that this request was merged into has not finished; starting a new one")
 		f.start(op)
 	case late(op.total):
 		f.finish(op, withDelegate(op, failure(lrm.Timeout, ReasonTotal)))

@@ -57,7 +57,8 @@ func (f *Fencer) request(req api.FenceRequest, forwarded bool) {
 	}
 	f.quarantine(op)
 	if e := f.settled(op); e != nil {
-		f.note(false, op, "%s of %s is not repeated: %s by %s has succeeded already", op.req.Action, req.Target, e.Action, e.Result.Delegate)
+		f.note(false, op, "%s of %s is not repeated: %s by %s has already succeeded",
+			op.req.Action, req.Target, e.Action, e.Result.Delegate)
 		f.emit(Reply{req.ID, e.Result})
 		return
 	}
@@ -93,8 +94,8 @@ func (f *Fencer) quarantine(op *operation) {
 	}
 	if n := f.history.shots(op.req.Target, f.now.Add(-f.config.RateWindow)); n >= f.config.RateLimit {
 		op.req.Action = actionOff
-		f.note(true, op, "%s is quarantined: fenced %d times within %v, so that it is switched off instead of rebooted; "+
-			"find the cause, clean up its fencing history and switch it on", op.req.Target, n, f.config.RateWindow)
+		f.note(true, op, "%s is quarantined: fenced %d times within %v, so it is powered off instead of rebooted; "+
+			"find the cause, clean up its fencing history and power it on", op.req.Target, n, f.config.RateWindow)
 	}
 }
 
@@ -138,7 +139,8 @@ func (f *Fencer) join(op *operation) bool {
 		}
 		op.original, op.state = e.ID, api.FenceDuplicate
 		op.limit = f.now.Add(op.share(op.timeout()))
-		f.note(false, op, "%s of %s for %s joins the one for %s@%s", op.req.Action, op.req.Target, op.req.Client, e.Client, e.Origin)
+		f.note(false, op, "%s of %s for %s was merged into the request of %s@%s",
+			op.req.Action, op.req.Target, op.req.Client, e.Client, e.Origin)
 		f.announce(op)
 		return true
 	}

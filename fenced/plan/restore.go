@@ -84,5 +84,6 @@ func (f *Fencer) restoredPower(in Executed) {
 }
 
 func (f *Fencer) restoreFailed(r *restore, why string) {
-	f.emit(Note{Warn: true, Op: r.op, Target: r.target, Text: r.target + " stays off: switching it on again failed: " + why})
+	f.emit(Note{Warn: true, Op: r.op, Target: r.target, Text: r.target + " stays off: powering it on again failed: " +
+		why})
 }

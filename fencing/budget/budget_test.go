@@ -101,7 +101,7 @@ func TestTimeline_WorstCaseForATarget(t *testing.T) {
 	want := []Timeline{{Target: "n1", Moments: []Moment{
 		{0, "last heartbeat of the node"},
 		{1200 * time.Millisecond, "it is out of every survivor's view (token 1s + 200ms)"},
-		{3200 * time.Millisecond, "priority-fencing-delay is over (the side with the less important resources)"},
+		{3200 * time.Millisecond, "priority-fencing-delay is over (lower-priority side)"},
 		{75200 * time.Millisecond, "level 1 (pr) has confirmed or failed"},
 		{100200 * time.Millisecond, "level 2 (power) has confirmed, or the fence has failed"},
 	}}}

@@ -71,7 +71,7 @@ func (c *checker) add(fatal bool, key, device string, left Term, op string, righ
 		whose = " of device " + device
 	}
 	c.found = append(c.found, Conflict{Key: key, Device: device, Left: left, Op: op, Right: right, Fatal: fatal, Why: why,
-		Fix: fmt.Sprintf("raise %s%s to %s, or lower the other side", key, whose, Text(roundUp(need)))})
+		Fix: fmt.Sprintf("raise %s%s to %s, or lower the other value", key, whose, Text(roundUp(need)))})
 }
 
 // Check derives what is not set and lists the inequalities that do not hold, fatal ones first.
@@ -112,7 +112,7 @@ func (c *checker) sbd() {
 	c.more(true, "msgwait", "", Term{"msgwait", s.Msgwait}, Term{"watchdog", s.Watchdog},
 		"a node that cannot read its message would count as fenced before its watchdog has reset it")
 	c.least(false, "msgwait", "", Term{"msgwait", s.Msgwait}, Term{"2 x watchdog", 2 * s.Watchdog},
-		"the watchdog may have been petted just before the disk was lost")
+		"the watchdog may have been fed just before the disk was lost")
 	if c.QdeviceSync > 0 {
 		c.more(true, "the watchdog timeout of SBD", "", Term{"watchdog", s.Watchdog}, Term{"the quorum device's sync_timeout", c.QdeviceSync},
 			"a node that waits for the quorum device would be reset")
@@ -140,20 +140,23 @@ func (c *checker) device1(d Device) {
 		if c.SBD.From == "" {
 			return
 		}
-		c.more(true, key, d.ID, timeout, Term{"msgwait", c.SBD.Msgwait + d.AgentDelay}, "a message counts as obeyed only after msgwait, so all fencing would fail")
-		c.least(false, key, d.ID, timeout, Term{"1.2 x msgwait", Share(c.SBD.Msgwait) + d.AgentDelay}, "writing to a slow disk takes a part of the time")
+		c.more(true, key, d.ID, timeout, Term{"msgwait", c.SBD.Msgwait + d.AgentDelay},
+			"a message counts as delivered only after msgwait, so all fencing would fail")
+		c.least(false, key, d.ID, timeout, Term{"1.2 x msgwait", Share(c.SBD.Msgwait) + d.AgentDelay},
+			"writing to a slow disk uses part of that time")
 		if d.Power > 0 {
-			c.more(false, "power_timeout", d.ID, Term{"power_timeout of device " + d.ID, d.Power}, Term{"msgwait", c.SBD.Msgwait}, "fence_sbd gives up before the message counts as obeyed")
+			c.more(false, "power_timeout", d.ID, Term{"power_timeout of device " + d.ID, d.Power}, Term{"msgwait", c.SBD.Msgwait},
+				"fence_sbd gives up before the message counts as delivered")
 		}
 	case Card:
 		c.more(true, key, d.ID, timeout, Term{"delay + login_timeout + shell_timeout + power_wait", d.AgentDelay + d.Login + d.Shell + d.PowerWait},
-			"a card that is as slow as is allowed could never be switched off in time")
+			"a BMC that uses all of its allowed time could never power the node off in time")
 		if d.Power > 0 {
 			c.least(false, key, d.ID, timeout, Term{"delay + login_timeout + power_wait + power_timeout", d.AgentDelay + d.Login + d.PowerWait + d.Power},
-				"the power state could not be waited for as long as is configured")
+				"the configured wait for the power state would be cut short")
 		}
 	default:
-		c.more(true, key, d.ID, timeout, Term{"delay", d.AgentDelay}, "the agent's own delay takes all of the time")
+		c.more(true, key, d.ID, timeout, Term{"delay", d.AgentDelay}, "the agent's own delay uses up the whole timeout")
 	}
 }
 
@@ -167,7 +170,8 @@ func (c *checker) delays() {
 	}
 	if c.Priority > 0 && longest.Value > 0 {
 		longest.Value *= 2
-		c.least(false, "priority-fencing-delay", "", Term{"priority-fencing-delay", c.Priority}, longest, "a device's own delay could outweigh what runs on the nodes")
+		c.least(false, "priority-fencing-delay", "", Term{"priority-fencing-delay", c.Priority}, longest,
+			"a device's own delay could outweigh the resources' priority")
 	}
 }
 

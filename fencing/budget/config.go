@@ -114,16 +114,18 @@ func (c *Cluster) settings(in Cluster) []api.FenceSetting {
 	}
 	add("token", c.Token, in.Token, "how long a node may be silent")
 	add("consensus", c.Consensus, in.Consensus, "how long survivors may take to agree")
-	add("stall_grace", c.Grace, in.Grace, "how much longer a node that admits starvation may be silent")
-	add("[fencing] budget", c.Goal, in.Goal, "within how long a lost node must be fenced")
+	add("stall_grace", c.Grace, in.Grace, "extra time for a node that has reported a stall")
+	add("[fencing] budget", c.Goal, in.Goal, "deadline for fencing a lost node")
 	add("stonith-timeout", c.Fence, in.Fence, "how long one device may take")
-	add("priority-fencing-delay", c.Priority, in.Priority, "head start of the node with the more important resources")
+	add("priority-fencing-delay", c.Priority, in.Priority, "fence-race delay in favor of the higher-priority node")
 	if c.SBD.From != "" || c.Presumed > 0 {
-		add("SBD watchdog", c.SBD.Watchdog, in.SBD.Watchdog, "after how long without petting a node resets; from "+cmp.Or(c.SBD.From, "the defaults"))
+		add("SBD watchdog", c.SBD.Watchdog, in.SBD.Watchdog,
+			"time after which an unfed watchdog resets the node; from "+cmp.Or(c.SBD.From, "the defaults"))
 		add("SBD loop", c.SBD.Loop, in.SBD.Loop, "how often the disk is read")
 		add("SBD I/O", c.SBD.IO, in.SBD.IO, "how long one read may take")
-		add("SBD msgwait", c.SBD.Msgwait, in.SBD.Msgwait, "after how long a message counts as obeyed")
+		add("SBD msgwait", c.SBD.Msgwait, in.SBD.Msgwait, "time after which a message counts as delivered")
 	}
-	add("stonith-watchdog-timeout", c.Presumed, in.Presumed, "after how long a lost node with a watchdog is taken for reset")
+	add("stonith-watchdog-timeout", c.Presumed, in.Presumed,
+		"time after which a lost node with a watchdog counts as reset")
 	return list
 }

@@ -44,10 +44,10 @@ func (c *Cluster) Timelines() []Timeline {
 		add(0, "last heartbeat of the node")
 		add(c.Token+notice, "it is out of every survivor's view (token %s + %s)", Text(c.Token), Text(notice))
 		if c.Grace > 0 {
-			add(c.Grace, "the same, if it had said that it was starved (stall_grace)")
+			add(c.Grace, "the same, if it had reported a stall (stall_grace)")
 		}
 		if c.Priority > 0 {
-			add(c.Priority, "priority-fencing-delay is over (the side with the less important resources)")
+			add(c.Priority, "priority-fencing-delay is over (lower-priority side)")
 		}
 		for i, l := range levels {
 			var took time.Duration

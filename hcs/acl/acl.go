@@ -20,26 +20,29 @@ import (
 // Command is "acl".
 func Command(s *session.Session) *cobra.Command {
 	return verb.Default(verb.Noun("acl", "Control who may read and change which part of the configuration",
-		`A role has permissions; users and groups of the system have roles. root and hacluster may do everything. Others have to be in the group
-haclient to reach the cluster at all. They may do everything while access control is off, and nothing without a permission while it is on.
+		`A role has permissions; system users and groups have roles. root and hacluster may do everything. Other
+users must be in the group haclient to reach the cluster at all. While access control is off they may do everything;
+while it is on, only what their permissions allow.
 
-Some things are not in the CIB, so that no permission can name them. Who has a permission to write /cib, and none that denies a part of it, may
-also make join tokens, change the cluster key and the cluster file, fence and confirm, stop nodes and daemons, set votes, record failures and remove
-nodes. Who may read /cib sees also the history and the devices of fencing, alarms, measurements and the cluster file; of incidents, hcs explain and
-metrics everybody sees what is about resources that he may read. Whether the cluster runs and who is in it everybody sees.
+Some operations are not part of the CIB, so no permission can name them. A user who may write /cib, and has no deny
+permission, may also create join tokens, change the cluster key and the cluster file, fence nodes and confirm
+fencing, stop nodes and daemons, set votes, record failures and remove nodes. A user who may read /cib can also see
+the fencing history and devices, alarms, vitals and the cluster file. Incidents, hcs explain and metrics show each
+user only the resources that the user may read. Everybody can see whether the cluster is running, and its members.
 
-Cleaning up a resource deletes its history from the section status: a permission to write the id of the resource is about both. A
-node attribute that lasts until the node leaves is an nvpair in that section too; shutdown and terminate, which end a node, need a permission to write /cib.
+Cleaning up a resource deletes its history from the status section; write permission on the resource's id covers
+that too. A transient node attribute is an nvpair in the status section. The attributes shutdown and terminate stop
+or fence a node, so they need write permission on /cib.
 
-When crmd does not run on a node, corosyncd and fenced go by what it told them last. Before it has run since the node booted, only root and
-hacluster may do there what needs a permission.`,
+While crmd is down on a node, corosyncd and fenced use the permissions that it last sent them. If crmd has not run
+since the node booted, only root and hacluster may do anything there that needs a permission.`,
 		config(s), on(s, "enable", "Turn access control on", "true"), on(s, "disable", "Turn access control off", "false"),
 		roles(s), subject(s, user), subject(s, group), permission(s)), "config")
 }
 
 func on(s *session.Session, name, short, value string) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: name, Short: short, Min: 0, Max: 0, Long: "It is the property enable-acl.",
+		Use: name, Short: short, Min: 0, Max: 0, Long: "This sets the property enable-acl.",
 		Run: func(ctx context.Context, _ []string) error {
 			_, err := s.Change(ctx, "Access control is "+map[string]string{"true": "on", "false": "off"}[value]+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
 				return edit.SetProperties(conf, []build.Pair{{Name: "enable-acl", Value: value}}), nil
@@ -71,12 +74,14 @@ func names(s *session.Session, tags ...string) complete.Words {
 // subject is "acl user" or "acl group".
 func subject(s *session.Session, k kind) *cobra.Command {
 	create := verb.New(verb.Verb{
-		Use: "create " + strings.ToUpper(k.name) + " [ROLE]...", Short: "Give a " + k.name + " of the system roles", Min: 1, Max: -1,
+		Use: "create " + strings.ToUpper(k.name) + " [ROLE]...", Short: "Assign roles to a system " + k.name,
+		Min: 1, Max: -1,
 		Complete: complete.Each(complete.Fixed(), names(s, "acl_role")),
 		Run: func(ctx context.Context, args []string) error {
 			_, err := s.Change(ctx, "Created the "+k.name+" "+args[0]+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
 				if _, err := edit.Element(conf, "acls", args[0], k.tag); err == nil {
-					return nil, session.Fail(api.CodeExists, "the %s %s is there already; give it a role with: hcs acl role assign ROLE %s %s", k.name, args[0], k.name, args[0])
+					return nil, session.Fail(api.CodeExists, "the %s %s already exists; assign it a role with: hcs "+
+						"acl role assign ROLE %s %s", k.name, args[0], k.name, args[0])
 				}
 				for i, r := range args[1:] {
 					if _, err := edit.Element(conf, "acls", r, "acl_role"); err != nil {
@@ -92,7 +97,8 @@ func subject(s *session.Session, k kind) *cobra.Command {
 		},
 	})
 	remove := verb.New(verb.Verb{
-		Use: "delete " + strings.ToUpper(k.name), Aliases: []string{"remove"}, Short: "Take all permissions from a " + k.name, Min: 1, Max: 1,
+		Use: "delete " + strings.ToUpper(k.name), Aliases: []string{"remove"}, Short: "Remove all permissions from " +
+			"a " + k.name, Min: 1, Max: 1,
 		Complete: complete.First(names(s, k.tag)),
 		Run: func(ctx context.Context, args []string) error {
 			_, err := s.Change(ctx, "Removed the "+k.name+" "+args[0]+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
@@ -105,5 +111,5 @@ func subject(s *session.Session, k kind) *cobra.Command {
 			return err
 		},
 	})
-	return verb.Noun(k.name, "Give "+k.name+"s of the system roles", "", create, remove)
+	return verb.Noun(k.name, "Assign roles to system "+k.name+"s", "", create, remove)
 }

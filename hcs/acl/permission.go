@@ -17,8 +17,9 @@ import (
 )
 
 // scope explains permissions.
-const scope = `A permission is about the elements that an XPath finds in the CIB, or about the one with an id, and about all that is in them. The more
-specific permission wins; of equal ones deny before write before read.`
+const scope = `A permission applies to the CIB elements that an XPath matches, or to the element with an id, and to
+all their children. The more specific permission wins; among equally specific ones, deny overrides write, and write
+overrides read.`
 
 // wanted is a permission as it is written: read xpath //nodes.
 type wanted struct {

@@ -18,16 +18,17 @@ import (
 )
 
 func roles(s *session.Session) *cobra.Command {
-	return verb.Noun("role", "Collect permissions in roles and give them to users and groups", "", createRole(s), removeRole(s),
-		assign(s, "assign ROLE [to] [user|group] NAME", "Give a role to a user or group", "to", give),
-		assign(s, "unassign ROLE [from] [user|group] NAME", "Take a role from a user or group", "from", take))
+	return verb.Noun("role", "Define roles and assign them to users and groups", "", createRole(s), removeRole(s),
+		assign(s, "assign ROLE [to] [user|group] NAME", "Assign a role to a user or group", "to", give),
+		assign(s, "unassign ROLE [from] [user|group] NAME", "Unassign a role from a user or group", "from", take))
 }
 
 func createRole(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "create ROLE [description=TEXT] [read|write|deny xpath XPATH|id ID]...", Short: "Make a role", Min: 1, Max: -1,
+		Use: "create ROLE [description=TEXT] [read|write|deny xpath XPATH|id ID]...", Short: "Create a role",
+		Min: 1, Max: -1,
 		Complete: complete.Each(complete.Fixed(), completePermission(s)), Long: scope,
-		Examples: `  hcs acl role create operator description="may look at all and change resources" read xpath /cib write xpath //resources
+		Examples: `  hcs acl role create operator description="may read everything and change resources" read xpath /cib write xpath //resources
   hcs acl user create anna operator`,
 		Run: func(ctx context.Context, args []string) error {
 			words, description := args[1:], ""
@@ -57,7 +58,8 @@ func createRole(s *session.Session) *cobra.Command {
 
 func removeRole(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "delete ROLE", Aliases: []string{"remove"}, Short: "Remove a role, also from those who have it", Min: 1, Max: 1, Complete: complete.First(names(s, "acl_role")),
+		Use: "delete ROLE", Aliases: []string{"remove"}, Short: "Remove a role and all its assignments",
+		Min: 1, Max: 1, Complete: complete.First(names(s, "acl_role")),
 		Long:  "Users and groups that have no other role are removed too.",
 		Flags: func(f *pflag.FlagSet) { verb.Accept(f, "autodelete") },
 		Run: func(ctx context.Context, args []string) error {
@@ -102,7 +104,7 @@ func without(who *cibxml.Element, role string) *cibxml.Element {
 
 func give(who *cibxml.Element, role string) (*cibxml.Element, error) {
 	if slices.Contains(rolesOf(who), role) {
-		return nil, session.Fail(api.CodeExists, "%s has the role %s already", who.ID(), role)
+		return nil, session.Fail(api.CodeExists, "%s already has the role %s", who.ID(), role)
 	}
 	return who.WithChild(nil, cibxml.New("role", "id", role)), nil
 }
@@ -118,7 +120,7 @@ func take(who *cibxml.Element, role string) (*cibxml.Element, error) {
 func assign(s *session.Session, use, short, filler string, change func(who *cibxml.Element, role string) (*cibxml.Element, error)) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: use, Short: short, Min: 2, Max: 4, Complete: complete.Each(names(s, "acl_role"), names(s, "acl_target", "acl_group")),
-		Long: "When a user and a group have the same name, the user is meant unless group is said.",
+		Long: "If a user and a group have the same name, the user is meant unless you put \"group\" before the name.",
 		Run: func(ctx context.Context, args []string) error {
 			words, tags := args[1:], []string{user.tag, group.tag}
 			if words[0] == filler {
@@ -131,12 +133,13 @@ func assign(s *session.Session, use, short, filler string, change func(who *cibx
 				case group.name:
 					tags = []string{group.tag}
 				default:
-					return session.Fail(api.CodeUsage, "before the name comes user or group, not %q", words[0])
+					return session.Fail(api.CodeUsage, "expected \"user\" or \"group\" before the name, not %q",
+						words[0])
 				}
 				words = words[1:]
 			}
 			if len(words) != 1 {
-				return session.Fail(api.CodeUsage, "write: hcs acl role %s", use)
+				return session.Fail(api.CodeUsage, "usage: hcs acl role %s", use)
 			}
 			_, err := s.Change(ctx, "Changed the roles of "+words[0]+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
 				if _, err := edit.Element(conf, "acls", args[0], "acl_role"); err != nil {
@@ -165,7 +168,8 @@ func find(conf *cibxml.Element, name string, tags []string) (who *cibxml.Element
 		}
 	}
 	if len(tags) > 1 {
-		return nil, session.Fail(api.CodeNoSuchObject, "there is no user or group %q; make it with: hcs acl user create %s ROLE", name, name)
+		return nil, session.Fail(api.CodeNoSuchObject,
+			"there is no user or group %q; create it with: hcs acl user create %s ROLE", name, name)
 	}
 	return nil, err
 }

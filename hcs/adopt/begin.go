@@ -27,7 +27,8 @@ import (
 func running(ctx context.Context, s *session.Session) (*foreign.Imported, error) {
 	conf, err := os.ReadFile(s.Dirs.CorosyncConf())
 	if err != nil {
-		return nil, session.Fail(api.CodeNoInput, "%v; give copies of corosync.conf and the CIB, with --check", err)
+		return nil, session.Fail(api.CodeNoInput,
+			"%v; to check offline, pass copies of corosync.conf and the CIB with --check", err)
 	}
 	doc, err := (pacemaker{s}).document(ctx)
 	if err != nil {
@@ -42,7 +43,8 @@ func adopt(ctx context.Context, s *session.Session, r reach) error {
 		return err
 	}
 	if _, err := os.Stat(s.Dirs.ClusterFile()); err == nil {
-		return session.Fail(api.CodeExists, "%s exists: this machine belongs to a cluster of Holdfast already", s.Dirs.ClusterFile())
+		return session.Fail(api.CodeExists, "%s exists: this machine already belongs to a Holdfast cluster",
+			s.Dirs.ClusterFile())
 	}
 	in, err := running(ctx, s)
 	if err != nil {
@@ -56,7 +58,9 @@ func adopt(ctx context.Context, s *session.Session, r reach) error {
 		write(s, report)
 	}
 	if n := len(report.Refused); n > 0 {
-		return session.Fail(api.CodeUnsafe, "%s to be settled first. Nothing was changed", render.Plural(n, "thing has", "things have"))
+		return session.Fail(api.CodeUnsafe, "%s to be fixed first. Nothing was changed", render.Plural(n,
+			"problem has",
+			"problems have"))
 	}
 	name, err := ask(ctx, s, "", "crm_node", "--name")
 	if err != nil {
@@ -80,11 +84,12 @@ func adopt(ctx context.Context, s *session.Session, r reach) error {
 	for i, p := range parts {
 		m := slices.IndexFunc(members, func(m *admission.Membership) bool { return m.Node == p.Node })
 		if m < 0 {
-			return session.Fail(api.CodeConfig, "corosync.conf does not have the node %s of the CIB", p.Node)
+			return session.Fail(api.CodeConfig, "node %s is in the CIB but not in corosync.conf", p.Node)
 		}
 		parts[i].Membership, parts[i].First = members[m], p == own
 	}
-	return confirmed(ctx, s, r, parts, own, "Change the cluster "+report.Cluster+" to Holdfast now? Its services run on.")
+	return confirmed(ctx, s, r, parts, own,
+		"Switch the cluster "+report.Cluster+" to Holdfast now? Its services keep running.")
 }
 
 // split makes the part of each node.
@@ -114,7 +119,8 @@ func addresses(file *clusterfile.File) map[string][]string {
 
 func confirmed(ctx context.Context, s *session.Session, r reach, parts []*Part, own *Part, question string) error {
 	if own == nil {
-		return session.Fail(api.CodeConfig, "this machine is none of the nodes %s", strings.Join(parts[0].Nodes, ", "))
+		return session.Fail(api.CodeConfig, "this machine is not one of the nodes %s",
+			strings.Join(parts[0].Nodes, ", "))
 	}
 	if err := fits(ctx, s, own); err != nil {
 		return err
@@ -169,7 +175,8 @@ func giveBack(ctx context.Context, s *session.Session, r reach) error {
 	old := doc
 	if base.Schema != doc.Get("validate-with") {
 		if old, err = upgrade.To(doc, base.Schema); err != nil {
-			return session.Fail(api.CodeConfig, "the configuration has what the installed Pacemaker does not know: %v", err)
+			return session.Fail(api.CodeConfig,
+				"the configuration uses features that the installed Pacemaker does not support: %v", err)
 		}
 	}
 	plan, err := peerPlan(ctx, s, survey.Awake(old))
@@ -184,7 +191,8 @@ func giveBack(ctx context.Context, s *session.Session, r reach) error {
 		return err
 	}
 	parts, own := base.split(r, self)
-	return confirmed(ctx, s, r, parts, own, "Change the cluster "+base.Cluster+" back to Pacemaker now? Its services run on.")
+	return confirmed(ctx, s, r, parts, own,
+		"Switch the cluster "+base.Cluster+" back to Pacemaker now? Its services keep running.")
 }
 
 func readFile(path string) []byte {
@@ -206,7 +214,7 @@ func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File, 
 	path := s.Dirs.CorosyncConf()
 	text := readFile(path)
 	if len(text) == 0 || corosyncconf.Ours(text) {
-		return session.Fail(api.CodeConfig, "there is no %s of a Corosync cluster on this node", path)
+		return session.Fail(api.CodeConfig, "this node has no %s from a Corosync cluster", path)
 	}
 	in, err := foreign.Convert(ctx, []foreign.Text{{Path: path, Text: string(text)}})
 	if err != nil {
@@ -218,14 +226,17 @@ func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File, 
 	}
 	for _, n := range file.Nodes {
 		if old := was.Node(n.Name); old == nil || old.ID != n.ID || !slices.Equal(old.Links, n.Links) {
-			return session.Fail(api.CodeConfig, "the node %s is not in %s as it is now; correct that file on every node first", n.Name, path)
+			return session.Fail(api.CodeConfig,
+				"node %s is missing from %s or differs there; correct that file on every node first", n.Name, path)
 		}
 	}
 	if (was.Quorum.Device == nil) != (file.Quorum.Device == nil) {
-		return session.Fail(api.CodeConfig, "only one of %s and %s has a quorum device; correct the first on every node", path, s.Dirs.ClusterFile())
+		return session.Fail(api.CodeConfig, "only one of %s and %s has a quorum device; correct the first file on "+
+			"every node", path, s.Dirs.ClusterFile())
 	}
 	if len(was.Nodes) != len(file.Nodes) {
-		return session.Fail(api.CodeConfig, "%s has nodes that have been removed since; correct that file on every node first", path)
+		return session.Fail(api.CodeConfig,
+			"%s lists nodes that have since been removed; correct that file on every node first", path)
 	}
 	if found := survey.CheckSCSIKeys(doc, in.Options); len(found) > 0 {
 		return session.Fail(api.CodeUnsafe, "%s: %s. Nothing was changed; %s", found[0].Subject, found[0].Text,
@@ -253,15 +264,15 @@ func goOn(ctx context.Context, s *session.Session, way Way) (bool, error) {
 		}
 		if done || endable(ctx, former, part.Nodes) != nil { // it is over, or somebody has changed the stack by hand since
 			if st.Why != "" && part.Way == way {
-				say(s, "the last change was taken back: %s", st.Why)
+				say(s, "the last switch was rolled back: %s", st.Why)
 			}
 			return false, f.forget()
 		}
 	}
 	if part.Way != way {
-		return false, session.Fail(api.CodeExists, "another change has not been completed: run hcs cluster %s first", part.Way)
+		return false, session.Fail(api.CodeExists, "another switch is unfinished: run hcs cluster %s first", part.Way)
 	}
-	say(s, "going on with the change that was begun")
+	say(s, "resuming the unfinished switch")
 	if !f.busy() {
 		if _, err := now.document(ctx); err == nil && st.Stage.Over() {
 			return true, complete(ctx, s, part, st)

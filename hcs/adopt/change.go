@@ -83,10 +83,10 @@ func commence(ctx context.Context, s *session.Session, part *Part) error {
 			continue // an interrupted command has written it, and the nodes may have agreed since
 		}
 		if err := again(ctx, func() error { return from.option(ctx, o[0], o[1]) }); err != nil {
-			return fmt.Errorf("begin maintenance; repeat the command: %w", err)
+			return fmt.Errorf("cannot enable maintenance mode; run the command again: %w", err)
 		}
 	}
-	say(s, "maintenance mode is on: the services run, and nobody restarts them")
+	say(s, "maintenance mode is on: services keep running, but are not recovered if they fail")
 	return nil
 }
 
@@ -101,11 +101,11 @@ func follow(ctx context.Context, s *session.Session, part *Part) error {
 	f := folderOf(s)
 	from, to := stacks(s, part.Way)
 	text := map[course.Stage]string{
-		course.Gathering: "waiting until every node is ready, and idle",
-		course.Leaving:   from.name() + " ends on all nodes; the services run on",
+		course.Gathering: "waiting until every node is ready and idle",
+		course.Leaving:   "stopping " + from.name() + " on all nodes; services keep running",
 		course.Entering:  to.name() + " starts",
-		course.Reverting: "taking it back: " + from.name() + " starts again",
-		course.Alone:     "the other node does not answer: it is fenced",
+		course.Reverting: "rolling back: starting " + from.name() + " again",
+		course.Alone:     "the other node does not answer: fencing it",
 		course.Arrived:   to.name() + " is in charge",
 		course.Reverted:  from.name() + " is in charge again",
 	}
@@ -129,16 +129,18 @@ func follow(ctx context.Context, s *session.Session, part *Part) error {
 		if st.Stage.Over() && !over.IsZero() && time.Now().After(over) {
 			over = time.Time{}
 			if why := obstacle(ctx, inCharge(s, part, st), part, quickEnd); why != "" {
-				say(s, "maintenance mode goes on: %s", why)
+				say(s, "maintenance mode stays on: %s", why)
 			}
 		}
 		if time.Since(alive) > startLimit {
-			return session.Fail(api.CodeError, "the process that changes this node has ended. Its log is %s. Repeat the command to take back what it has begun", f.path(logFile))
+			return session.Fail(api.CodeError, "the process that switches this node has exited. Its log is %s. Run "+
+				"the command again to roll back", f.path(logFile))
 		}
 		select {
 		case <-time.After(lookEvery):
 		case <-ctx.Done():
-			return session.Fail(api.CodeError, "interrupted. The nodes go on by themselves; repeat the command to complete the change")
+			return session.Fail(api.CodeError,
+				"interrupted. The nodes continue on their own; run the command again to complete the switch")
 		}
 	}
 	return complete(ctx, s, part, st)
@@ -156,7 +158,8 @@ func complete(ctx context.Context, s *session.Session, part *Part, st course.Sta
 	say(s, "maintenance mode is over: %s looks after the services", now.name())
 	if doc, err := now.document(ctx); err == nil && now == to {
 		if _, _, missing := formed(doc, part.Nodes, s.Now()); len(missing) > 0 {
-			s.Warn("%s is not in the cluster yet. When it runs again, run hcs cluster %s there", strings.Join(missing, ", "), part.Way)
+			s.Warn("%s has not joined yet. When it is running again, run hcs cluster %s there",
+				strings.Join(missing, ", "), part.Way)
 		}
 	}
 	// It watches them again, and its fence devices.
@@ -170,7 +173,9 @@ func complete(ctx context.Context, s *session.Session, part *Part, st course.Sta
 		}
 	}
 	if now == from {
-		return session.Fail(api.CodeError, "the cluster is with %s as before, and its services have run on. The change was taken back: %s\nWhen that is settled, run the command again. What each node has done is in its %s.",
+		return session.Fail(api.CodeError, "the cluster runs %s as before, and its services were not interrupted. "+
+			"The switch was rolled back: %s\nFix that, then run the command again. Each node has logged its steps "+
+			"in %s.",
 			from.name(), strings.TrimSuffix(cmp.Or(st.Why, "it was interrupted"), "."), folderOf(s).path(logFile))
 	}
 	return nil
@@ -207,7 +212,7 @@ func conclude(ctx context.Context, s *session.Session, part *Part, st course.Sta
 			continue
 		}
 		if err := again(ctx, func() error { return now.option(ctx, o[0], o[1]) }); err != nil {
-			return fmt.Errorf("end maintenance; repeat the command: %w", err)
+			return fmt.Errorf("cannot disable maintenance mode; run the command again: %w", err)
 		}
 	}
 	return nil
@@ -241,7 +246,8 @@ func harmless(ctx context.Context, s *session.Session, x stack, part *Part, limi
 		say(s, "every service was found where it was, and %s would change nothing", x.name())
 		return nil
 	}
-	return session.Fail(api.CodeUnsafe, "%s is in charge, and the services run, but the cluster stays in maintenance: %s\nRepeat the command when that is settled.", x.name(), last)
+	return session.Fail(api.CodeUnsafe, "%s is in charge and the services are running, but the cluster stays in "+
+		"maintenance: %s\nFix that, then run the command again.", x.name(), last)
 }
 
 // freshLimit is how long a node may take to tell that it has come through the change.
@@ -262,11 +268,11 @@ func obstacle(ctx context.Context, x stack, part *Part, waited time.Duration) st
 		return lacks
 	}
 	if ops := underWay(doc); len(ops) > 0 {
-		return "it still looks at " + strings.Join(ops, ", ")
+		return "it is still running " + strings.Join(ops, ", ")
 	}
 	gone := fresh(doc, part, missing)
 	if len(gone) > 0 && waited < freshLimit {
-		return strings.Join(gone, ", ") + " has not told yet that it has come through the change"
+		return strings.Join(gone, ", ") + " has not yet reported that it completed the switch"
 	}
 	gone = append(gone, missing...)
 	if list := moved(elsewhere(part.Places, gone), elsewhere(places(doc, now), gone)); len(list) > 0 {
@@ -283,7 +289,8 @@ func obstacle(ctx context.Context, x stack, part *Part, waited time.Duration) st
 			}
 		}
 		if !fences(plan, n) && alive(ctx, part.Addresses[n]) {
-			return fmt.Sprintf("%s is not in the cluster, may still run services, and would not be fenced. Run hcs cluster %s there, or switch it off", n, part.Way)
+			return fmt.Sprintf("%s is not in the cluster, may still run services, and would not be fenced. Run hcs "+
+				"cluster %s there, or power it off", n, part.Way)
 		}
 	}
 	if plan = services(doc, plan); len(gone) > 0 { // a lost node has to be fenced, and what it ran started again; both wait for that

@@ -38,7 +38,7 @@ func look(ctx context.Context, s *session.Session, in *foreign.Imported) (*surve
 			if c.Peer, err = peerPlan(ctx, s, x.Doc); err == nil {
 				c.Asked = true
 			} else if i == 0 {
-				s.Warn("Pacemaker's plan is not compared: %v", err)
+				s.Warn("cannot compare with Pacemaker's plan: %v", err)
 				f.Peer = ""
 			}
 		}

@@ -20,8 +20,9 @@ import (
 
 // reachFlags are the options that say how the other nodes are reached.
 func reachFlags(f *pflag.FlagSet, r *reach) {
-	f.StringVar(&r.ssh, "ssh", "ssh", "the `program` with which root reaches the other nodes")
-	f.BoolVar(&r.byHand, "by-hand", false, "use no ssh: print what has to be run on each of the other nodes, and wait for that")
+	f.StringVar(&r.ssh, "ssh", "ssh", "the ssh `program` that root uses to reach the other nodes")
+	f.BoolVar(&r.byHand, "by-hand", false,
+		"do not use ssh: print the command to run on each other node, and wait for it")
 }
 
 // Command is "cluster adopt".
@@ -31,24 +32,30 @@ func Command(s *session.Session) *cobra.Command {
 	var r reach
 	return verb.New(verb.Verb{
 		Use: "adopt [--check [[COROSYNC.CONF] CIB.XML]]", Short: "Take over a running Pacemaker cluster without stopping its services", Min: 0, Max: 2,
-		Long: `Run it on one node of a cluster with Corosync and Pacemaker, after Holdfast was installed on all. It first says what has to be settled, what stays as it is, what will
-be different and why, and what has to be done by hand, and asks. Pacemaker's scheduler and Holdfast's plan for the cluster as it is, and for the loss of each node,
-and every difference is named. With --check that is all. The exit status is 1 when something has to be settled first.
+		Long: `Install Holdfast on all nodes of a Corosync and Pacemaker cluster, then run this command on one of
+them. It first reports what must be fixed, what stays the same, what will differ and why, and the manual steps, and
+asks for confirmation. It compares the plans of Pacemaker's and Holdfast's schedulers for the current state and for
+the loss of each node, and lists every difference. --check stops after this report. The exit status is 1 if
+something must be fixed first.
 
-Then the cluster goes into maintenance mode, Pacemaker ends on all nodes at the same time, and Holdfast starts with the same configuration, node ids, fail counts
-and promotion scores. The services run on. Maintenance ends when each one was found where it was and there is nothing to change. If the new cluster does not form
-with all nodes, every node goes back to Pacemaker by itself. After an interruption run the command again: it completes the change, or what was taken back.
+The cluster then enters maintenance mode, Pacemaker stops on all nodes at once, and Holdfast starts with the same
+configuration, node ids, fail counts and promotion scores. Services keep running. Maintenance mode ends when every
+service has been found where it was and nothing would change. If the new cluster does not form with all nodes, every
+node returns to Pacemaker automatically. After an interruption, run the command again: it completes the switch or
+the rollback.
 
-With --check there may be copies of the files, on any machine, or a report or backup that has them. A CIB that "cibadmin --query" printed has the present state too; with
-/var/lib/pacemaker/cib/cib.xml the command assumes that everything runs.`,
+--check also works on any machine with copies of the files, or with a report or backup that contains them. The
+output of "cibadmin --query" includes the current state; with /var/lib/pacemaker/cib/cib.xml the command assumes
+that everything is running.`,
 		Examples: `  hcs cluster adopt --check
   hcs cluster adopt --check corosync.conf cib.xml
   hcs cluster adopt`,
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&check, "check", false, "only look, and change nothing")
+			f.BoolVar(&check, "check", false, "only report; change nothing")
 			reachFlags(f, &r)
-			f.StringVar(&part, "part", "", "take this node's part from a `file` that the command on another node has written; - is standard input")
-			f.BoolVar(&keeping, "keep", false, "go on with this node's part")
+			f.StringVar(&part, "part", "",
+				"read this node's part from a `file` that the command wrote on another node; - is standard input")
+			f.BoolVar(&keeping, "keep", false, "resume this node's part")
 			f.Lookup("keep").Hidden = true
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -60,7 +67,8 @@ With --check there may be copies of the files, on any machine, or a report or ba
 			case check:
 				return checkOnly(ctx, s, args)
 			case len(args) > 0:
-				return session.Fail(api.CodeUsage, "hcs cluster adopt works on the cluster of this node; files are only looked at: add --check")
+				return session.Fail(api.CodeUsage,
+					"hcs cluster adopt acts on this node's cluster; to check files instead, add --check")
 			}
 			return adopt(ctx, s, r)
 		},
@@ -71,10 +79,12 @@ With --check there may be copies of the files, on any machine, or a report or ba
 func Return(s *session.Session) *cobra.Command {
 	var r reach
 	return verb.New(verb.Verb{
-		Use: "return", Short: "Give a cluster back to the installed Pacemaker without stopping its services", Min: 0, Max: 0,
-		Long: `It is the way back from hcs cluster adopt, for as long as Corosync and Pacemaker are installed on every node. Pacemaker gets the present configuration, fail counts and
-promotion scores. The nodes must be those in corosync.conf. The services run on, and the files of Holdfast's cluster are removed. After an interruption run the command
-again.`,
+		Use: "return", Short: "Return a cluster to the installed Pacemaker without stopping its services",
+		Min: 0, Max: 0,
+		Long: `This reverses hcs cluster adopt, as long as Corosync and Pacemaker are still installed on every
+node. Pacemaker gets the current configuration, fail counts and promotion scores. The nodes must match those in
+corosync.conf. Services keep running, and Holdfast's cluster files are removed. After an interruption, run the
+command again.`,
 		Flags: func(f *pflag.FlagSet) { reachFlags(f, &r) },
 		Run:   func(ctx context.Context, _ []string) error { return giveBack(ctx, s, r) },
 	})
@@ -91,7 +101,7 @@ func checkOnly(ctx context.Context, s *session.Session, paths []string) error {
 		return err
 	}
 	if in.CIB == nil {
-		return session.Fail(api.CodeUsage, "none of the files is a CIB; give corosync.conf and the CIB")
+		return session.Fail(api.CodeUsage, "none of the files is a CIB; pass corosync.conf and the CIB")
 	}
 	r, err := look(ctx, s, in)
 	if err != nil {
@@ -103,7 +113,9 @@ func checkOnly(ctx context.Context, s *session.Session, paths []string) error {
 		write(s, r)
 	}
 	if n := len(r.Refused); err == nil && n > 0 {
-		return session.Fail(api.CodeError, "%s to be settled before this cluster can be taken over", render.Plural(n, "thing has", "things have"))
+		return session.Fail(api.CodeError, "%s to be fixed before this cluster can be adopted", render.Plural(n,
+			"problem has",
+			"problems have"))
 	}
 	return err
 }

@@ -38,7 +38,8 @@ func certificates(ctx context.Context, file string) (*credentials.Node, error) {
 		}
 		fallthrough
 	case err != nil:
-		return nil, session.Fail(api.CodeConfig, "the certificates for the quorum device in %s cannot go over: %v", peerCertificates, err)
+		return nil, session.Fail(api.CodeConfig, "cannot migrate the quorum device certificates in %s: %v",
+			peerCertificates, err)
 	}
 	return n, nil
 }
@@ -72,7 +73,7 @@ func fromNSS(ctx context.Context, dir string) (*credentials.Node, error) {
 	}
 	block, _ := pem.Decode(key)
 	if block == nil {
-		return nil, errors.New("openssl finds no key in what pk12util has written")
+		return nil, errors.New("openssl found no key in the output of pk12util")
 	}
 	n.Key = pem.EncodeToMemory(block)
 	return n, nil

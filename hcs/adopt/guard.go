@@ -41,10 +41,10 @@ func guarded(doc *cibxml.Element) bool {
 // guardable finds what would keep this node from being guarded by both.
 func guardable(ctx context.Context, s *session.Session, node string) error {
 	if peerProgram(s, "sbd") == "" {
-		return session.Fail(api.CodeConfig, "sbd is not installed on %s, and the other nodes have it", node)
+		return session.Fail(api.CodeConfig, "sbd is not installed on %s, but the other nodes use it", node)
 	}
 	if err := sbdhost.This().Change(ctx, node, api.GuardChange{Enable: true, Check: true, AnyWatchdog: true}); err != nil {
-		return session.Fail(api.CodeConfig, "the settings of sbd on %s: %v", node, err)
+		return session.Fail(api.CodeConfig, "cannot read the sbd settings on %s: %v", node, err)
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func unguard(ctx context.Context, mark bool) error {
 	if err == nil && pid > 1 && strings.Contains(string(readFile(fmt.Sprintf("/proc/%d/cmdline", pid))), "sbd") { // the number may be another process's by now
 		_ = syscall.Kill(pid, syscall.SIGTERM) // it is waited for
 		if !session.Until(ctx, guardEnd, func() bool { return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }) {
-			return fmt.Errorf("sbd does not end (process %d)", pid)
+			return fmt.Errorf("sbd did not stop (process %d)", pid)
 		}
 		// systemd removes the pid file when it has noticed the exit.
 		session.Until(ctx, guardEnd, func() bool {
@@ -114,9 +114,11 @@ func unproven(ctx context.Context, x stack, doc *cibxml.Element, node string, ad
 	case !disk && !watchdog:
 		return ""
 	case watchdog && !disk:
-		return fmt.Sprintf("%s is missing, and only its watchdog could have ended it, which was free for the change. Switch it off, and then say so: %s", node, confirm)
+		return fmt.Sprintf("%s is missing. Only its watchdog could have fenced it, and that was disarmed for the "+
+			"switch. Power it off, then confirm that: %s", node, confirm)
 	case alive(ctx, addresses):
-		return fmt.Sprintf("%s answers, but is not in the cluster, and may be without sbd. Bring it back, or switch it off and then say so: %s", node, confirm)
+		return fmt.Sprintf("%s is reachable but not in the cluster, and may be running without sbd. Bring it back, "+
+			"or power it off and confirm that: %s", node, confirm)
 	}
 	return ""
 }

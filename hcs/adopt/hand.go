@@ -45,7 +45,8 @@ func (r reach) give(ctx context.Context, s *session.Session, part *Part) error {
 		if err := f.write(name, part); err != nil {
 			return err
 		}
-		s.Say("Copy %s to %s, which no one else may read, and run there as root:\n\n  hcs cluster adopt --part %s.part\n", f.path(name), part.Node, part.Node)
+		s.Say("Copy %s to %s, keep it readable only by root, and run there as root:\n\n  hcs cluster adopt --part "+
+			"%s.part\n", f.path(name), part.Node, part.Node)
 		return nil
 	}
 	text, err := json.Marshal(part)
@@ -58,7 +59,8 @@ func (r reach) give(ctx context.Context, s *session.Session, part *Part) error {
 	cmd := exec.CommandContext(ctx, r.ssh, "--", "root@"+part.Node, "hcs cluster adopt --part -")
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(text), &errs
 	if err := cmd.Run(); err != nil {
-		return session.Fail(api.CodeError, "%s cannot take part: %v\n%s\nNothing was changed. As root on this node, %s root@%s has to work without a question; --by-hand goes without it.",
+		return session.Fail(api.CodeError, "%s cannot take part: %v\n%s\nNothing was changed. As root on this node, "+
+			"%s root@%s must work without a prompt; or use --by-hand.",
 			part.Node, err, strings.TrimSpace(errs.String()), r.ssh, part.Node)
 	}
 	return nil
@@ -81,7 +83,7 @@ func accept(ctx context.Context, s *session.Session, path string) error {
 	}
 	part := &Part{}
 	if err := json.Unmarshal(text, part); err != nil || part.ID == "" || part.Node == "" {
-		return session.Fail(api.CodeBadData, "%s is not the part of a node: hcs cluster adopt writes it", path)
+		return session.Fail(api.CodeBadData, "%s is not a node's part file, as written by hcs cluster adopt", path)
 	}
 	if err := fits(ctx, s, part); err != nil {
 		return err
@@ -89,14 +91,15 @@ func accept(ctx context.Context, s *session.Session, path string) error {
 	if err := begin(ctx, s, part); err != nil {
 		return err
 	}
-	s.Say("%s is ready, and changes together with the others.", part.Node)
+	s.Say("%s is ready, and will switch together with the other nodes.", part.Node)
 	return nil
 }
 
 // fits finds what would keep this machine from taking part.
 func fits(ctx context.Context, s *session.Session, part *Part) error {
 	if part.Version != edition() {
-		return session.Fail(api.CodeConfig, "the nodes have different versions of Holdfast: here is %s, there %s. Install one on all", edition(), part.Version)
+		return session.Fail(api.CodeConfig, "the nodes have different versions of Holdfast: %s here, %s there. "+
+			"Install the same version on all", edition(), part.Version)
 	}
 	for _, name := range []string{"corosync", "pacemakerd", "cibadmin", "attrd_updater", "crm_attribute", "crm_simulate", "corosync-cpgtool"} {
 		if peerProgram(s, name) == "" {
@@ -114,9 +117,10 @@ func fits(ctx context.Context, s *session.Session, part *Part) error {
 	_, err := os.Stat(s.Dirs.ClusterFile())
 	if there := err == nil; there != (part.Way == Back) {
 		if there {
-			return session.Fail(api.CodeExists, "%s belongs to a cluster of Holdfast already: there is %s", part.Node, s.Dirs.ClusterFile())
+			return session.Fail(api.CodeExists, "%s already belongs to a Holdfast cluster: %s exists",
+				part.Node, s.Dirs.ClusterFile())
 		}
-		return session.Fail(api.CodeConfig, "%s does not belong to a cluster of Holdfast", part.Node)
+		return session.Fail(api.CodeConfig, "%s does not belong to a Holdfast cluster", part.Node)
 	}
 	if _, err := os.Stat(filepath.Join(s.Dirs.State("crmd"), "raft")); err == nil && part.Way == There {
 		return session.Fail(api.CodeExists, "%s on %s has the configuration of an earlier cluster; remove it with: hcs cluster destroy", s.Dirs.State("crmd"), part.Node)
@@ -145,13 +149,13 @@ func edition() string { return version.Number + " " + version.Source().Commit }
 func begin(ctx context.Context, s *session.Session, part *Part) error {
 	f := folderOf(s)
 	if old, st, err := f.change(); err == nil && old != nil && f.busy() && st.Stage != "gathering" {
-		return session.Fail(api.CodeExists, "%s is being changed already, and is %s", part.Node, st.Stage)
+		return session.Fail(api.CodeExists, "%s is already being switched, and is %s", part.Node, st.Stage)
 	}
 	if err := errors.Join(f.reserve(), f.write(partFile, part)); err != nil {
 		return err
 	}
 	if !session.Until(ctx, 10*time.Second, func() bool { return !f.busy() }) {
-		return session.Fail(api.CodeTimeout, "an earlier change of %s does not end", part.Node)
+		return session.Fail(api.CodeTimeout, "an earlier switch of %s has not finished", part.Node)
 	}
 	if err := errors.Join(gone(f.path(stateFile)), gone(f.path(savedFile))); err != nil {
 		return err

@@ -66,7 +66,7 @@ func keep(ctx context.Context, s *session.Session) error {
 		return err
 	}
 	if unlock == nil {
-		return session.Fail(api.CodeExists, "this node is being changed already")
+		return session.Fail(api.CodeExists, "this node is already being switched")
 	}
 	defer unlock()
 	part, st, err := f.change()
@@ -202,7 +202,7 @@ func background(s *session.Session) error {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start the change of this node: %w", err)
+		return fmt.Errorf("cannot start the switch of this node: %w", err)
 	}
 	return cmd.Process.Release()
 }

@@ -92,7 +92,7 @@ func (k *keeper) sight(ctx context.Context, stage course.Stage) (see course.Sigh
 		return see
 	}
 	if stage == course.Gathering && k.superseded() {
-		return course.Sight{Word: course.Back, Failed: "another change was begun"}
+		return course.Sight{Word: course.Back, Failed: "another switch was started"}
 	}
 	now := k.from
 	if stage == course.Entering {
@@ -159,7 +159,7 @@ const restTime = time.Second
 func (k *keeper) busy(doc *cibxml.Element, begun bool) string {
 	why := ""
 	if on, err := value.Bool(cib.Option(cib.Section(doc, "crm_config"), "maintenance-mode")); !begun || err != nil || !on {
-		why = "the command has not begun the change"
+		why = "the command has not started the switch"
 	} else if ops := underWay(doc); len(ops) > 0 {
 		why = k.from.name() + " is not idle: " + strings.Join(ops, ", ")
 	}
@@ -239,7 +239,7 @@ func (s *signs) dead(ctx context.Context, missing []string) (dead []string) {
 
 // silence is what is said of dead nodes.
 func silence(dead []string) string {
-	return strings.Join(dead, ", ") + " has lost its power or its network: it does not even answer a ping"
+	return strings.Join(dead, ", ") + " has lost power or its network: it does not answer a ping"
 }
 
 // alive reports whether one of a node's addresses answers.

@@ -30,9 +30,11 @@ func fenceMissing(ctx context.Context, s *session.Session, x stack, part *Part, 
 		if x.fenced(ctx, node, part.Began) {
 			continue
 		}
-		say(s, "%s has run services and is missing: it is fenced", node)
+		say(s, "%s was running services and is missing: fencing it", node)
 		if err := x.fence(ctx, node); err != nil {
-			return session.Fail(api.CodeUnsafe, "%s is in charge, but the cluster stays in maintenance: %s may still run services, and cannot be fenced: %v\nSwitch it off, say so with %s, and repeat the command.",
+			return session.Fail(api.CodeUnsafe, "%s is in charge, but the cluster stays in maintenance: %s may "+
+				"still run services, and cannot be fenced: %v\nPower it off, confirm that with %s, and run the "+
+				"command again.",
 				x.name(), node, err, confirmation(x, node))
 		}
 	}

@@ -127,7 +127,8 @@ func (p pacemaker) start(ctx context.Context) error {
 	}
 	var last error
 	if !session.Until(ctx, startDelay, func() bool { _, last = p.document(ctx); return last == nil }) {
-		return session.Fail(api.CodeTimeout, "Pacemaker does not answer %s after its start: %v. See its log", startDelay, last)
+		return session.Fail(api.CodeTimeout, "Pacemaker is not responding %s after its start: %v. See its log",
+			startDelay, last)
 	}
 	return nil
 }

@@ -87,7 +87,8 @@ func ownSimulation(ctx context.Context, s *session.Session, doc *cibxml.Element,
 	var out, errs bytes.Buffer
 	env := &cli.Env{Name: "crm_simulate", Args: args, Stdin: strings.NewReader(doc.String()), Stdout: &out, Stderr: &errs, Getenv: s.Getenv, Dirs: s.Dirs}
 	if code := simulate.Run(ctx, env); code != 0 {
-		return "", session.Fail(code, "plan for this CIB: %v", errors.New(strings.TrimSpace(errs.String())))
+		return "", session.Fail(code, "cannot compute a plan for this CIB: %v",
+			errors.New(strings.TrimSpace(errs.String())))
 	}
 	return out.String(), nil
 }

@@ -21,11 +21,11 @@ func write(s *session.Session, r *survey.Report) {
 		tone  render.Tone
 		list  []survey.Finding
 	}{
-		{"What has to be settled first", render.Bad, r.Refused},
-		{"What stays as it is", render.Good, r.Same},
+		{"What must be fixed first", render.Bad, r.Refused},
+		{"What stays the same", render.Good, r.Same},
 		{"What will be different, and why", render.Attention, r.Differs},
-		{"What has to be done by hand", render.Strong, r.ByHand},
-		{"How it goes, and how long it takes", render.Strong, r.Steps},
+		{"Manual steps", render.Strong, r.ByHand},
+		{"Steps and their duration", render.Strong, r.Steps},
 	} {
 		if len(part.list) == 0 {
 			continue

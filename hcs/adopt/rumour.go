@@ -44,7 +44,7 @@ func (k *keeper) hear(ctx context.Context) string {
 	asking.Wait()
 	for i, why := range heard {
 		if why != "" {
-			return k.part.Nodes[i] + " has gone back: " + why
+			return k.part.Nodes[i] + " has rolled back: " + why
 		}
 	}
 	return ""
@@ -86,7 +86,7 @@ func (k *keeper) tell(ctx context.Context) {
 	k.told = true
 	l, err := net.Listen("tcp", ":"+strconv.Itoa(k.part.Port))
 	if err != nil {
-		k.say("the other nodes are not told: %v", err)
+		k.say("cannot notify the other nodes: %v", err)
 		return
 	}
 	why := strings.Join(strings.Fields(k.trouble.Error()), " ")

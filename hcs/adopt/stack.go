@@ -90,7 +90,8 @@ func endable(ctx context.Context, x stack, nodes []string) error {
 	if _, acts, _ := formed(doc, nodes, time.Now()); !acts || err == nil && on {
 		return nil
 	}
-	return session.Fail(api.CodeUnsafe, "%s is in charge and not in maintenance mode: it would stop the services with itself", x.name())
+	return session.Fail(api.CodeUnsafe,
+		"%s is in charge and not in maintenance mode: stopping it would stop the services", x.name())
 }
 
 // readiness is the attribute by which a node says that it is ready, and later that it has come through the change with its services. It is also the
@@ -153,7 +154,7 @@ func formed(doc *cibxml.Element, nodes []string, now time.Time) (lacks string, a
 	acts = c.Quorate && c.DC != ""
 	switch {
 	case len(missing) > 0:
-		return strings.Join(missing, ", ") + " has not come", acts, missing
+		return strings.Join(missing, ", ") + " has not joined", acts, missing
 	case !acts:
 		return "there is no quorum or no DC", acts, nil
 	}

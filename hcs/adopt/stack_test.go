@@ -74,7 +74,7 @@ func TestFormed_SaysWhatIsMissing(t *testing.T) {
 		acts  bool
 	}{
 		{doc, []string{"n1", "n2"}, "", true},
-		{doc, []string{"n1", "n2", "n3"}, "n3 has not come", true},
+		{doc, []string{"n1", "n2", "n3"}, "n3 has not joined", true},
 		{doc.WithAttr("have-quorum", "0"), []string{"n1", "n2"}, "there is no quorum or no DC", false},
 		{doc.WithoutAttr("dc-uuid"), []string{"n1", "n2"}, "there is no quorum or no DC", false},
 	} {

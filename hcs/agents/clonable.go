@@ -21,12 +21,13 @@ func (c *Catalogue) Unfit(rsc *cibxml.Element, meta []build.Pair) (why string) {
 		}
 		ref := agent.Ref{Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type")}
 		if ref.Class != "ocf" {
-			why = fmt.Sprintf("%s cannot be promoted, and its instances cannot differ: only an OCF agent knows that, and not %s", e.ID(), ref)
+			why = fmt.Sprintf("%s cannot be promotable or globally unique: that needs an OCF agent, not %s",
+				e.ID(), ref)
 			return false
 		}
 		a, _ := c.Describe(ref)
 		if promotable && a != nil && a.OCF == "1.1" && !slices.ContainsFunc(a.Actions, func(x metadata.Action) bool { return x.Name == "promote" }) {
-			why = fmt.Sprintf("%s cannot be promoted: its agent %s has no action promote", e.ID(), ref)
+			why = fmt.Sprintf("%s cannot be promoted: its agent %s has no promote action", e.ID(), ref)
 		}
 		return why == ""
 	})

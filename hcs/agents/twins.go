@@ -58,7 +58,8 @@ func twins(all []Subject, groups map[agent.Ref][][]string) (list []Remark) {
 				first[key] = s.ID
 			} else if key.value != "" {
 				list = append(list, Remark{s.ID, agent.Finding{Name: group[0],
-					Message: fmt.Sprintf("%s and %s both have %s, in which two resources with the agent %s must differ", other, s.ID, key.value, s.Ref)}})
+					Message: fmt.Sprintf("%s and %s both have %s, which must be unique among resources with the "+
+						"agent %s", other, s.ID, key.value, s.Ref)}})
 			}
 		}
 	}

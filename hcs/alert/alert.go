@@ -22,16 +22,17 @@ import (
 
 // Command is "alert".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Default(verb.Noun("alert", "Run programs when something happens, to send a mail or an SNMP trap for example",
-		`The cluster runs the program of every alert for each event of nodes, fencing, resources and attributes, once for each recipient.`,
+	return verb.Default(verb.Noun("alert", "Run programs on cluster events, for example to send mail or an SNMP trap",
+		"The cluster runs each alert's program for every node, fencing, resource and attribute event, once per "+
+			"recipient.",
 		config(s), create(s), update(s), remove(s), recipient(s)), "config")
 }
 
 const operands = " [NAME=VALUE]... [options NAME=VALUE...] [meta NAME=VALUE...]"
 
 // about explains the operands.
-const about = `options are handed to the program in its environment. meta says how it is run: timeout, timestamp-format, enabled. An empty value (NAME=)
-removes what is there.`
+const about = `options are passed to the program as environment variables. meta controls how it is run: timeout,
+timestamp-format, enabled. An empty value (NAME=) removes a setting.`
 
 // wish is what the words of a command ask for.
 type wish struct {
@@ -57,7 +58,8 @@ func read(words []string, names ...string) (w wish, err error) {
 	}
 	for _, p := range w.own {
 		if !slices.Contains(names, p.Name) {
-			return w, session.Fail(api.CodeUsage, "there is no setting %s here, only %s; what the program is to get stands behind the word options", p.Name, strings.Join(names, ", "))
+			return w, session.Fail(api.CodeUsage, "unknown setting %s: use %s; put the program's own variables "+
+				"after the word \"options\"", p.Name, strings.Join(names, ", "))
 		}
 	}
 	return w, verb.Check("meta attribute", option.Alert, w.meta)
@@ -79,7 +81,7 @@ func (w wish) change(e *cibxml.Element) (*cibxml.Element, error) {
 		case p.Name == "description":
 			out = out.WithoutAttr(p.Name)
 		default:
-			return nil, session.Fail(api.CodeUsage, "%s has no %s then; %s needs one", e.ID(), p.Name, e.Name)
+			return nil, session.Fail(api.CodeUsage, "%s would have no %s; %s needs one", e.ID(), p.Name, e.Name)
 		}
 	}
 	out = edit.SetPairs(out, "meta_attributes", e.ID()+"-meta_attributes", w.meta)
@@ -103,13 +105,13 @@ func warnOf(s *session.Session, path string) {
 		return
 	}
 	if st, err := os.Stat(path); err != nil || st.IsDir() || st.Mode()&0o111 == 0 {
-		s.Warn("%s is not a program on this node; it has to be on every node", path)
+		s.Warn("%s is not an executable on this node; it must exist on every node", path)
 	}
 }
 
 func create(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "create path=PROGRAM" + operands, Short: "Run a program for events", Min: 1, Max: -1,
+		Use: "create path=PROGRAM" + operands, Short: "Create an alert", Min: 1, Max: -1,
 		Complete: complete.Fixed("path=", "id=", "description=", "options", "meta"),
 		Long:     "The other settings are id and description. " + about,
 		Examples: `  hcs alert create id=mail path=/usr/share/pacemaker/alerts/alert_smtp.sh options email_sender=cluster@example.com

@@ -52,7 +52,7 @@ func config(s *session.Session) *cobra.Command {
 				return err
 			}
 			list := []Alert{}
-			t := render.NewTable(s, "alert", "runs or tells", "only for", "options", "meta", "description")
+			t := render.NewTable(s, "alert", "program or recipient", "only for", "options", "meta", "description")
 			for e := range doc.Child("configuration").Child("alerts").Tags("alert") {
 				list = append(list, describe(e))
 				row(t, e, "")
@@ -64,7 +64,7 @@ func config(s *session.Session) *cobra.Command {
 			case s.JSON:
 				return s.PrintJSON(list)
 			case len(list) == 0:
-				s.Say("There are no alerts. hcs alert create makes one.")
+				s.Say("There are no alerts. hcs alert create creates one.")
 			default:
 				t.Write(s.Out)
 			}

@@ -17,7 +17,8 @@ import (
 )
 
 func recipient(s *session.Session) *cobra.Command {
-	return verb.Noun("recipient", "Say whom an alert tells", "The program is run once for each recipient, which it gets as CRM_alert_recipient.",
+	return verb.Noun("recipient", "Manage the recipients of alerts",
+		"The program is run once for each recipient, which it gets as CRM_alert_recipient.",
 		addRecipient(s), updateRecipient(s), removeRecipient(s))
 }
 
@@ -36,23 +37,25 @@ func addRecipient(s *session.Session) *cobra.Command {
 			if r.Value == "" {
 				return session.Fail(api.CodeUsage, "the recipient is missing: hcs alert recipient add %s value=RECIPIENT", args[0])
 			}
-			_, err = s.Change(ctx, "The alert "+args[0]+" tells "+r.Value+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
-				e, err := edit.Element(conf, "alerts", args[0])
-				if err != nil {
-					return nil, err
-				}
-				for old := range e.Tags("recipient") {
-					if old.Get("value") == r.Value {
-						return nil, session.Fail(api.CodeExists, "%s tells %s already: %s", args[0], r.Value, old.ID())
-					}
-				}
-				if r.ID != "" {
-					if err := edit.FreeID(conf, r.ID); err != nil {
+			_, err = s.Change(ctx, "Added the recipient "+r.Value+" to the alert "+args[0]+".",
+				func(conf *cibxml.Element) (*cibxml.Element, error) {
+					e, err := edit.Element(conf, "alerts", args[0])
+					if err != nil {
 						return nil, err
 					}
-				}
-				return edit.Replace(conf, e, e.WithChild(nil, r.Recipient(build.NewIDs(conf), args[0]))), nil
-			})
+					for old := range e.Tags("recipient") {
+						if old.Get("value") == r.Value {
+							return nil, session.Fail(api.CodeExists, "%s already has the recipient %s: %s",
+								args[0], r.Value, old.ID())
+						}
+					}
+					if r.ID != "" {
+						if err := edit.FreeID(conf, r.ID); err != nil {
+							return nil, err
+						}
+					}
+					return edit.Replace(conf, e, e.WithChild(nil, r.Recipient(build.NewIDs(conf), args[0]))), nil
+				})
 			return err
 		},
 	})
@@ -85,7 +88,7 @@ func completeRecipients(s *session.Session) complete.Words {
 func updateRecipient(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "update ID" + operands, Short: "Change a recipient", Min: 2, Max: -1, Complete: complete.First(completeRecipients(s)),
-		Long:  "ID is that of the recipient; hcs alert config shows it. It takes value and description. " + about,
+		Long:  "ID is the recipient's id; hcs alert config shows it. It takes value and description. " + about,
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
 			w, err := read(args[1:], "value", "description")

@@ -30,7 +30,7 @@ func find(t *testing.T, cluster string) string {
 	}
 	var lines []string
 	for _, p := range checkup.Find(checkup.Facts{Cluster: state.Read(s.CIB, now), Diagnosis: d}) {
-		if !strings.HasPrefix(p.Text, "fencing is switched off") {
+		if !strings.HasPrefix(p.Text, "fencing is disabled") {
 			lines = append(lines, p.Text, "    "+p.Advice)
 		}
 	}
@@ -44,79 +44,79 @@ func TestFind_NamesTheCauseThatCounts(t *testing.T) {
 		replicas  = "-- resources --\n<clone id=\"cl\" meta=\"promotable=true\"><stateful id=\"A\"/></clone>\n"
 		running   = "-- history --\nn1 A start\nn2 A start\n"
 		wishes    = "-- attributes --\nn1 master-A=10\n"
-		unwilling = "its agent has not said that it may be promoted (it has no promotion score)"
+		unwilling = "its agent has set no promotion score"
 	)
 	for name, c := range map[string]struct{ cluster, want string }{
 		"a failure with on-fail=stop": {"-- resources --\n<dummy id=\"A\" ops=\"monitor/10,on-fail=stop\"/>\n-- history --\nn1 A start\nn1 A monitor/10 1 exit-reason=gone\nn1 A stop\n", `
 A does not run: its monitor failed on n1: error (gone), and after that the cluster does not start it again (on-fail=stop)
-    when the cause is gone: hcs resource cleanup A
+    after fixing the cause: hcs resource cleanup A
 monitor of A failed on n1: error (gone)
-    when the cause is gone: hcs resource cleanup A`},
+    after fixing the cause: hcs resource cleanup A`},
 		"a failure that is forgotten by itself": {"-- resources --\n<dummy id=\"A\" meta=\"migration-threshold=1 failure-timeout=3600\"/>\n-- history --\nn1 A monitor/10 1 at=-60\nn1 A stop at=-59\nn2 A start\n-- attributes --\nn1 fail-count-A#monitor_10000=1 last-failure-A#monitor_10000=1767268740\n", `
 monitor of A failed on n1: error; it may not run there until 12:59:00 (failure-timeout)
-    when the cause is gone: hcs resource cleanup A`},
+    after fixing the cause: hcs resource cleanup A`},
 		"a failure that is forgotten tomorrow": {"-- resources --\n<dummy id=\"A\" meta=\"failure-timeout=86400\"/>\n-- history --\nn1 A monitor/10 1 at=-60\nn1 A start at=-50\n", `
-monitor of A failed on n1: error; forgotten at 2026-01-02 11:59:00 (failure-timeout)
-    when the cause is gone: hcs resource cleanup A`},
+monitor of A failed on n1: error; expires at 2026-01-02 11:59:00 (failure-timeout)
+    after fixing the cause: hcs resource cleanup A`},
 		"an agent that one node does not have": {"-- resources --\n<dummy id=\"A\"/>\n-- history --\nn1 A monitor 5 target=7\nn2 A start\n", `
-monitor of A failed on n1: not installed; it may not run there any more
-    when the cause is gone: hcs resource cleanup A`},
+monitor of A failed on n1: not installed; it may no longer run there
+    after fixing the cause: hcs resource cleanup A`},
 		"a node that nobody can fence": {"-- nodes --\nn1 lost\nn2\n" + fencing + "-- resources --\n<fence id=\"F\" meta=\"target-role=Stopped\"/><dummy id=\"A\"/><dummy id=\"B\"/>\n-- history --\nn1 A start\n", `
 the fence device F is disabled, so no node can be fenced
     hcs resource enable F
-node n1 is lost and has not been fenced: what ran there is not started elsewhere (A)
+node n1 is lost and has not been fenced: its resources are not started elsewhere (A)
     see hcs stonith history; if you have made sure that n1 is off: hcs stonith confirm n1
 B does not run yet: it starts on n2 once n1 has been fenced
     hcs explain B`},
 		"a resource that runs twice and is left alone": {"-- resources --\n<dummy id=\"A\" meta=\"multiple-active=block\"/>\n-- history --\nn1 A start\nn2 A start\n", `
-A is blocked, because the cluster must not repair it by itself: it is active on n1 and n2
+A is blocked, and needs manual recovery: it is active on n1 and n2
     stop it on all nodes but one, then: hcs resource cleanup A`},
 		"a resource that runs twice": {"-- resources --\n<dummy id=\"A\"/>\n-- history --\nn1 A start\nn2 A start\n", `
 A is active on 2 nodes: n1 and n2
-    the cluster deals with that by itself; how: hcs explain A`},
+    the cluster recovers it automatically; details: hcs explain A`},
 		"a chain of orders": {"-- resources --\n<dummy id=\"A\"/><dummy id=\"B\"/><dummy id=\"C\" meta=\"is-managed=false\"/>\n-- constraints --\n<rsc_order id=\"o1\" first=\"B\" then=\"A\"/><rsc_order id=\"o2\" first=\"C\" then=\"B\"/>\n", `
 A does not run: it waits for B, which cannot start
     hcs resource manage C
 B does not run: it waits for C, which cannot start
     hcs resource manage C
-the cluster leaves C alone (is-managed=false); it does not run, and is not started
+C is unmanaged (is-managed=false); it is not running, and will not be started
     hcs resource manage C`},
 		"a partner that failed": {"-- resources --\n<dummy id=\"A\"/><dummy id=\"B\"/>\n-- constraints --\n<rsc_colocation id=\"c\" rsc=\"A\" with-rsc=\"B\" score=\"INFINITY\"/>\n-- history --\nn1 B monitor 5 target=7\nn2 B monitor 5 target=7\n", `
 B does not run: no node may run it: n1: its monitor failed: not installed; n2: its monitor failed: not installed
-    when the cause is gone: hcs resource cleanup B
-A does not run: it has to be with B, which does not run
+    after fixing the cause: hcs resource cleanup B
+A does not run: it must run with B, which does not run
     hcs explain B
-monitor of B failed on n1: not installed; it may not run there any more
-    when the cause is gone: hcs resource cleanup B
-monitor of B failed on n2: not installed; it may not run there any more
-    when the cause is gone: hcs resource cleanup B`},
+monitor of B failed on n1: not installed; it may no longer run there
+    after fixing the cause: hcs resource cleanup B
+monitor of B failed on n2: not installed; it may no longer run there
+    after fixing the cause: hcs resource cleanup B`},
 		"a rule on an attribute that no node has": {"-- resources --\n<dummy id=\"A\"/>\n-- constraints --\n<rsc_location id=\"l\" rsc=\"A\"><rule id=\"r\" score=\"-INFINITY\"><expression id=\"e\" attribute=\"rack\" operation=\"not_defined\"/></rule></rsc_location>\n", `
 A does not run: no node may run it: n1: rule r of location constraint l (not_defined rack); n2: rule r of location constraint l (not_defined rack)
-    see the attributes that the rule asks for: hcs node attribute; or hcs constraint delete l`},
+    check the node attributes that the rule tests: hcs node attribute; or hcs constraint delete l`},
 		"a rule that ends later": {"-- resources --\n<dummy id=\"A\"/>\n-- constraints --\n<rsc_location id=\"l\" rsc=\"A\"><rule id=\"r\" score=\"-INFINITY\"><date_expression id=\"e\" operation=\"lt\" end=\"2026-02-01\"/></rule></rsc_location>\n", `
 A does not run: no node may run it: n1: rule r of location constraint l (date lt 2026-02-01); n2: rule r of location constraint l (date lt 2026-02-01)
     hcs constraint delete l`},
 		"a resource that is called like a node": {"-- nodes --\nn1\nn2 maintenance=true\n-- resources --\n<dummy id=\"n2\" meta=\"maintenance=true\"/><dummy id=\"A\"/>\n-- history --\nn2 A start\n", `
 node n2 is in maintenance
     hcs node unmaintenance n2
-n2 is in maintenance; it does not run, and is not started
+n2 is in maintenance; it is not running, and will not be started
     hcs resource update n2 meta maintenance=false`},
 		"instances from before the clone was changed": {"-- resources --\n<clone id=\"cl\" meta=\"globally-unique=true clone-max=1\"><dummy id=\"A\"/></clone>\n-- history --\nn2 A start\n", `
-A still runs on n2 as it was configured before; it is about to start on n1
+A is still running on n2 with its previous configuration; it is about to start on n1
     hcs explain A
 Detected active orphan A running on n2
     `},
 		"two nodes in standby after failures": {"-- resources --\n<dummy id=\"A\" ops=\"monitor/10,on-fail=standby\"/>\n-- history --\nn1 A start\nn1 A monitor/10 1\nn1 A stop\nn2 A start\nn2 A monitor/10 1\nn2 A stop\n", `
 A does not run: no node may run it: n1: is in standby after a failure; n2: is in standby after a failure
-    when the cause is gone: hcs resource cleanup --node n1; or hcs resource cleanup --node n2
+    after fixing the cause: hcs resource cleanup --node n1; or hcs resource cleanup --node n2
 monitor of A failed on n1: error
-    when the cause is gone: hcs resource cleanup A
+    after fixing the cause: hcs resource cleanup A
 monitor of A failed on n2: error
-    when the cause is gone: hcs resource cleanup A
-node n1 is in standby since a resource with on-fail=standby failed there
-    when the cause is gone: hcs resource cleanup --node n1
-node n2 is in standby since a resource with on-fail=standby failed there
-    when the cause is gone: hcs resource cleanup --node n2`},
+    after fixing the cause: hcs resource cleanup A
+node n1 is in standby because a resource with on-fail=standby failed there
+    after fixing the cause: hcs resource cleanup --node n1
+node n2 is in standby because a resource with on-fail=standby failed there
+    after fixing the cause: hcs resource cleanup --node n2`},
 		"no instance that wants to be promoted": {replicas + running, `
 cl has no promoted instance: n1: ` + unwilling + `; n2: ` + unwilling + `
     hcs explain cl`},
@@ -126,10 +126,10 @@ cl has no promoted instance: ticket berlin is not granted
 		"a ban of the promoted role": {replicas + "-- constraints --\n<rsc_location id=\"cli-ban-cl-on-n1\" rsc=\"cl\" role=\"Promoted\" node=\"n1\" score=\"-INFINITY\"/>\n" + running + wishes, `
 cl has no promoted instance: n1: location constraint cli-ban-cl-on-n1; n2: ` + unwilling + `
     hcs resource clear cl
-cl is kept from being promoted on n1
+cl is banned from promotion on n1
     hcs resource clear cl`},
 		"a partner of the promoted instance": {strings.Replace(replicas, "<clone", "<dummy id=\"V\" meta=\"target-role=Stopped\"/><clone", 1) + "-- constraints --\n<rsc_colocation id=\"c\" rsc=\"cl\" rsc-role=\"Promoted\" with-rsc=\"V\" score=\"INFINITY\"/>\n" + running + wishes, `
-cl has no promoted instance: it has to be with V, which does not run
+cl has no promoted instance: it must run with V, which does not run
     hcs resource enable V
 V is disabled
     hcs resource enable V`},

@@ -95,8 +95,8 @@ func (c *checker) membership() {
 	if cs := c.Corosync; cs != nil {
 		q := cs.View.Quorum
 		if missing := strings.Join(c.missing(), ", "); c.waits() {
-			c.add(Bad, "start "+missing+"; if that is off for certain, and stays off: hcs quorum unblock",
-				"nothing is started yet, because %s has not been seen since the start: %s", missing, q.Reason)
+			c.add(Bad, "start "+missing+"; or, if you are certain that it is off and stays off: hcs quorum unblock",
+				"nothing is started yet, because %s has not been seen since the cluster started: %s", missing, q.Reason)
 		} else if !q.Quorate {
 			c.add(Bad, "start the missing nodes; hcs quorum status shows the votes", "this partition has no quorum: %s", q.Reason)
 		}
@@ -110,7 +110,8 @@ func (c *checker) membership() {
 			}
 		}
 		if slices.Sort(missing); len(missing) > 0 {
-			c.add(Note, "run it as root, or by its systemd unit", "the heartbeat runs without %s: a busy machine may be mistaken for a dead one", strings.Join(missing, ", "))
+			c.add(Note, "run corosyncd as root, or from its systemd unit",
+				"the heartbeat runs without %s: a busy machine may be mistaken for a dead one", strings.Join(missing, ", "))
 		}
 	}
 	crm := c.CRM
@@ -118,19 +119,22 @@ func (c *checker) membership() {
 		return
 	}
 	if crm.DC == "" && c.quorate() { // without quorum there cannot be one
-		c.add(Bad, "wait a moment; if it stays so, see the log of crmd", "there is no DC: nothing is being decided")
+		c.add(Bad, "wait a moment; if this persists, see crmd's log",
+			"there is no DC: the cluster cannot react to failures")
 	}
 	if crm.ReadOnly != "" {
 		c.add(Attention, "", "the configuration cannot be changed: %s", strings.TrimPrefix(crm.ReadOnly, "the configuration is read-only: "))
 	}
 	if crm.Fencing != "" && crm.Fencing != "ok" {
-		c.add(Bad, "see the log of fenced", "fencing does not work on this node: %s", crm.Fencing)
+		c.add(Bad, "see fenced's log", "fencing does not work on this node: %s", crm.Fencing)
 	}
 	if crm.StaleStatus != "" {
-		c.add(Bad, "run the command on the DC, and see the log of crmd here", "what this node shows is stale: %s", crm.StaleStatus)
+		c.add(Bad, "run the command on the DC, and see crmd's log on this node", "this node's status is stale: %s",
+			crm.StaleStatus)
 	}
 	for _, n := range slices.Sorted(keys(crm.Unreachable)) {
-		c.add(Bad, "see the log of crmd on "+n+", and whether a firewall closes its port", "crmd on %s does not answer: %s", n, crm.Unreachable[n])
+		c.add(Bad, "see crmd's log on "+n+", and check whether a firewall blocks its port",
+			"crmd on %s does not answer: %s", n, crm.Unreachable[n])
 	}
 }
 
@@ -173,7 +177,8 @@ func (c *checker) nodes() {
 		if away := n.State == "unclean" || n.State == "offline"; away && !c.quorate() {
 			// Nobody here can know whether it runs: the others may go on without this node.
 			if !c.waits() {
-				c.add(Attention, "hcs status on "+n.Name+" shows how it is; start it if it is off", "node %s cannot be seen from here", n.Name)
+				c.add(Attention, "run hcs status on "+n.Name+", or start it if it is off",
+					"node %s is unreachable from here", n.Name)
 			}
 			continue
 		}
@@ -181,7 +186,8 @@ func (c *checker) nodes() {
 		case "unclean":
 			c.unfenced(&n)
 		case "offline":
-			c.add(Attention, "why: hcs explain "+n.Name+"; when it may come back, there: hcs cluster start", "node %s is offline", n.Name)
+			c.add(Attention, "why: hcs explain "+n.Name+"; to bring it back, run there: hcs cluster start",
+				"node %s is offline", n.Name)
 		case "pending":
 			if c.waits() {
 				continue
@@ -189,7 +195,8 @@ func (c *checker) nodes() {
 			c.add(Attention, "", "node %s is joining", n.Name)
 		case "standby":
 			if n.StandbyOnFail {
-				c.add(Attention, "when the cause is gone: hcs resource cleanup --node "+n.Name, "node %s is in standby since a resource with on-fail=standby failed there", n.Name)
+				c.add(Attention, "after fixing the cause: hcs resource cleanup --node "+n.Name,
+					"node %s is in standby because a resource with on-fail=standby failed there", n.Name)
 				continue
 			}
 			c.add(Note, "hcs node unstandby "+n.Name, "node %s is in standby", n.Name)
@@ -207,25 +214,26 @@ func (c *checker) unfenced(n *state.Node) {
 	left, why := "", ""
 	if n.Online {
 		if c.Unfenced[n.Name] != "" {
-			why = ". That fails: " + c.Unfenced[n.Name]
+			why = ". Fencing is failing: " + c.Unfenced[n.Name]
 		}
-		c.add(Bad, "why: hcs explain "+n.Name, "node %s has to be fenced, and what runs there waits for that%s", n.Name, why)
+		c.add(Bad, "why: hcs explain "+n.Name, "node %s must be fenced before its resources can be recovered%s",
+			n.Name, why)
 		return
 	}
 	if len(n.Runs) > 0 {
 		left = " (" + names(n.Runs) + ")"
 	}
 	if c.Unfenced[n.Name] != "" {
-		why = ". Fencing fails: " + c.Unfenced[n.Name]
+		why = ". Fencing is failing: " + c.Unfenced[n.Name]
 	}
 	c.add(Bad, "see hcs stonith history; if you have made sure that "+n.Name+" is off: hcs stonith confirm "+n.Name,
-		"node %s is lost and has not been fenced: what ran there is not started elsewhere%s%s", n.Name, left, why)
+		"node %s is lost and has not been fenced: its resources are not started elsewhere%s%s", n.Name, left, why)
 }
 
 func (c *checker) fencing() {
 	if !c.Cluster.Fencing {
 		c.add(Attention, "set up fence devices (hcs stonith create), then: hcs property set stonith-enabled=true",
-			"fencing is switched off: a resource of a lost node may run twice and destroy its data")
+			"fencing is disabled: a resource of a lost node may run twice and destroy its data")
 	}
 }
 
@@ -249,14 +257,15 @@ func (c *checker) paths() {
 	if c.Fencing != nil {
 		for _, p := range c.Fencing.Paths {
 			if p.Problem != "" {
-				c.add(Bad, "hcs stonith test "+p.Device, "nodes could not be fenced with %s from %s: %s", p.Device, c.Fencing.Node, p.Problem)
+				c.add(Bad, "hcs stonith test "+p.Device, "fence device %s cannot be used from %s: %s",
+					p.Device, c.Fencing.Node, p.Problem)
 			}
 		}
 	}
 	if c.Budget != nil {
 		for _, x := range c.Budget.Conflicts {
 			if x.Fatal {
-				c.add(Bad, "hcs doctor timeouts", "timeouts of fencing contradict each other: %s", x.Text)
+				c.add(Bad, "hcs doctor timeouts", "fencing timeouts contradict each other: %s", x.Text)
 			}
 		}
 	}
@@ -278,15 +287,17 @@ func (c *checker) settings() {
 			until = " until " + m.Until
 		}
 		if m.Over {
-			c.add(Note, "hcs resource clear "+m.Resource, "the constraint that moving or banning %s left behind has had no effect since %s", m.Resource, m.Until)
+			c.add(Note, "hcs resource clear "+m.Resource, "the constraint left by moving or banning %s expired at %s",
+				m.Resource, m.Until)
 		} else if m.Ban && m.Role != "" {
-			c.add(Note, "hcs resource clear "+m.Resource, "%s is kept from being promoted on %s%s", m.Resource, m.Node, until)
+			c.add(Note, "hcs resource clear "+m.Resource, "%s is banned from promotion on %s%s",
+				m.Resource, m.Node, until)
 		} else if m.Role != "" {
-			c.add(Note, "hcs resource clear "+m.Resource, "%s is made to be promoted on %s%s", m.Resource, m.Node, until)
+			c.add(Note, "hcs resource clear "+m.Resource, "%s is pinned as promoted to %s%s", m.Resource, m.Node, until)
 		} else if m.Ban {
 			c.add(Note, "hcs resource clear "+m.Resource, "%s is banned from %s%s", m.Resource, m.Node, until)
 		} else {
-			c.add(Note, "hcs resource clear "+m.Resource, "%s is made to run on %s%s", m.Resource, m.Node, until)
+			c.add(Note, "hcs resource clear "+m.Resource, "%s is pinned to %s%s", m.Resource, m.Node, until)
 		}
 	}
 	for _, w := range st.Warnings {
@@ -300,7 +311,7 @@ func (c *checker) settings() {
 func (c *checker) demoted(list []state.Resource) {
 	for _, r := range list {
 		if r.Demoted {
-			c.add(Note, "hcs resource enable "+r.ID, "%s is kept from being promoted by its target-role", r.ID)
+			c.add(Note, "hcs resource enable "+r.ID, "%s cannot be promoted because of its target-role", r.ID)
 		} else {
 			c.demoted(r.Members)
 		}

@@ -27,7 +27,7 @@ func (c *checker) failures() {
 			what += " (" + f.Reason + ")"
 		}
 		what += c.lasting(&f)
-		c.add(Bad, "when the cause is gone: hcs resource cleanup "+f.Resource, "%s", what)
+		c.add(Bad, "after fixing the cause: hcs resource cleanup "+f.Resource, "%s", what)
 	}
 }
 
@@ -54,9 +54,9 @@ func (c *checker) lasting(f *state.Failure) string {
 	case f.Banned && until != "":
 		return "; it may not run there until " + until + " (failure-timeout)"
 	case f.Banned:
-		return "; it may not run there any more"
+		return "; it may no longer run there"
 	case until != "":
-		return "; forgotten at " + until + " (failure-timeout)"
+		return "; expires at " + until + " (failure-timeout)"
 	}
 	return ""
 }

@@ -24,7 +24,7 @@ func (c *checker) heldStops() {
 		}
 		why, advice := account.PlainReason(x.Reason), "hcs explain "+x.Resource.XMLID
 		if holder := findHolder(plan, x.Resource, x.From); holder != nil {
-			why = holder.XMLID + " has to stop first, and the cluster leaves it alone"
+			why = holder.XMLID + " has to stop first, but is unmanaged"
 			if h := c.Diagnosis.Of(holder.XMLID); h != nil && h.Why != "" {
 				why += " (" + h.Why + ")"
 				if advice = "hcs explain " + holder.XMLID; h.Cause == account.Unmanaged {

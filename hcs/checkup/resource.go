@@ -72,33 +72,38 @@ func (c *checker) alone(x account.Condition) {
 	case account.Blocked:
 		on = strings.Join(x.Stuck, " and ")
 		if x.NeverRan && len(x.Stuck) < len(x.On) {
-			c.add(Bad, "when the cause is gone: hcs resource cleanup "+r, "%s does not run on %s, and has not run there: %s", r, on, x.Why)
+			c.add(Bad, "after fixing the cause: hcs resource cleanup "+r,
+				"%s is not running on %s, and never started there: %s", r, on, x.Why)
 			return
 		}
 		if x.NeverRan {
-			c.add(Bad, "when the cause is gone: hcs resource cleanup "+r+"; or: hcs resource delete "+r, "%s does not run, and has not run on %s: %s", r, on, x.Why)
+			c.add(Bad, "after fixing the cause: hcs resource cleanup "+r+"; or: hcs resource delete "+r,
+				"%s is not running, and never started on %s: %s", r, on, x.Why)
 			return
 		}
 		if x.Why == "it is active on "+on { // nothing has failed
-			c.add(Bad, "stop it on all nodes but one, then: hcs resource cleanup "+r, "%s is blocked, because the cluster must not repair it by itself: %s", r, x.Why)
+			c.add(Bad, "stop it on all nodes but one, then: hcs resource cleanup "+r,
+				"%s is blocked, and needs manual recovery: %s", r, x.Why)
 			return
 		}
 		advice := "make sure that it is stopped"
 		if on != "" {
 			advice += " on " + on
 		}
-		c.add(Bad, advice+", then: hcs resource cleanup "+r, "%s is blocked, because the cluster must not repair it by itself: %s", r, x.Why)
+		c.add(Bad, advice+", then: hcs resource cleanup "+r, "%s is blocked, and needs manual recovery: %s", r, x.Why)
 	case account.Multiple:
-		c.add(Bad, "the cluster deals with that by itself; how: hcs explain "+r, "%s is active on %d nodes: %s", r, len(x.On), on)
+		c.add(Bad, "the cluster recovers it automatically; details: hcs explain "+r,
+			"%s is active on %d nodes: %s", r, len(x.On), on)
 	case account.Removed:
 		c.add(Attention, "", "%s was removed from the configuration and still runs on %s", r, on)
 	case account.Waiting:
 		c.add(Bad, c.first(x), "%s does not run: %s", r, x.Why)
 	case account.Halted:
-		c.add(Bad, "when the cause is gone: hcs resource cleanup "+r, "%s does not run: %s", r, x.Why)
+		c.add(Bad, "after fixing the cause: hcs resource cleanup "+r, "%s does not run: %s", r, x.Why)
 	case account.Coming:
 		if on != "" { // instances from before the clone was changed
-			c.add(Attention, "hcs explain "+r, "%s still runs on %s as it was configured before; %s", r, on, x.Why)
+			c.add(Attention, "hcs explain "+r, "%s is still running on %s with its previous configuration; %s",
+				r, on, x.Why)
 			return
 		}
 		why, advice := c.explainWait(r, x.Why, "hcs explain "+r)
@@ -136,14 +141,14 @@ func (c *checker) first(x account.Condition) string {
 const maxWays = 3
 
 // whenGone begins the advice to have failures forgotten.
-const whenGone = "when the cause is gone: "
+const whenGone = "after fixing the cause: "
 
 // ways are the commands that take away what keeps a resource from running.
 func (c *checker) ways(x account.Condition) string {
 	var ways []string
 	ruled := slices.ContainsFunc(x.Obstacles, func(o account.Obstacle) bool { return o.Is == account.Ruled })
 	if ruled {
-		ways = append(ways, "see the attributes that the rule asks for: hcs node attribute")
+		ways = append(ways, "check the node attributes that the rule tests: hcs node attribute")
 	}
 	for _, o := range x.Obstacles {
 		way := ""
@@ -243,7 +248,8 @@ func (c *checker) together(x account.Condition) {
 	case x.Cause == account.Maintenance:
 		c.add(Note, by("hcs resource update "+who+" meta maintenance=false", "hcs resource defaults maintenance="), "%s %s in maintenance%s", who, is, stopped(who, down))
 	case x.Cause == account.Unmanaged:
-		c.add(Note, by("hcs resource manage "+who, "hcs resource defaults is-managed="), "the cluster leaves %s alone (is-managed=false)%s", who, stopped(who, down))
+		c.add(Note, by("hcs resource manage "+who, "hcs resource defaults is-managed="),
+			"%s is unmanaged (is-managed=false)%s", who, stopped(who, down))
 	}
 	for _, id := range c.Diagnosis.Members(x.Source) {
 		if o := c.Diagnosis.Of(id); o != nil && o.Cause == "" {
@@ -251,7 +257,8 @@ func (c *checker) together(x account.Condition) {
 			if x.Cause == account.Maintenance {
 				way = "hcs resource update " + id + " meta maintenance=true"
 			}
-			c.add(Attention, "to have it left alone too: "+way, "%s is still managed, although %s is not: the cluster starts it again when somebody stops it", id, x.Source)
+			c.add(Attention, "to unmanage it too: "+way, "%s is still managed, although %s is not: the "+
+				"cluster restarts it if it is stopped by hand", id, x.Source)
 		}
 	}
 }
@@ -262,9 +269,9 @@ func stopped(who string, down []string) string {
 	case len(down) == 0:
 		return ""
 	case names(down) == who:
-		return "; it does not run, and is not started"
+		return "; it is not running, and will not be started"
 	}
-	return "; what does not run is not started: " + names(down)
+	return "; these are stopped and will not be started: " + names(down)
 }
 
 // maxNames bounds the resources that one line names.
@@ -292,7 +299,8 @@ func (c *checker) loops() {
 		}
 		way := "hcs constraint delete " + l.Constraints()[0]
 		if len(down) > 0 {
-			c.add(Bad, way, "%s never start, because their order constraints contradict each other: %s", names(down), l)
+			c.add(Bad, way, "%s can never start, because their order constraints contradict each other: %s",
+				names(down), l)
 		}
 		if len(up) > 0 {
 			c.add(Bad, way, "%s have to stop and cannot, because their order constraints contradict each other: %s", names(up), l)

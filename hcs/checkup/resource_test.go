@@ -16,11 +16,11 @@ import (
 func TestFind_SaysWhichInstanceIsStuck(t *testing.T) {
 	for name, c := range map[string]struct{ history, text, advice string }{
 		"one of two": {"n1 A start\nn2 A start\nn2 A stop 1\n",
-			"A is blocked, because the cluster must not repair it by itself: its stop failed on n2: error", "make sure that it is stopped on n2, then: hcs resource cleanup A"},
+			"A is blocked, and needs manual recovery: its stop failed on n2: error", "make sure that it is stopped on n2, then: hcs resource cleanup A"},
 		"one that has never run": {"n1 A start\nn2 A stop 1 crm-debug-origin=never_ran\n",
-			"A does not run on n2, and has not run there: its stop failed on n2: error", "when the cause is gone: hcs resource cleanup A"},
+			"A is not running on n2, and never started there: its stop failed on n2: error", "after fixing the cause: hcs resource cleanup A"},
 		"none has ever run": {"n2 A stop 1 crm-debug-origin=never_ran\n",
-			"A does not run, and has not run on n2: its stop failed on n2: error", "when the cause is gone: hcs resource cleanup A; or: hcs resource delete A"},
+			"A is not running, and never started on n2: its stop failed on n2: error", "after fixing the cause: hcs resource cleanup A; or: hcs resource delete A"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := sketch.Read(txtar.Parse([]byte("A clone.\n-- nodes --\nn1\nn2\n-- resources --\n<clone id=\"cl\"><dummy id=\"A\"/></clone>\n-- history --\n" + c.history)))

@@ -30,9 +30,10 @@ func Command(s *session.Session) *cobra.Command {
 	return verb.Noun("cib", "Read and change the configuration as Pacemaker's XML", "cibadmin does the same with other options.",
 		query(s),
 		change(s, "create", "Add XML to a section", cib.OpCreate), change(s, "modify", "Merge XML into the CIB", cib.OpModify),
-		change(s, "replace", "Replace an element or a section by XML", cib.OpReplace), change(s, "delete", "Remove elements, given as XML or by an XPath", cib.OpDelete),
+		change(s, "replace", "Replace an element or a section with XML",
+			cib.OpReplace), change(s, "delete", "Remove elements, given as XML or by an XPath", cib.OpDelete),
 		simple(s, "upgrade", "Upgrade the configuration to the newest schema", cib.OpUpgrade),
-		simple(s, "bump", "Raise the epoch of the configuration without changing it", cib.OpBump),
+		simple(s, "bump", "Increment the configuration's epoch without changing anything else", cib.OpBump),
 		push(s))
 }
 
@@ -41,7 +42,7 @@ type scope struct{ section, xpath string }
 
 func (c *scope) flags(f *pflag.FlagSet) {
 	f.StringVar(&c.section, "section", "", "only this `section`: "+strings.Join(sections, ", "))
-	f.StringVar(&c.xpath, "xpath", "", "only what this XPath `expression` finds")
+	f.StringVar(&c.xpath, "xpath", "", "only the elements that match this XPath `expression`")
 }
 
 func (c *scope) check() error {
@@ -53,7 +54,7 @@ func (c *scope) check() error {
 			return nil
 		}
 	}
-	return session.Fail(api.CodeUsage, "there is no section %q, only %s", c.section, strings.Join(sections, ", "))
+	return session.Fail(api.CodeUsage, "unknown section %q; use one of %s", c.section, strings.Join(sections, ", "))
 }
 
 // completeSection suggests sections.
@@ -73,10 +74,10 @@ func query(s *session.Session) *cobra.Command {
 		Long: "With FILE the CIB is written there. hcs --cib FILE works on that file, and hcs cib push FILE loads it into the cluster.",
 		Flags: func(f *pflag.FlagSet) {
 			c.flags(f)
-			f.StringVar(&c.section, "scope", "", "what pcs calls --section")
-			f.BoolVar(&whole, "config", false, "what pcs calls --section configuration")
+			f.StringVar(&c.section, "scope", "", "same as --section, for pcs compatibility")
+			f.BoolVar(&whole, "config", false, "same as --section configuration, for pcs compatibility")
 			f.Lookup("scope").Hidden, f.Lookup("config").Hidden = true, true
-			f.BoolVar(&bare, "no-children", false, "only the elements themselves")
+			f.BoolVar(&bare, "no-children", false, "only the elements themselves, without their children")
 			f.BoolVar(&local, "local", false, "print this node's copy, even if there is no DC")
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -126,7 +127,7 @@ func input(s *session.Session, args []string) (string, error) {
 	}
 	e, err := cibxml.Parse(text)
 	if err != nil {
-		return "", session.Fail(api.CodeBadData, "the XML cannot be read: %v", err)
+		return "", session.Fail(api.CodeBadData, "invalid XML: %v", err)
 	}
 	return e.Compact(), nil // in UTF-8, whatever it was
 }
@@ -140,10 +141,10 @@ func change(s *session.Session, name, short string, op cib.Op) *cobra.Command {
 		Flags: func(f *pflag.FlagSet) {
 			c.flags(f)
 			if op == cib.OpModify {
-				f.BoolVar(&create, "allow-create", false, "add what is not there")
+				f.BoolVar(&create, "allow-create", false, "create the element if it does not exist")
 			}
 			if op != cib.OpCreate {
-				f.BoolVar(&all, "all", false, "with --xpath: everything that it finds, not only the first")
+				f.BoolVar(&all, "all", false, "with --xpath: every match, not only the first")
 			}
 			verb.Wait(s, f)
 		},
@@ -203,20 +204,23 @@ func push(s *session.Session) *cobra.Command {
 	var force, whole bool
 	var original, section string
 	return verb.New(verb.Verb{
-		Use: "push FILE", Short: "Replace the configuration by that of a CIB file", Min: 1, Max: 1, Named: []string{"diff-against", "scope"},
-		Long: `FILE is a CIB in XML, as hcs cib query prints it. The command shows what changes and asks first. The status section of the file is not used. If somebody else
-has changed the configuration since FILE was written, nothing is replaced and the exit status is 103. With --diff-against, what they have changed stays.`,
+		Use: "push FILE", Short: "Replace the configuration with that of a CIB file",
+		Min: 1, Max: 1, Named: []string{"diff-against", "scope"},
+		Long: `FILE is a CIB in XML, as hcs cib query prints it. The command shows what changes and asks first. The
+status section of the file is not used. If the configuration has changed since FILE was written, nothing is replaced
+and the exit status is 103. With --diff-against, such concurrent changes are kept.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&force, "force", false, "also overwrite changes that others have made since FILE was written")
-			f.StringVar(&original, "diff-against", "", "only bring in what is different between the file `ORIGINAL` and FILE")
+			f.StringVar(&original, "diff-against", "",
+				"apply only the differences between the file `ORIGINAL` and FILE")
 			f.StringVar(&section, "scope", "", "only replace this `section`")
-			f.BoolVar(&whole, "config", false, "what pcs needs to leave the status section out")
+			f.BoolVar(&whole, "config", false, "accepted for pcs compatibility; the status section is always left out")
 			f.Lookup("config").Hidden = true
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if original != "" && section != "" {
-				return session.Fail(api.CodeUsage, "--diff-against and --scope exclude each other")
+				return session.Fail(api.CodeUsage, "--diff-against and --scope are mutually exclusive")
 			}
 			text, doc, err := read(args[0])
 			if err != nil {
@@ -236,8 +240,9 @@ has changed the configuration since FILE was written, nothing is replaced and th
 				stale, agentsWrote = false, true
 			}
 			if stale && !force && original == "" {
-				return session.Fail(api.CodeOld, `somebody else changed the configuration since %s was made from it: that was version %v, now it is %v. Nothing was replaced.
-Make your change again in a new file (hcs cib query FILE), or lose theirs with --force.`, args[0], from, now)
+				return session.Fail(api.CodeOld, "somebody else changed the configuration since %s was exported: "+
+					"it was version %v, and is now %v. Nothing was replaced.\nRedo your change in a fresh export "+
+					"(hcs cib query FILE), or overwrite their change with --force.", args[0], from, now)
 			}
 			conf, err := pushed(live.Child("configuration"), doc, args[0], original, section)
 			if err != nil {

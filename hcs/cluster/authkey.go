@@ -18,12 +18,15 @@ import (
 func authkey(s *session.Session) *cobra.Command {
 	var force bool
 	return verb.New(verb.Verb{
-		Use: "authkey corosync [FILE]", Short: "Change the key of the heartbeats on every node, while the cluster runs", Min: 1, Max: 2,
-		Long: "The new key is first copied to every member, then used by all, and only then is the old key removed. So no member is lost. " +
-			"When a member cannot follow, the old key stays. FILE has a key of 64 hexadecimal digits; without it one is made.",
+		Use: "authkey corosync [FILE]", Short: "Rotate the heartbeat key on every node, while the cluster is running",
+		Min: 1, Max: 2,
+		Long: "The new key is first copied to every member, then activated, and only then is the old key removed, " +
+			"so no member is lost. If a member cannot be updated, the old key stays. FILE contains a key of 64 " +
+			"hexadecimal digits; without FILE a key is generated.",
 		Examples: "# change the key\nhcs cluster authkey corosync",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "do it even if a node is down; that node cannot join again until it has the new key")
+			f.BoolVar(&force, "force", false,
+				"rotate even if a node is down; that node cannot rejoin until it has the new key")
 		},
 		Complete: func(_ context.Context, args []string) []string {
 			if len(args) == 0 {
@@ -33,13 +36,14 @@ func authkey(s *session.Session) *cobra.Command {
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if args[0] != "corosync" {
-				return session.Fail(api.CodeUsage, "hcs cluster authkey: there is no key %q; there is corosync, the key of the heartbeats", args[0])
+				return session.Fail(api.CodeUsage,
+					"hcs cluster authkey: unknown key %q; the only one is corosync, the heartbeat key", args[0])
 			}
 			in := api.KeyChange{Force: force}
 			if len(args) > 1 {
 				raw, err := os.ReadFile(args[1])
 				if err != nil {
-					return session.Fail(api.CodeNoSuchObject, "read the new key: %v", err)
+					return session.Fail(api.CodeNoSuchObject, "cannot read the new key: %v", err)
 				}
 				in.Key = strings.TrimSpace(string(raw))
 			}
@@ -54,7 +58,8 @@ func authkey(s *session.Session) *cobra.Command {
 			}
 			s.Say("Every member uses the new key %s.", st.Key)
 			if len(st.Absent) > 0 {
-				s.Say("Without it: %s. Copy %s there before it starts again.", strings.Join(st.Absent, ", "), s.Dirs.GossipKey())
+				s.Say("These nodes lack it: %s. Copy %s to them before they start again.",
+					strings.Join(st.Absent, ", "), s.Dirs.GossipKey())
 			}
 			return nil
 		},

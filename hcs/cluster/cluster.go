@@ -20,7 +20,7 @@ import (
 
 // Command is "cluster".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Noun("cluster", "Make or join a cluster, start and stop nodes", "",
+	return verb.Noun("cluster", "Create or join a cluster, start and stop nodes", "",
 		initCommand(s), importCommand(s), join(s), token(s), start(s), stop(s), enableCommand(s), disableCommand(s),
 		status(s), authkey(s), renew(s), adopt.Command(s), adopt.Return(s), destroy(s), unitCommand(s))
 }

@@ -24,17 +24,21 @@ func importCommand(s *session.Session) *cobra.Command {
 	out, force := "", false
 	return verb.New(verb.Verb{
 		Use: "import [COROSYNC.CONF] [CIB.XML]", Short: "Write a cluster file that describes a Corosync and Pacemaker cluster", Min: 0, Max: 2,
-		Long: `Takes corosync.conf, a CIB, or both; without operands ` + corosyncConf + `. In the place of the CIB there may be what "crm configure show" prints. A cluster.conf of
-cman and rgmanager has everything and stands alone; where Pacemaker ran on cman, it takes the place of corosync.conf. A backup that "pcs config backup" has made, and
-a report as a folder or an archive, have both files. The old cluster is not changed, and nothing is started.
+		Long: `Takes corosync.conf, a CIB, or both; the default is ` + corosyncConf + `. The output of "crm configure show" can
+replace the CIB. A cluster.conf of cman and rgmanager is imported alone; if Pacemaker ran on cman, it replaces
+corosync.conf. A "pcs config backup" archive, or a report directory or archive, contains both files. The old cluster
+is not changed, and nothing is started.
 
-Every option of corosync.conf is reported with its line: it keeps its name, becomes another setting, or has no meaning here, with the reason. Where Corosync has
-another default than this cluster, Corosync's default is written into the file. If an option would make a different cluster, that is an error with file and line, and
-nothing is written. Host names are replaced by their present addresses. Parts of the CIB that the cluster file has no notation for become [[xml]], so nothing is
-lost. Passwords in the CIB are then in the cluster file too.
+Every option of corosync.conf is reported with its line: it keeps its name, maps to another setting, or has no
+meaning in Holdfast, with the reason. Where Corosync's default differs from Holdfast's, Corosync's is written to the
+file. An option that cannot be converted without changing the cluster's behavior is an error, reported with file and
+line, and nothing is written. Host names are replaced by their current addresses. Parts of the CIB that the cluster
+file has no notation for become [[xml]], so nothing is lost. Passwords in the CIB are copied to the cluster file.
 
-Where corosync.conf has no names or no list of nodes, they come from the CIB. Ids that a cluster file cannot have are replaced, and the output says so. Names
-and addresses of nodes that are in neither file, and those that this machine cannot resolve, are left empty: fill them in. Files may be compressed with bzip2 or gzip, as the inputs of Pacemaker's scheduler are.`,
+If corosync.conf has no node names or no nodelist, they are taken from the CIB. Ids that are invalid in a cluster
+file are replaced, and reported. Node names and addresses that are in neither file, or that this machine cannot
+resolve, are left empty for you to fill in. Files may be compressed with bzip2 or gzip, like Pacemaker's scheduler
+inputs.`,
 		Examples: `  hcs cluster import /etc/corosync/corosync.conf /var/lib/pacemaker/cib/cib.xml -o cluster.toml
   hcs cluster import backup.tar.bz2 -o cluster.toml
   hcs cluster init -f cluster.toml`,
@@ -88,7 +92,7 @@ func deliver(s *session.Session, r *foreign.Imported, out string) error {
 		fmt.Fprintln(s.Err, n)
 	}
 	if out != "" {
-		s.Say("\nWrote %s. Look through it, and make the cluster of it: hcs cluster init -f %s", out, out)
+		s.Say("\nWrote %s. Review it, then create the cluster: hcs cluster init -f %s", out, out)
 	}
 	return nil
 }

@@ -41,9 +41,11 @@ type startOptions struct {
 func initCommand(s *session.Session) *cobra.Command {
 	var o initOptions
 	return verb.New(verb.Verb{
-		Use: "init NAME NODE=ADDRESS[,ADDRESS]... | init -f FILE", Short: "Make a new cluster with this machine as its first node", Min: 0, Max: -1,
-		Long: `Give the name of the cluster and its nodes, each with its address on every link, or a cluster file. The command makes the cluster's own CA and keys, starts the
-stack on this machine, and applies the resources of the file. At the end it prints the command with which the other nodes join.
+		Use: "init NAME NODE=ADDRESS[,ADDRESS]... | init -f FILE", Short: "Create a cluster with this machine as " +
+			"its first node", Min: 0, Max: -1,
+		Long: `Give the name of the cluster and its nodes, each with its address on every link, or a cluster file.
+The command creates the cluster's own CA and keys, starts the stack on this machine, and applies the resources of
+the file. At the end it prints the command with which the other nodes join.
 
 Nodes need IP addresses. Host names are not allowed, because DNS may fail when the cluster needs it.`,
 		Examples: `  hcs cluster init shop n1=10.0.0.1
@@ -51,13 +53,14 @@ Nodes need IP addresses. Host names are not allowed, because DNS may fail when t
   hcs cluster init -f cluster.toml`,
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVarP(&o.file, "file", "f", "", "take everything from this cluster `file`")
-			f.StringVar(&o.node, "node", "", "the `name` of this machine among the nodes; its host name unless given")
+			f.StringVar(&o.node, "node", "", "this machine's node `name`; the default is its host name")
 			apply.AgentFlag(f, &o.noAgents)
 			startFlags(f, &o.startOptions)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if (o.file == "") == (len(args) == 0) {
-				return session.Fail(api.CodeUsage, "write either hcs cluster init NAME NODE=ADDRESS... or hcs cluster init -f FILE")
+				return session.Fail(api.CodeUsage,
+					"use either hcs cluster init NAME NODE=ADDRESS... or hcs cluster init -f FILE")
 			}
 			return initialize(ctx, s, args, o)
 		},
@@ -83,7 +86,8 @@ func (o startOptions) check(s *session.Session, node string, links []netip.Addr)
 
 func initialize(ctx context.Context, s *session.Session, args []string, o initOptions) error {
 	if configured(s) {
-		return session.Fail(api.CodeExists, "%s exists: this machine belongs to a cluster already. hcs cluster destroy takes it out.", s.Dirs.ClusterFile())
+		return session.Fail(api.CodeExists, "%s exists: this machine already belongs to a cluster. hcs cluster "+
+			"destroy removes it.", s.Dirs.ClusterFile())
 	}
 	text, path, err := fileText(args, o.file)
 	if err != nil {
@@ -109,7 +113,7 @@ func initialize(ctx context.Context, s *session.Session, args []string, o initOp
 	if err := begin(s, m); err != nil {
 		return err
 	}
-	s.Say("Made the cluster %s with this machine as node %s.", clusterName(text), node)
+	s.Say("Created the cluster %s with this machine as node %s.", clusterName(text), node)
 	made := Made{Node: node, Cluster: clusterName(text), Enabled: configureBoot(ctx, s, o.enable)}
 	if o.noStart {
 		s.Say("Start it with: hcs cluster start")
@@ -125,7 +129,8 @@ func initialize(ctx context.Context, s *session.Session, args []string, o initOp
 		return next(ctx, s, made, text)
 	}
 	if err := contents(ctx, s, path, text, o); err != nil {
-		return session.Fail(session.Code(err), "the cluster runs, but the resources of %s are not in effect: %v\nTry again with: hcs apply %s", path, err, path)
+		return session.Fail(session.Code(err), "the cluster is running, but the resources of %s were not applied: "+
+			"%v\nTry again with: hcs apply %s", path, err, path)
 	}
 	return next(ctx, s, made, text)
 }
@@ -156,14 +161,14 @@ func begin(s *session.Session, m *admission.Membership) error {
 		return session.Fail(api.CodeExists, "%s has the configuration of an earlier cluster; remove it with: hcs cluster destroy", dir)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("make the cluster: %w", err)
+		return fmt.Errorf("cannot create the cluster: %w", err)
 	}
 	// crmd begins a new configuration log with the voters in this file, and removes it.
 	if err := atomicfile.Write(filepath.Join(dir, "bootstrap"), []byte(m.Node+"\n"), 0o600); err != nil {
-		return fmt.Errorf("make the cluster: %w", err)
+		return fmt.Errorf("cannot create the cluster: %w", err)
 	}
 	if err := m.Write(s.Dirs); err != nil {
-		return errors.Join(fmt.Errorf("make the cluster: %w", err), os.Remove(filepath.Join(dir, "bootstrap")))
+		return errors.Join(fmt.Errorf("cannot create the cluster: %w", err), os.Remove(filepath.Join(dir, "bootstrap")))
 	}
 	return nil
 }
@@ -184,7 +189,8 @@ func fileText(args []string, path string) (text, name string, err error) {
 // written writes a cluster file for a name and nodes.
 func written(name string, nodes []string) (string, error) {
 	if len(nodes) == 0 {
-		return "", session.Fail(api.CodeUsage, "which addresses does this machine have? Write: hcs cluster init %s NODE=ADDRESS", name)
+		return "", session.Fail(api.CodeUsage,
+			"this machine's addresses are missing; use: hcs cluster init %s NODE=ADDRESS", name)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "[cluster]\nname = %s\n", export.Quote(name))
@@ -224,7 +230,8 @@ func thisNode(path, text, node string) (*clusterfile.Node, error) {
 		}
 	}
 	if !slices.Contains(names, node) {
-		return nil, session.Fail(api.CodeUsage, "which node is this machine? %s is none of %s; choose one with --node NAME", node, strings.Join(names, ", "))
+		return nil, session.Fail(api.CodeUsage, "cannot tell which node this machine is: %s is not one of %s; "+
+			"choose one with --node NAME", node, strings.Join(names, ", "))
 	}
 	return f.Node(node), nil
 }
@@ -245,7 +252,7 @@ func contents(ctx context.Context, s *session.Session, path, text string, o init
 		if err != nil || st.DC == "" || st.ReadOnly != "" {
 			last = err
 			if err == nil {
-				last = fmt.Errorf("there is no DC that can write: %s", st.ReadOnly)
+				last = fmt.Errorf("no DC can write the configuration yet: %s", st.ReadOnly)
 			}
 			return false
 		}

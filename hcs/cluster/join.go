@@ -29,20 +29,22 @@ func join(s *session.Session) *cobra.Command {
 	var r admission.Request
 	var o startOptions
 	return verb.New(verb.Verb{
-		Use: "join ADDRESS[:PORT]", Short: "Make this machine a node of a cluster", Min: 1, Max: 1,
-		Long: `ADDRESS is the address of any node of the cluster. The token comes from hcs cluster token on that node. It works once, and expires. --ca-hash makes sure that
-the right cluster answers.`,
+		Use: "join ADDRESS[:PORT]", Short: "Join this machine to a cluster", Min: 1, Max: 1,
+		Long: `ADDRESS is the address of any node of the cluster. The token comes from hcs cluster token on that
+node. It works once, and expires. --ca-hash verifies the identity of the cluster.`,
 		Examples: "  hcs cluster join 10.0.0.1 --token q5w2ka.… --ca-hash sha256:…",
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&r.Token, "token", "", "the join `token`")
 			f.StringVar(&r.CAHash, "ca-hash", "", "the `hash` of the cluster's CA certificate, printed with the token")
-			f.StringVar(&r.Node, "node", "", "the node `name` of this machine; its host name unless given")
-			f.StringSliceVar(&r.Links, "link", nil, "this machine's `address` on each link, in the order of the links; the one that reaches ADDRESS unless given")
+			f.StringVar(&r.Node, "node", "", "this machine's node `name`; the default is its host name")
+			f.StringSliceVar(&r.Links, "link", nil,
+				"this machine's `address` on each link, in link order; the default is the one that reaches ADDRESS")
 			startFlags(f, &o)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if r.Token == "" || r.CAHash == "" {
-				return session.Fail(api.CodeUsage, "--token and --ca-hash are needed; a node of the cluster prints the whole command: hcs cluster token")
+				return session.Fail(api.CodeUsage, "--token and --ca-hash are required; to get the whole command, "+
+					"run on a cluster node: hcs cluster token")
 			}
 			r.Addr = withPort(args[0])
 			return joinCluster(ctx, s, r, o)
@@ -60,7 +62,8 @@ func withPort(addr string) string {
 
 func joinCluster(ctx context.Context, s *session.Session, r admission.Request, o startOptions) (err error) {
 	if configured(s) {
-		return session.Fail(api.CodeExists, "%s exists: this machine belongs to a cluster already. hcs cluster destroy takes it out.", s.Dirs.ClusterFile())
+		return session.Fail(api.CodeExists, "%s exists: this machine already belongs to a cluster. hcs cluster "+
+			"destroy removes it.", s.Dirs.ClusterFile())
 	}
 	if r.Node == "" {
 		if r.Node, err = hostname(); err != nil {
@@ -84,7 +87,7 @@ func joinCluster(ctx context.Context, s *session.Session, r admission.Request, o
 		return err
 	}
 	if err := m.Write(s.Dirs); err != nil {
-		return fmt.Errorf("join the cluster: %w", err)
+		return fmt.Errorf("cannot join the cluster: %w", err)
 	}
 	made := Made{Cluster: clusterName(m.File.Text), Node: r.Node}
 	s.Say("This machine is node %s of the cluster %s.", r.Node, made.Cluster)
@@ -100,7 +103,7 @@ func joinCluster(ctx context.Context, s *session.Session, r admission.Request, o
 		return err
 	}
 	made.Started = true
-	s.Say("It runs. Look at the cluster with: hcs status")
+	s.Say("It is running. Check the cluster with: hcs status")
 	return done(s, made)
 }
 
@@ -108,7 +111,8 @@ func joinCluster(ctx context.Context, s *session.Session, r admission.Request, o
 func ownAddress(addr string) (string, error) {
 	c, err := net.Dial("udp", addr) // sends nothing; the kernel chooses the way
 	if err != nil {
-		return "", session.Fail(api.CodeError, "%s cannot be reached: %v; give this machine's address with --link ADDRESS", addr, err)
+		return "", session.Fail(api.CodeError, "cannot reach %s: %v; give this machine's address with --link ADDRESS",
+			addr, err)
 	}
 	defer c.Close()
 	host, _, err := net.SplitHostPort(c.LocalAddr().String())
@@ -120,12 +124,13 @@ func next(ctx context.Context, s *session.Session, made Made, text string) error
 	made.Started = true
 	command, err := joinCommand(ctx, s, text, made.Node, tokenTTL)
 	if err != nil {
-		s.Say("It runs. To let other machines join: hcs cluster token (%v)", err)
+		s.Say("It is running. To let other machines join: hcs cluster token (%v)", err)
 		return done(s, made)
 	}
 	made.Join = command
-	s.Say("It runs. Look at it with: hcs status\n\nOther machines join within %s with:\n\n  %s\n", render.Span(tokenTTL), command)
-	s.Say("Each of them needs a token of its own: hcs cluster token makes another one.")
+	s.Say("It is running. Check it with: hcs status\n\nAnother machine can join within %s with:\n\n  %s\n",
+		render.Span(tokenTTL), command)
+	s.Say("Each machine needs its own token: hcs cluster token creates another one.")
 	return done(s, made)
 }
 
@@ -154,13 +159,13 @@ func token(s *session.Session) *cobra.Command {
 	var list bool
 	var remove string
 	return verb.New(verb.Verb{
-		Use: "token", Short: "Make a token with which a machine can join", Min: 0, Max: 0,
+		Use: "token", Short: "Create a token with which a machine can join", Min: 0, Max: 0,
 		Long: "Prints the command to run on the new machine. A token works only once, and expires after --ttl.",
 		Flags: func(f *pflag.FlagSet) {
 			ttl = tokenTTL
 			verb.Span(f, &ttl, "ttl", "how long the token is valid")
-			f.BoolVar(&list, "list", false, "list the tokens that are valid instead")
-			f.StringVar(&remove, "delete", "", "make the token with this `id` invalid instead")
+			f.BoolVar(&list, "list", false, "list the valid tokens instead")
+			f.StringVar(&remove, "delete", "", "revoke the token with this `id` instead")
 		},
 		Run: func(ctx context.Context, _ []string) error {
 			crm := s.CRM()
@@ -170,7 +175,7 @@ func token(s *session.Session) *cobra.Command {
 				if err := crm.Call(ctx, http.MethodDelete, api.PathTokens+"?id="+remove, nil, nil); err != nil {
 					return err
 				}
-				s.Say("The token %s is not valid any more.", remove)
+				s.Say("Revoked the token %s.", remove)
 				return nil
 			case list:
 				return listTokens(ctx, s)

@@ -22,7 +22,7 @@ import (
 
 // remoteHelp is the part of the help that the commands with node names share.
 const remoteHelp = `With node names or --all it acts on those nodes in parallel, and prints a line for each.
-Other nodes are reached through holdfast-control.socket (5429/tcp) with this node's certificate, which takes root.`
+Other nodes are reached through holdfast-control.socket (5429/tcp) with this node's certificate, which requires root.`
 
 // targets are the nodes that a command acts on.
 type targets struct {

@@ -25,12 +25,14 @@ func renew(s *session.Session) *cobra.Command {
 	var r admission.Request
 	var all bool
 	return verb.New(verb.Verb{
-		Use: "renew [ADDRESS[:PORT]]", Short: "Give this node, or every one, a new certificate at once", Min: 0, Max: 1,
-		Long: `Certificates are renewed by themselves, years before they end. So this is for a node on which that has failed. Nothing is interrupted. It also works while the node is
-stopped.
+		Use: "renew [ADDRESS[:PORT]]", Short: "Renew the certificate of this node, or of all nodes, now",
+		Min: 0, Max: 1,
+		Long: `Certificates are renewed automatically, years before they expire. Use this command if that has
+failed on a node. Nothing is interrupted. It also works while the node is stopped.
 
-With ADDRESS, another node of the cluster gives this one its certificate, and the key of the heartbeats and the cluster file as they are now. That lets a node in again that was away
-for so long that it cannot follow, or that has no key of the cluster's CA. It must be stopped. The token comes from hcs cluster token on another node.`,
+With ADDRESS, the cluster node at that address issues this node's certificate, and sends the current heartbeat key
+and cluster file. This readmits a node that was away too long to catch up, or that lacks the key of the cluster's
+CA. This node must be stopped. Get the token with hcs cluster token on another node.`,
 		Examples: `  hcs cluster renew --all
   hcs cluster renew 10.0.0.1 --token q5w2ka.… --ca-hash sha256:…`,
 		Flags: func(f *pflag.FlagSet) {
@@ -49,7 +51,8 @@ for so long that it cannot follow, or that has no key of the cluster's CA. It mu
 				return renewBySelf(ctx, s, all)
 			}
 			if all || r.Token == "" || r.CAHash == "" {
-				return session.Fail(api.CodeUsage, "ADDRESS needs --token and --ca-hash, as hcs cluster token prints them on another node, and is for this node alone")
+				return session.Fail(api.CodeUsage, "ADDRESS renews only this node, and needs --token and --ca-hash; "+
+					"get them with hcs cluster token on another node")
 			}
 			r.Addr = withPort(args[0])
 			return renewByToken(ctx, s, r)
@@ -69,7 +72,8 @@ func renewBySelf(ctx context.Context, s *session.Session, all bool) error {
 	case !session.NotRunning(err):
 		return err
 	case all:
-		return session.Fail(session.Code(err), "crmd does not run here, so the other nodes cannot be reached from here: %v", err)
+		return session.Fail(session.Code(err), "cannot reach the other nodes, because crmd is not running here: %v",
+			err)
 	}
 	if err := pki.Renew(ctx, s.Dirs.PKI(), time.Now(), nil); err != nil {
 		return denied(err)
@@ -80,21 +84,24 @@ func renewBySelf(ctx context.Context, s *session.Session, all bool) error {
 // denied has the exit code for users who may not change the files.
 func denied(err error) error {
 	if errors.Is(err, os.ErrPermission) {
-		return session.Fail(api.CodePermission, "Permission denied: only root may change a certificate while crmd does not run: %v", err)
+		return session.Fail(api.CodePermission,
+			"Permission denied: only root may change a certificate while crmd is not running: %v", err)
 	}
 	return err
 }
 
 func renewByToken(ctx context.Context, s *session.Session, r admission.Request) error {
 	if list := running(ctx, s); len(list) > 0 {
-		return session.Fail(api.CodeUnsafe, "%s runs; stop the node first: hcs cluster stop", strings.Join(list, ", "))
+		return session.Fail(api.CodeUnsafe, "%s is running; stop the node first: hcs cluster stop",
+			strings.Join(list, ", "))
 	}
 	id, err := pki.Load(s.Dirs.PKI())
 	if err != nil {
 		return denied(err)
 	}
 	if have := pki.Hash(id.CA); !strings.EqualFold(have, strings.TrimSpace(r.CAHash)) {
-		return session.Fail(api.CodeConfig, "this node belongs to another cluster: its CA has %s, the token is for %s. hcs cluster destroy takes it out, then hcs cluster join", have, r.CAHash)
+		return session.Fail(api.CodeConfig, "this node belongs to another cluster: its CA fingerprint is %s, but "+
+			"the token is for %s. Run hcs cluster destroy, then hcs cluster join", have, r.CAHash)
 	}
 	text, err := os.ReadFile(s.Dirs.ClusterFile())
 	if err != nil {
@@ -119,7 +126,8 @@ func renewByToken(ctx context.Context, s *session.Session, r admission.Request) 
 		return err
 	}
 	if err := m.Renew(s.Dirs); err != nil {
-		return fmt.Errorf("take the new certificate: %w. The token is used up; make a new one", denied(err))
+		return fmt.Errorf("cannot install the new certificate: %w. The token has been used; create a new one",
+			denied(err))
 	}
 	return renewedHere(s)
 }
@@ -137,7 +145,7 @@ func renewed(s *session.Session, list []api.Renewal) error {
 	var failed []string
 	for _, r := range list {
 		if r.Error != "" {
-			failed = append(failed, fmt.Sprintf("%s has no new certificate: %s", r.Node, r.Error))
+			failed = append(failed, fmt.Sprintf("cannot renew the certificate of %s: %s", r.Node, r.Error))
 			continue
 		}
 		s.Say("%s has a new certificate, valid until %s.", r.Node, render.Millis(r.Ends).UTC().Format(time.DateOnly))

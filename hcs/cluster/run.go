@@ -19,8 +19,9 @@ func start(s *session.Session) *cobra.Command {
 	limit := startLimit
 	return verb.New(verb.Verb{
 		Use: "start [NODE...]", Short: "Start the stack on this node or on others", Max: -1, Complete: complete.Nodes(s),
-		Long: `If systemd runs the machine it starts the daemons; otherwise hcs node run does, in the background. The command returns when the node has
-joined the running nodes and could take their services over. If no other node runs, it returns when the daemons answer. Resources start when there is quorum.
+		Long: `On a systemd machine, systemd starts the daemons; otherwise hcs node run does, in the background.
+The command returns when the node has joined the running nodes and could take over their services. If no other node
+runs, it returns when the daemons answer. Resources start when there is quorum.
 
 ` + remoteHelp,
 		Flags: func(f *pflag.FlagSet) {
@@ -41,10 +42,10 @@ joined the running nodes and could take their services over. If no other node ru
 				return err
 			}
 			if !reply.Changed {
-				s.Say("The stack runs already.")
+				s.Say("The stack is already running.")
 				return doneWith(s, "running", "already")
 			}
-			s.Say("The stack runs on this node.")
+			s.Say("The stack is running on this node.")
 			if reply.Warning != "" {
 				s.Warn("%s", reply.Warning)
 			}
@@ -55,8 +56,8 @@ joined the running nodes and could take their services over. If no other node ru
 }
 
 func errNotConfigured(s *session.Session) error {
-	return session.Fail(api.CodeConfig, "this machine belongs to no cluster: there is no %s. "+
-		"Make one with hcs cluster init, or join one with hcs cluster join.", s.Dirs.ClusterFile())
+	return session.Fail(api.CodeConfig, "this machine belongs to no cluster: there is no %s. Create one with hcs "+
+		"cluster init, or join one with hcs cluster join.", s.Dirs.ClusterFile())
 }
 
 // startNode starts this node and waits until it has joined.

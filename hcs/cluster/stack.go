@@ -98,14 +98,14 @@ func nodeLog(s *session.Session) string { return filepath.Join(s.Dirs.Var, "node
 // background runs "hcs node run" apart from this terminal.
 func background(s *session.Session) error {
 	if s.Program == "" {
-		return session.Fail(api.CodeError, "the program hcs cannot be found; start the node with: hcs node run")
+		return session.Fail(api.CodeError, "cannot find the hcs executable; start the node with: hcs node run")
 	}
 	if err := os.MkdirAll(s.Dirs.Var, 0o755); err != nil {
-		return fmt.Errorf("start the node: %w", err)
+		return fmt.Errorf("cannot start the node: %w", err)
 	}
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("start the node: %w", err)
+		return fmt.Errorf("cannot start the node: %w", err)
 	}
 	defer null.Close()
 	cmd := exec.Command(s.Program, "node", "run", "--log-file", nodeLog(s))
@@ -113,7 +113,7 @@ func background(s *session.Session) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = null, null, null
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start the node: %w", err)
+		return fmt.Errorf("cannot start the node: %w", err)
 	}
 	return cmd.Process.Release()
 }

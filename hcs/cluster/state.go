@@ -90,7 +90,7 @@ func (st *NodeState) write(s *session.Session) {
 	}
 	s.Say("\nCluster %s, this is %s. Members: %s.", st.Corosync.Cluster, st.Corosync.Name, strings.Join(in, ", "))
 	if len(out) > 0 {
-		s.Say("Not there: %s.", strings.Join(out, ", "))
+		s.Say("Missing: %s.", strings.Join(out, ", "))
 	}
 }
 
@@ -110,8 +110,9 @@ func destroy(s *session.Session) *cobra.Command {
 	force := false
 	return verb.New(verb.Verb{
 		Use: "destroy", Short: "Remove the cluster's files from this machine", Min: 0, Max: 0,
-		Long: `The stack must be stopped. The command removes the cluster file, the keys and certificates, and this node's copy of the configuration. Files with secrets of
-resources stay. Run hcs node remove on another node to take this node out of the cluster.`,
+		Long: `The stack must be stopped. The command removes the cluster file, the keys and certificates, and this
+node's copy of the configuration. Files with resource secrets are kept. Run hcs node remove on another node to
+remove this node from the cluster.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&force, "force", false, "stop the stack first, with its resources")
 		},
@@ -120,7 +121,8 @@ resources stay. Run hcs node remove on another node to take this node out of the
 				return err
 			}
 			if list := running(ctx, s); len(list) > 0 && !force {
-				return session.Fail(api.CodeUnsafe, "%s runs; stop the node first: hcs cluster stop", strings.Join(list, ", "))
+				return session.Fail(api.CodeUnsafe, "%s is running; stop the node first: hcs cluster stop",
+					strings.Join(list, ", "))
 			}
 			if err := s.Confirm("Remove the cluster's files from this machine? Its copy of the configuration is lost."); err != nil {
 				return err

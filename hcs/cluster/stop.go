@@ -37,7 +37,7 @@ While this node runs, the other members can be stopped without that socket.`,
 			f.BoolVar(&all, "all", false, "every node of the cluster")
 			verb.Span(f, &limit, "limit", "how long to wait for the resources")
 			f.BoolVar(&atOnce, "at-once", false,
-				"end the daemons of a node that has not joined, and leave its resources running")
+				"stop the daemons of a node that has not joined, and leave its resources running")
 			f.Lookup("at-once").Hidden = true // other nodes would fence this one
 		},
 		Run: func(ctx context.Context, names []string) (err error) {
@@ -149,14 +149,14 @@ func awaitDeparture(ctx context.Context, s *session.Session, name string, limit 
 	left := session.Until(ctx, limit, func() bool {
 		st, err := corosyncStatus(ctx, s)
 		if session.NotRunning(err) {
-			reply.Warning = "was asked to stop, and this node has stopped first; check there with: hcs cluster status"
+			reply.Warning = "was asked to stop, but this node stopped first; check there with: hcs cluster status"
 			return true
 		}
 		return err == nil && !hasMember(&st.View, name)
 	})
 	if !left {
 		return reply, session.Fail(api.CodeTimeout,
-			"it is still a member after %s, and goes on stopping; see hcs status", limit)
+			"it is still a member after %s, and is still stopping; see hcs status", limit)
 	}
 	return reply, nil
 }
@@ -190,7 +190,7 @@ func leaveCluster(ctx context.Context, s *session.Session, limit time.Duration, 
 	})
 	if !gone {
 		return true, session.Fail(api.CodeTimeout,
-			"the resources of this node have not stopped after %s; see hcs status. The node goes on stopping.", limit)
+			"the resources of this node have not stopped after %s; see hcs status. The shutdown continues.", limit)
 	}
 	return true, nil
 }
@@ -209,7 +209,7 @@ func endRest(ctx context.Context, s *session.Session, asked bool) error {
 			// Any other error means that it has exited meanwhile.
 			if err := syscall.Kill(pid, syscall.SIGTERM); errors.Is(err, syscall.EPERM) {
 				return session.Fail(api.CodePermission,
-					"Permission denied: crmd does not run here, and without it only root can stop the other daemons")
+					"Permission denied: crmd is not running here, so only root can stop the other daemons")
 			}
 		}
 	}

@@ -49,13 +49,13 @@ func readColocation(args []string) (maker, error) {
 		args = slices.Insert(slices.Clone(args), with, "with")
 	}
 	if with < 1 || with == len(args)-1 {
-		return nil, session.Fail(api.CodeUsage, "write: hcs constraint colocation RESOURCE with OTHER")
+		return nil, session.Fail(api.CodeUsage, "usage: hcs constraint colocation RESOURCE with OTHER")
 	}
 	var c build.Colocation
 	var rest []string
 	var err error
 	if c.Role, c.Rsc, rest, err = withWord(args[:with], crm.Roles); err == nil && len(rest) > 0 {
-		err = session.Fail(api.CodeUsage, "%q before the word with is one word too many", rest[0])
+		err = session.Fail(api.CodeUsage, "unexpected %q before the word \"with\"", rest[0])
 	}
 	if err == nil {
 		c.WithRole, c.With, rest, err = withWord(args[with+1:], crm.Roles)
@@ -70,10 +70,11 @@ func readColocation(args []string) (maker, error) {
 		return nil, err
 	}
 	if slices.Contains(rest, "with") {
-		return nil, session.Fail(api.CodeUsage, "for more than two resources write: hcs constraint colocation set ID ID ID...")
+		return nil, session.Fail(api.CodeUsage,
+			"for more than two resources use: hcs constraint colocation set ID ID ID...")
 	}
 	if len(rest) > 1 && !strings.Contains(rest[0], "=") && !strings.Contains(rest[1], "=") {
-		return nil, session.Fail(api.CodeUsage, "%q is not a role, only %s are", c.With, strings.Join(crm.Roles, ", "))
+		return nil, session.Fail(api.CodeUsage, "invalid role %q: use one of %s", c.With, strings.Join(crm.Roles, ", "))
 	}
 	if len(rest) > 0 && !strings.Contains(rest[0], "=") { // pcs takes the score without its name
 		rest[0] = "score=" + rest[0]

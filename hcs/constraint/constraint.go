@@ -23,7 +23,7 @@ import (
 
 // Command is "constraint".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Default(verb.Noun("constraint", "Set where, in which order and with which others resources run", "",
+	return verb.Default(verb.Noun("constraint", "Manage location, order, colocation and ticket constraints", "",
 		list(s, ""), location(s), order(s), colocation(s), ticket(s), ruleCommand(s), remove(s)), "list")
 }
 
@@ -55,7 +55,7 @@ func add(s *session.Session, v verb.Verb, read func(args []string) (maker, error
 	v.Max = -1
 	again := false
 	v.Flags = func(f *pflag.FlagSet) {
-		f.BoolVar(&again, "force", false, "also when the same constraint is there already")
+		f.BoolVar(&again, "force", false, "add it even if an identical constraint exists")
 		verb.Wait(s, f)
 	}
 	v.Run = func(ctx context.Context, args []string) error {
@@ -72,7 +72,7 @@ func add(s *session.Session, v verb.Verb, read func(args []string) (maker, error
 			}
 			for _, e := range made {
 				if twin := same(conf, e); twin != "" && e.Get("node") == "" && !again {
-					return nil, session.Fail(api.CodeExists, "the same constraint is there already: %s", twin)
+					return nil, session.Fail(api.CodeExists, "an identical constraint already exists: %s", twin)
 				}
 				if other := same(conf, e, degrees...); other != "" && e.Name != "rsc_location" && !again {
 					beside = append(beside, other)
@@ -96,13 +96,14 @@ func add(s *session.Session, v verb.Verb, read func(args []string) (maker, error
 		}
 		said := "Added the constraint " + strings.Join(ids, ", ")
 		if len(old) > 0 {
-			said += " in the place of " + strings.Join(old, ", ")
+			said += " in place of " + strings.Join(old, ", ")
 		}
 		if _, err = s.Change(ctx, said+".", change); err != nil {
 			return err
 		}
 		for _, id := range beside {
-			s.Warn("%s is about the same resources, and both count; if it is out of date: hcs constraint delete %s", id, id)
+			s.Warn("%s applies to the same resources, and both are in effect; if it is obsolete: hcs constraint "+
+				"delete %s", id, id)
 		}
 		return nil
 	}
@@ -181,7 +182,8 @@ func known(conf *cibxml.Element, ids ...string) error {
 		}
 		for p := edit.Parent(conf, id); p != nil; p = edit.Parent(conf, p.ID()) {
 			if p.Name == "clone" || p.Name == "master" || p.Name == "bundle" {
-				return session.Fail(api.CodeUsage, "%s is part of the %s %s: name that in constraints", id, p.Name, p.ID())
+				return session.Fail(api.CodeUsage, "%s is part of the %s %s: use that in constraints",
+					id, p.Name, p.ID())
 			}
 		}
 	}
@@ -197,7 +199,8 @@ func options(words []string, names ...string) (map[string]string, error) {
 	m := map[string]string{}
 	for _, p := range list {
 		if !slices.Contains(names, p.Name) {
-			return nil, session.Fail(api.CodeUsage, "there is no option %s here, only %s", p.Name, strings.Join(names, ", "))
+			return nil, session.Fail(api.CodeUsage, "unknown option %s; use one of %s",
+				p.Name, strings.Join(names, ", "))
 		}
 		p = today(p)
 		if err := checkOption(p); err != nil {

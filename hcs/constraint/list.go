@@ -29,14 +29,14 @@ type Constraint struct {
 func list(s *session.Session, kind string) *cobra.Command {
 	v := verb.Verb{
 		Use: "list [RESOURCE]...", Aliases: []string{"config", "show", "ref"}, Short: "List constraints", Min: 0, Max: -1, Complete: complete.Each(complete.Resources(s)),
-		Long: "With RESOURCE only those that name it.",
+		Long: "With RESOURCE, only the constraints that refer to it.",
 		Run:  func(ctx context.Context, args []string) error { return listed(ctx, s, kind, args) },
 	}
 	if kind != "" {
 		v.Use, v.Aliases, v.Short = "config [RESOURCE]...", []string{"list", "show"}, "List the constraints of this kind"
 	}
 	if kind == "location" {
-		v.Use, v.Long = "config [RESOURCE|NODE]...", "With operands only those that name them."
+		v.Use, v.Long = "config [RESOURCE|NODE]...", "With operands, only the constraints that refer to them."
 	}
 	return verb.New(v)
 }
@@ -101,7 +101,7 @@ func describe(e *cibxml.Element) Constraint {
 func locationText(e *cibxml.Element) string {
 	who := word(e.Get("role"), "Started") + e.Get("rsc")
 	if p := e.Get("rsc-pattern"); p != "" {
-		who = "resources like " + p
+		who = "resources matching " + p
 	}
 	who += setsText(e)
 	text := who

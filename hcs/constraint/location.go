@@ -21,15 +21,16 @@ func location(s *session.Session) *cobra.Command {
 	words := complete.Each(complete.Resources(s), complete.Fixed("prefers", "avoids", "rule"), complete.Nodes(s))
 	return of(s, "location", verb.Verb{
 		Use: "location RESOURCE prefers|avoids NODE[=SCORE]... | RESOURCE rule [NAME=VALUE]... EXPRESSION | add ID RESOURCE NODE SCORE", Short: "Prefer or avoid nodes", Min: 3, Complete: words,
-		Long: `SCORE is INFINITY (the default) for a strict rule, or a number for a preference, which is added to the other scores. RESOURCE can be a regular
-expression for ids, written regexp%PATTERN. What was said earlier of the same resource and node is replaced, and so is a constraint ID.
+		Long: `SCORE is INFINITY (the default) for a strict rule, or a number for a preference, which is added to
+the other scores. RESOURCE can be a regular expression for ids, written regexp%PATTERN. An existing constraint for
+the same resource and node, or with the same ID, is replaced.
 
 A rule takes score, score-attribute, role, resource-discovery, id and constraint-id as NAME=VALUE, and then an expression:
   defined|not_defined ATTRIBUTE
   ATTRIBUTE lt|gt|lte|gte|eq|ne [string|integer|number|version] VALUE
   date gt|lt DATE, date in_range DATE to DATE|duration NAME=VALUE..., date-spec NAME=VALUE...
   EXPRESSION and|or EXPRESSION, ( EXPRESSION )
-The words and, or are read from left to right: a or b and c is (a or b) and c.`,
+"and" and "or" are evaluated from left to right: a or b and c is (a or b) and c.`,
 		Examples: `  hcs constraint location web prefers n1=100
   hcs constraint location db avoids n3
   hcs constraint location web rule score=-INFINITY not_defined pingd or pingd lte 0`,
@@ -49,13 +50,13 @@ func readLocation(args []string) (maker, error) {
 	if args[0] == "add" {
 		return withID(args[1:])
 	}
-	return nil, session.Fail(api.CodeUsage, "after the resource comes prefers, avoids or rule, not %q", args[1])
+	return nil, session.Fail(api.CodeUsage, "expected prefers, avoids or rule after the resource, not %q", args[1])
 }
 
 // withID reads ID RESOURCE NODE [SCORE] [resource-discovery=WHEN].
 func withID(words []string) (maker, error) {
 	if len(words) < 3 {
-		return nil, session.Fail(api.CodeUsage, "write: hcs constraint location add ID RESOURCE NODE SCORE")
+		return nil, session.Fail(api.CodeUsage, "usage: hcs constraint location add ID RESOURCE NODE SCORE")
 	}
 	score, rest := "INFINITY", words[3:]
 	if len(rest) > 0 && !strings.Contains(rest[0], "=") {
@@ -91,7 +92,8 @@ func withID(words []string) (maker, error) {
 func subject(conf *cibxml.Element, name string) (build.Location, error) {
 	if pattern, ok := strings.CutPrefix(name, "regexp%"); ok {
 		if _, err := regexp.CompilePOSIX(strings.TrimPrefix(pattern, "!")); err != nil || pattern == "" {
-			return build.Location{}, session.Fail(api.CodeUsage, "%q is not a regular expression, and would fit no resource", pattern)
+			return build.Location{}, session.Fail(api.CodeUsage,
+				"invalid regular expression %q: it would match no resource", pattern)
 		}
 		return build.Location{Pattern: pattern}, nil
 	}

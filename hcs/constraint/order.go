@@ -39,13 +39,13 @@ func readOrder(args []string) (maker, error) {
 	}
 	then := slices.Index(args, "then")
 	if then < 1 || then == len(args)-1 {
-		return nil, session.Fail(api.CodeUsage, "write: hcs constraint order FIRST then SECOND")
+		return nil, session.Fail(api.CodeUsage, "usage: hcs constraint order FIRST then SECOND")
 	}
 	var o build.Order
 	var rest []string
 	var err error
 	if o.FirstAction, o.First, rest, err = withWord(args[:then], crm.SetActions); err == nil && len(rest) > 0 {
-		err = session.Fail(api.CodeUsage, "%q before the word then is one word too many", rest[0])
+		err = session.Fail(api.CodeUsage, "unexpected %q before the word \"then\"", rest[0])
 	}
 	if err == nil {
 		o.ThenAction, o.Then, rest, err = withWord(args[then+1:], crm.SetActions)
@@ -54,7 +54,7 @@ func readOrder(args []string) (maker, error) {
 		return nil, err
 	}
 	if slices.Contains(rest, "then") {
-		return nil, session.Fail(api.CodeUsage, "for more than two resources write: hcs constraint order set ID ID ID...")
+		return nil, session.Fail(api.CodeUsage, "for more than two resources use: hcs constraint order set ID ID ID...")
 	}
 	rest, older := taken(rest, "score")
 	opts, err := options(rest, "kind", "symmetrical", "require-all", "id")
@@ -68,7 +68,7 @@ func readOrder(args []string) (maker, error) {
 		}
 	}
 	if o.First == o.Then {
-		return nil, session.Fail(api.CodeUsage, "%s cannot wait for itself", o.First)
+		return nil, session.Fail(api.CodeUsage, "%s cannot be ordered after itself", o.First)
 	}
 	// pcs writes the actions out.
 	if o.FirstAction == "" {
@@ -118,7 +118,8 @@ func readSets(args []string, names ...string) ([]build.ResourceSet, map[string]s
 			}
 			for _, w := range sec.Words {
 				if name, _, _ := strings.Cut(w, "="); slices.Contains(ofSet, name) && !slices.Contains(names, name) {
-					return nil, nil, session.Fail(api.CodeUsage, "%s belongs to one set: write it behind the resources of that, before setoptions", name)
+					return nil, nil, session.Fail(api.CodeUsage,
+						"%s is an option of a set: put it after that set's resources, before setoptions", name)
 				}
 			}
 			var err error
@@ -157,7 +158,7 @@ func readSets(args []string, names ...string) ([]build.ResourceSet, map[string]s
 			set.Attrs = append(set.Attrs, p[0])
 		}
 		if len(set.Resources) == 0 {
-			return nil, nil, session.Fail(api.CodeUsage, "after set comes at least one resource")
+			return nil, nil, session.Fail(api.CodeUsage, "\"set\" must be followed by at least one resource")
 		}
 		sets = append(sets, set)
 	}

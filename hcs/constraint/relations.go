@@ -27,7 +27,8 @@ type Relation struct {
 // Relations is "resource relations".
 func Relations(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "relations ID", Short: "Show the resources that a resource depends on or belongs to, and theirs", Min: 1, Max: 1, Complete: complete.First(complete.Resources(s)),
+		Use: "relations ID", Short: "Show the resources that are related to a resource, directly or indirectly",
+		Min: 1, Max: 1, Complete: complete.First(complete.Resources(s)),
 		Long: "These are relations by order, colocation, group and clone. Every resource is shown once, at its shortest distance.",
 		Run: func(ctx context.Context, args []string) error {
 			doc, err := s.Document(ctx)
@@ -43,7 +44,7 @@ func Relations(s *session.Session) *cobra.Command {
 				return s.PrintJSON(r)
 			}
 			if len(r.Relations) == 0 {
-				s.Say("%s is tied to no other resource.", args[0])
+				s.Say("%s is not related to any other resource.", args[0])
 				return nil
 			}
 			t := render.NewTable(s, "resource", "because", "constraint")
@@ -87,7 +88,7 @@ func related(conf *cibxml.Element, id string) *Relation {
 func neighbours(conf *cibxml.Element, id string) []Relation {
 	var list []Relation
 	if p := edit.Parent(conf, id); p != nil {
-		list = append(list, Relation{Resource: p.ID(), How: p.Name + " with " + id + " in it"})
+		list = append(list, Relation{Resource: p.ID(), How: p.Name + ", which contains " + id})
 	}
 	e := edit.Find(conf, id)
 	for m := range e.Tags(edit.ResourceTags...) {

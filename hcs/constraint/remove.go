@@ -19,7 +19,7 @@ import (
 // remove removes constraints, or rules of them, by their ids.
 func remove(s *session.Session) *cobra.Command {
 	return removing(s, verb.Verb{Use: "delete ID...", Short: "Remove constraints", Min: 1, Max: -1, Complete: complete.Each(complete.Elements(s, "constraints")),
-		Long: "ID can also be the id of a rule. A constraint without rules left is removed too."},
+		Long: "ID can also be the id of a rule. Removing its last rule removes the constraint too."},
 		func(conf *cibxml.Element, ids []string) (*cibxml.Element, error) {
 			for i, id := range ids {
 				if slices.Contains(ids[:i], id) {
@@ -72,7 +72,7 @@ func removing(s *session.Session, v verb.Verb, change func(conf *cibxml.Element,
 			said = append(said, "Removed the constraint "+strings.Join(gone, ", ")+".")
 		}
 		if len(changed) > 0 {
-			said = append(said, "Took "+strings.Join(taken, ", ")+" out of "+strings.Join(changed, ", ")+".")
+			said = append(said, "Removed "+strings.Join(taken, ", ")+" from "+strings.Join(changed, ", ")+".")
 		}
 		_, err = s.Change(ctx, strings.Join(said, " "), func(conf *cibxml.Element) (*cibxml.Element, error) { return change(conf, args) })
 		return err
@@ -85,7 +85,8 @@ func forget(conf *cibxml.Element, kind string, ids []string, fits func(e *cibxml
 	for _, id := range ids {
 		next, removed := edit.Forget(conf, "rsc_"+kind, id, fits)
 		if removed == 0 {
-			return nil, session.Fail(api.CodeNoSuchObject, "no such constraint names %s; see: hcs constraint %s config", id, kind)
+			return nil, session.Fail(api.CodeNoSuchObject,
+				"no constraint of this kind refers to %s; see: hcs constraint %s config", id, kind)
 		}
 		conf = next
 	}
@@ -93,7 +94,8 @@ func forget(conf *cibxml.Element, kind string, ids []string, fits func(e *cibxml
 }
 
 func removeOrder(s *session.Session) *cobra.Command {
-	return removing(s, verb.Verb{Use: "delete RESOURCE...", Short: "Remove resources from all orders", Min: 1, Max: -1, Complete: complete.Each(complete.Resources(s)),
+	return removing(s, verb.Verb{Use: "delete RESOURCE...", Short: "Remove resources from all order constraints",
+		Min: 1, Max: -1, Complete: complete.Each(complete.Resources(s)),
 		Long: "hcs constraint delete removes a single constraint by its id."},
 		func(conf *cibxml.Element, args []string) (*cibxml.Element, error) {
 			return forget(conf, "order", args, func(*cibxml.Element) bool { return true })

@@ -36,7 +36,9 @@ func readRule(words []string, names ...string) (wish, error) {
 	names = append([]string{"id", "score", "score-attribute", "role"}, names...)
 	for _, w := range words[:cut] {
 		if name, value, _ := strings.Cut(w, "="); name != "" && !slices.Contains(names, name) && option.Nearest(name, names) == "" {
-			return wish{}, session.Fail(api.CodeUsage, "there is no option %s here, only %s; a node attribute is compared with: %s eq %s", name, strings.Join(names, ", "), name, cmp.Or(strings.TrimLeft(value, "="), "VALUE"))
+			return wish{}, session.Fail(api.CodeUsage, "unknown option %s; use one of %s. To compare a node "+
+				"attribute: %s eq %s",
+				name, strings.Join(names, ", "), name, cmp.Or(strings.TrimLeft(value, "="), "VALUE"))
 		}
 	}
 	o, err := options(words[:cut], names...)
@@ -44,7 +46,7 @@ func readRule(words []string, names ...string) (wish, error) {
 		return wish{}, err
 	}
 	if o["score"] != "" && o["score-attribute"] != "" {
-		return wish{}, session.Fail(api.CodeUsage, "score and score-attribute exclude each other")
+		return wish{}, session.Fail(api.CodeUsage, "score and score-attribute are mutually exclusive")
 	}
 	text := rule.Join(words[cut:])
 	r, err := rule.Location.Typed(text, "x")
@@ -137,7 +139,8 @@ func ruleCommand(s *session.Session) *cobra.Command {
 					return nil, err
 				}
 				if e.Child("rule") == nil {
-					return nil, session.Fail(api.CodeUsage, "%s is about the node %s, not about a rule", args[0], e.Get("node"))
+					return nil, session.Fail(api.CodeUsage, "%s is a constraint for node %s, and has no rules",
+						args[0], e.Get("node"))
 				}
 				if err := freeID(conf, w.options["id"]); err != nil {
 					return nil, err
@@ -147,7 +150,8 @@ func ruleCommand(s *session.Session) *cobra.Command {
 			return err
 		},
 	})
-	remove := removing(s, verb.Verb{Use: "delete RULE", Short: "Remove a rule; with its last rule the constraint is removed too", Min: 1, Max: 1},
+	remove := removing(s, verb.Verb{Use: "delete RULE", Short: "Remove a rule; removing the last rule removes the " +
+		"constraint", Min: 1, Max: 1},
 		func(conf *cibxml.Element, args []string) (*cibxml.Element, error) {
 			if rule, around := findRule(conf, args[0]); rule != nil {
 				return withoutRule(conf, around, rule), nil

@@ -68,7 +68,8 @@ rolled back. No server is restarted: for settings that need it, run hcs database
 			},
 		}),
 		verb.New(verb.Verb{
-			Use: "unset NAME SETTING...", Short: "Go back to each server's own value", Min: 2, Max: -1, Complete: names,
+			Use: "unset NAME SETTING...", Short: "Remove cluster-wide settings, so that each server's own value " +
+				"applies", Min: 2, Max: -1, Complete: names,
 			Run: func(ctx context.Context, args []string) error {
 				return changeSettings(ctx, s, args[0], func(all pgsettings.Settings) error {
 					known := all.Names()
@@ -199,8 +200,8 @@ func (x *set) checkReload(s *session.Session, apply func(*cibxml.Element) (*cibx
 	}
 	for _, e := range f.Effects {
 		if x.isServer(e) && e.Verb == "Restart" {
-			return session.Fail(api.CodeError, "cannot change the settings of %s without a restart on %s, "+
-				"where an older version has started the server. Put each node into standby and back, one at a time",
+			return session.Fail(api.CodeError, "cannot change the settings of %s without a restart on %s, where an "+
+				"older version has started the server. Put each node into standby and out again, one at a time",
 				x.name, e.From)
 		}
 	}
@@ -226,7 +227,7 @@ func rollBackSettings(ctx context.Context, s *session.Session, name string, befo
 ) error {
 	_, err := s.Edit(context.WithoutCancel(ctx), func(conf *cibxml.Element) (*cibxml.Element, error) {
 		if now, err := readSettings(conf, name); err != nil || !maps.Equal(now, after) {
-			return nil, session.Fail(api.CodeOld, "they have been changed again meanwhile")
+			return nil, session.Fail(api.CodeOld, "they were changed again concurrently")
 		}
 		return withSettings(conf, name, before), nil
 	})

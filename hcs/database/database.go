@@ -22,7 +22,7 @@ import (
 
 // Command is "database".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Default(verb.Noun("database", "Create and watch replicated databases",
+	return verb.Default(verb.Noun("database", "Create and manage replicated databases",
 		"A database is a clone of ocf:holdfast:postgres with its addresses. hcs resource and hcs constraint work on its parts.",
 		create(s), status(s), switchover(s), failover(s), reinit(s), pause(s), resume(s), history(s),
 		config(s), restart(s), remove(s)), "status")
@@ -33,10 +33,12 @@ func create(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "create NAME pgdata=DIRECTORY [NAME=VALUE]...", Short: "Create a replicated PostgreSQL with its addresses", Min: 2, Max: -1,
 		Complete: complete.Each(complete.Fixed()),
-		Long: `One node has the database in its data directory, and the others have an empty one, into which it is copied. Further parameters are those of the
-agent; see: hcs resource describe ocf:holdfast:postgres. A bindir with gaussdb in it selects openGauss.
+		Long: `One node has the database in its data directory; the other nodes have empty data directories, and
+get a base backup. Further parameters are passed to the agent; see: hcs resource describe ocf:holdfast:postgres. A
+bindir that contains gaussdb selects openGauss.
 
-The address for writing follows the primary. The one for reading is on a replica, or with the primary as long as there is no replica.`,
+The write address follows the primary. The read address runs on a replica, or on the primary while there is no
+replica.`,
 		Examples: `  hcs database create shop pgdata=/var/lib/postgresql/15/main --ip 10.0.0.100 --read-ip 10.0.0.101`,
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&write, "ip", "", "the `address` for writing")
@@ -55,7 +57,7 @@ The address for writing follows the primary. The one for reading is on a replica
 			}
 			for _, x := range []struct{ option, ip string }{{"--ip", write}, {"--read-ip", read}} {
 				if !isAddress(x.ip) {
-					return session.Fail(api.CodeUsage, "%s: %q is no IP address", x.option, x.ip)
+					return session.Fail(api.CodeUsage, "%s: %q is not an IP address", x.option, x.ip)
 				}
 			}
 			d := agent.Database(catalogue, args[0], params, write, read)

@@ -29,13 +29,14 @@ type Deleted struct {
 func remove(s *session.Session) *cobra.Command {
 	force := false
 	return verb.New(verb.Verb{
-		Use: "delete NAME", Short: "Take a database out of the cluster, and keep its data", Min: 1, Max: 1,
+		Use: "delete NAME", Short: "Remove a database from the cluster, and keep its data", Min: 1, Max: 1,
 		Complete: complete.Each(complete.Found(s, databases)),
 		Long: `The servers are stopped, and the database is removed from the cluster with its addresses and constraints.
 No data is deleted. The primary becomes a standalone server that you can start by hand. The replicas stay standbys
 without a source.`,
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "also without a running primary; every server then stays a standby")
+			f.BoolVar(&force, "force", false,
+				"delete it even without a running primary; every server then stays a standby")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if s.CIBFile != "" {
@@ -46,10 +47,10 @@ without a source.`,
 				return err
 			}
 			if x.primary() == "" && !force {
-				return session.Fail(api.CodeError, "cannot make a server of %s a standalone one: "+
-					"no primary is running. Start it first, or use --force", x.name)
+				return session.Fail(api.CodeError, "cannot turn a server of %s into a standalone primary: no "+
+					"primary is running. Start it first, or use --force", x.name)
 			}
-			if err := s.Confirm("Stop all servers of " + x.name + " and take it out of the cluster?"); err != nil {
+			if err := s.Confirm("Stop all servers of " + x.name + " and remove it from the cluster?"); err != nil {
 				return err
 			}
 			done, err := x.takeOut(ctx, s)

@@ -47,12 +47,15 @@ type Given struct {
 
 func failover(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "failover NAME [NODE]", Short: "Go on without the newest commits, when the servers that have them are gone for good", Min: 1, Max: 2,
+		Use: "failover NAME [NODE]", Short: "Force a failover with data loss, when the servers with the newest " +
+			"commits are gone for good", Min: 1, Max: 2,
 		Complete: complete.Each(complete.Found(s, databases), complete.Nodes(s)),
-		Long: `Nobody is promoted while the newest commits may be only on servers that are away. If these never come back, this command gives up what only they have.
-The best of the others becomes the primary: newest term, then most data. With NODE it is that one. The command shows first what each server has, and asks.
+		Long: `No server is promoted while the newest commits may exist only on missing servers. If those will
+never return, this command gives up the commits that only they have. The most advanced remaining server (newest
+term, then most WAL) becomes the primary, or NODE if it is given. The command first shows each server's position,
+and asks for confirmation.
 
-A server that comes back later follows the new primary, and loses what it had more.`,
+A server that returns later follows the new primary, and loses its extra commits.`,
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
 			x, err := find(ctx, s, args[0])
@@ -85,16 +88,18 @@ func (x *set) goOn(ctx context.Context, s *session.Session, node string) (g Give
 	if err := x.lament(s, g); err != nil {
 		return g, err
 	}
-	if err := s.Confirm("Make " + heir.Node + " the primary of " + x.name + ", and lose every commit that it has not got?"); err != nil {
+	if err := s.Confirm(
+		"Make " + heir.Node + " the primary of " + x.name + ", and lose every commit that it lacks?"); err != nil {
 		return g, err
 	}
 	if err := x.giveUp(ctx, s, heir, g.Missing); err != nil {
 		return g, err
 	}
 	if !session.Until(ctx, cmp.Or(s.Wait, promotion), func() bool { now, err := find(ctx, s, x.name); return err == nil && now.primary() == heir.Node }) {
-		return g, session.Fail(api.CodeTimeout, "%s is not the primary yet. The decision stands, and the cluster promotes it as soon as it can. Why not yet: hcs explain %s", heir.Node, x.name)
+		return g, session.Fail(api.CodeTimeout, "%s is not the primary yet. The decision is recorded, and the "+
+			"cluster promotes it as soon as it can. Why not yet: hcs explain %s", heir.Node, x.name)
 	}
-	s.Say("%s is the primary of %s now.", heir.Node, x.name)
+	s.Say("%s is now the primary of %s.", heir.Node, x.name)
 	return g, nil
 }
 
@@ -109,7 +114,7 @@ func GoOnWithout(ctx context.Context, s *session.Session, lost []string) ([]Give
 		g, err := goOnWithout(ctx, s, name, lost)
 		if session.Code(err) == api.CodeOld {
 			// The last change that the lost nodes made may take effect only now that this side writes the configuration again.
-			s.Say("What is known of %s has changed meanwhile.\n", name)
+			s.Say("The state of %s has changed in the meantime.\n", name)
 			g, err = goOnWithout(ctx, s, name, lost)
 		}
 		if err != nil {
@@ -175,15 +180,19 @@ func (x *set) heir(node string) (arbitration.Member, error) {
 	}
 	switch {
 	case x.primary() != "":
-		return fail("%s is the primary of %s, and no commit has to be lost. To make another server the primary: hcs database switchover %s", x.primary(), x.name, x.name)
+		return fail("%s is the primary of %s, so no failover is needed. To make another server the primary: hcs "+
+			"database switchover %s", x.primary(), x.name, x.name)
 	case x.record.Generation == 0:
-		return fail("%s had no primary yet. The first time all of its nodes have to be there; remove those that will never be: hcs node remove NODE", x.name)
+		return fail("%s has never had a primary. The first promotion needs all of its nodes; remove those that will "+
+			"never join: hcs node remove NODE", x.name)
 	case x.awaited() == nil:
-		return fail("no commit has to be lost: the servers of %s that are there have all of them, and one is promoted. Why not yet: hcs explain %s", x.name, x.name)
+		return fail("no commit has to be lost: the remaining servers of %s have them all, and one will be promoted. "+
+			"Why not yet: hcs explain %s", x.name, x.name)
 	case len(fit) == 0:
-		return fail("no server of %s runs that has the database. Start one, or put a backup into its data directory. Why none runs: hcs explain %s", x.name, x.name)
+		return fail("no running server of %s has the database. Start one, or restore a backup into its data "+
+			"directory. Why none is running: hcs explain %s", x.name, x.name)
 	case i < 0:
-		return fail("%s does not run on %s, or has no data there; see: hcs database status %s", x.name, node, x.name)
+		return fail("%s is not running on %s, or has no data there; see: hcs database status %s", x.name, node, x.name)
 	}
 	return fit[i], nil
 }
@@ -218,12 +227,15 @@ func (x *set) silent(ctx context.Context, s *session.Session, missing []string) 
 		n := cluster.Node(name)
 		switch m := x.member(name); {
 		case m != nil && replays(*m):
-			return session.Fail(api.CodeError, "the server on %s replays its log. When that is done it has the newest commits, and none has to be lost", name)
+			return session.Fail(api.CodeError, "the server on %s is replaying its WAL. It will then have the newest "+
+				"commits, so none has to be lost", name)
 		case n == nil || m != nil: // it is removed, or says itself that it has stopped or has no data
 		case n.Unclean:
-			return session.Fail(api.CodeUnsafe, "%s is lost and not fenced, so its server may still work. Make certain that it is off, then: hcs stonith confirm %s", name, name)
+			return session.Fail(api.CodeUnsafe, "%s is lost and not fenced, so its server may still be running. "+
+				"Make sure that it is off, then: hcs stonith confirm %s", name, name)
 		case slices.ContainsFunc(n.Runs, func(id string) bool { id, _, _ = strings.Cut(id, ":"); return id == x.name }):
-			return session.Fail(api.CodeUnsafe, "the server on %s may still work. Stop it there, then: hcs resource cleanup %s", name, x.name)
+			return session.Fail(api.CodeUnsafe,
+				"the server on %s may still be running. Stop it there, then: hcs resource cleanup %s", name, x.name)
 		}
 	}
 	return nil
@@ -237,7 +249,7 @@ func (x *set) lament(s *session.Session, g Given) error {
 	s.Say("The newest commits of %s (term %d) may be only on %s, which must be gone for good.\nThe others have:\n", x.name, x.record.Term, strings.Join(g.Missing, " or "))
 	t := render.NewTable(s, "node", "term", "position", "newest commit")
 	for _, l := range g.Left {
-		commit := "not known"
+		commit := "unknown"
 		if l.Commit != nil {
 			commit = l.Commit.Format(time.DateTime) + ", " + render.Ago(s.Now(), *l.Commit)
 		}
@@ -251,11 +263,12 @@ func (x *set) lament(s *session.Session, g Given) error {
 // giveUp records that the set goes on with what one server has, unless something has changed since that was shown.
 func (x *set) giveUp(ctx context.Context, s *session.Session, heir arbitration.Member, missing []string) error {
 	name, history := arbitration.Property(x.name), arbitration.HistoryProperty(x.name)
-	why := "an administrator gave up what only " + strings.Join(missing, " or ") + " had"
+	why := "an administrator forced a failover without " + strings.Join(missing, " or ")
 	_, err := s.Edit(ctx, func(conf *cibxml.Element) (*cibxml.Element, error) {
 		options := conf.Child("crm_config")
 		if cib.Option(options, name) != x.text {
-			return nil, session.Fail(api.CodeOld, "the primary of %s or the servers that count for it have changed meanwhile; nothing was given up. See: hcs database status %s", x.name, x.name)
+			return nil, session.Fail(api.CodeOld, "the primary of %s or its synchronous standbys have changed in "+
+				"the meantime; no failover was forced. See: hcs database status %s", x.name, x.name)
 		}
 		next := x.record.Without(heir)
 		turns := arbitration.ParseHistory(cib.Option(options, history)).Promoted(arbitration.Turn{Generation: next.Generation, Node: heir.Node, At: s.Now(), Why: why})

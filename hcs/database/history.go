@@ -26,7 +26,7 @@ type Promotion struct {
 func history(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "history NAME", Short: "Show which server was promoted when, and why", Min: 1, Max: 1, Complete: complete.Each(complete.Found(s, databases)),
-		Long: "The term is the timeline of PostgreSQL that began with the promotion. The last 20 promotions are kept.",
+		Long: "The term is the PostgreSQL timeline that the promotion started. The last 20 promotions are kept.",
 		Run: func(ctx context.Context, args []string) error {
 			x, err := find(ctx, s, args[0])
 			if err != nil {
@@ -38,7 +38,7 @@ func history(s *session.Session) *cobra.Command {
 				list = append(list, Promotion{turn.At, turn.Term, turn.Node, turn.Why})
 				t.Text(turn.At.In(s.Now().Location()).Format("2006-01-02 15:04:05"), fmt.Sprint(turn.Term), turn.Node, turn.Why)
 			}
-			return t.Print(list, "No server of "+x.name+" was promoted yet.")
+			return t.Print(list, "No server of "+x.name+" has been promoted yet.")
 		},
 	})
 }

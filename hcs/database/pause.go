@@ -18,15 +18,17 @@ import (
 
 func pause(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "pause NAME", Short: "Promote no other server when the primary is lost", Min: 1, Max: 1, Complete: complete.Each(complete.Found(s, databases)),
-		Long: `The cluster goes on to look after the servers, and starts the primary again where it was. hcs database switchover still works. hcs database resume ends the
-pause.`,
+		Use: "pause NAME", Short: "Pause automatic failover",
+		Min: 1, Max: 1, Complete: complete.Each(complete.Found(s, databases)),
+		Long: `The cluster keeps monitoring the servers, and restarts a failed primary on the same node. hcs
+database switchover still works. hcs database resume ends the pause.`,
 		Run: func(ctx context.Context, args []string) error {
 			x, err := find(ctx, s, args[0])
 			if err != nil {
 				return err
 			}
-			if err := setPaused(ctx, s, x.name, "true", "There is no automatic failover of "+x.name+" until: hcs database resume "+x.name); err != nil {
+			if err := setPaused(ctx, s, x.name, "true",
+				"Automatic failover of "+x.name+" is paused until: hcs database resume "+x.name); err != nil {
 				return err
 			}
 			if x, err = find(ctx, s, args[0]); err != nil { // another server may have been promoted meanwhile
@@ -51,14 +53,15 @@ pause.`,
 
 func resume(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "resume NAME", Short: "End a pause", Min: 1, Max: 1, Complete: complete.Each(complete.Found(s, databases)),
+		Use: "resume NAME", Short: "Resume automatic failover",
+		Min: 1, Max: 1, Complete: complete.Each(complete.Found(s, databases)),
 		Long: "The replicas may be promoted again after their next monitor, which is a few seconds later.",
 		Run: func(ctx context.Context, args []string) error {
 			x, err := find(ctx, s, args[0])
 			if err != nil {
 				return err
 			}
-			return setPaused(ctx, s, x.name, "", "Another server of "+x.name+" is promoted again when the primary is lost.")
+			return setPaused(ctx, s, x.name, "", "Automatic failover of "+x.name+" is enabled again.")
 		},
 	})
 }

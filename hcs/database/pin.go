@@ -86,7 +86,8 @@ func (p *pin) release(ctx context.Context, s *session.Session, others ...*cibxml
 	}) {
 		return nil
 	}
-	return session.Fail(session.Code(why), "The constraint %s could not be taken back: %v\nIt has no effect any more from %s on. To remove it before that: hcs resource clear %s",
+	return session.Fail(session.Code(why),
+		"Cannot remove the constraint %s: %v\nIt expires at %s. To remove it earlier: hcs resource clear %s",
 		p.id(), why, p.until.Format(time.DateTime), p.clone)
 }
 

@@ -21,9 +21,10 @@ const heard = time.Minute
 
 func reinit(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "reinit NAME NODE", Short: "Copy a replica anew from the primary", Min: 2, Max: 2, Complete: complete.Each(complete.Found(s, databases), complete.Nodes(s)),
-		Long: `The database of the replica on NODE is deleted and copied from the primary. The command ends when the copy has begun; hcs database status shows when it is
-complete.`,
+		Use: "reinit NAME NODE", Short: "Rebuild a replica from a base backup of the primary",
+		Min: 2, Max: 2, Complete: complete.Each(complete.Found(s, databases), complete.Nodes(s)),
+		Long: `The replica's data on NODE is deleted and replaced with a base backup of the primary. The command
+returns when the backup has started; hcs database status shows when it is complete.`,
 		Run: func(ctx context.Context, args []string) error {
 			name, node := args[0], args[1]
 			x, err := find(ctx, s, name)
@@ -52,7 +53,8 @@ complete.`,
 					select {
 					case <-ctx.Done():
 						if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-							return session.Fail(api.CodeTimeout, "the agent on %s has not taken notice within %v; does %s run there? See: hcs database status %s", node, heard, name, name)
+							return session.Fail(api.CodeTimeout, "the agent on %s has not responded within %v; is "+
+								"%s running there? See: hcs database status %s", node, heard, name, name)
 						}
 						return ctx.Err()
 					case <-time.After(200 * time.Millisecond):
@@ -62,7 +64,7 @@ complete.`,
 					}
 					now := x.member(node)
 					if now != nil && !now.Renew && now.Term == 0 {
-						s.Say("The database of %s is copied to %s.", name, node)
+						s.Say("Started a base backup of %s to %s.", name, node)
 						return nil
 					}
 					overwritten = now != nil && !now.Renew
@@ -77,15 +79,19 @@ func (x *set) replica(node string) (arbitration.Member, error) {
 	m := x.member(node)
 	switch {
 	case x.primary() == "":
-		return arbitration.Member{}, session.Fail(api.CodeError, "%s has no primary to copy. Why: hcs explain %s", x.name, x.name)
+		return arbitration.Member{}, session.Fail(api.CodeError,
+			"%s has no primary to take a base backup from. Why: hcs explain %s", x.name, x.name)
 	case node == x.primary():
-		return arbitration.Member{}, session.Fail(api.CodeUsage, "%s is the primary of %s; only a replica can be copied anew. See: hcs database switchover %s", node, x.name, x.name)
+		return arbitration.Member{}, session.Fail(api.CodeUsage, "%s is the primary of %s; only a replica can be "+
+			"reinitialized. See: hcs database switchover %s", node, x.name, x.name)
 	case m == nil || m.Dead:
-		return arbitration.Member{}, session.Fail(api.CodeNoSuchObject, "%s does not run on %s", x.name, node)
+		return arbitration.Member{}, session.Fail(api.CodeNoSuchObject, "%s is not running on %s", x.name, node)
 	case replays(*m):
-		return arbitration.Member{}, session.Fail(api.CodeError, "the server of %s on %s replays its log; wait until it is done", x.name, node)
+		return arbitration.Member{}, session.Fail(api.CodeError,
+			"the server of %s on %s is replaying its WAL; wait until it is done", x.name, node)
 	case m.Term == 0:
-		return arbitration.Member{}, session.Fail(api.CodeExists, "the database of %s on %s is being copied already", x.name, node)
+		return arbitration.Member{}, session.Fail(api.CodeExists, "a base backup of %s to %s is already in progress",
+			x.name, node)
 	}
 	return *m, nil
 }

@@ -98,7 +98,7 @@ func (x *set) restartOrder(named []string, pending bool) (order []string, err er
 	for _, name := range named {
 		node := edit.NodeName(x.conf, name)
 		if m := x.member(node); m == nil || m.Dead {
-			return nil, session.Fail(api.CodeNoSuchObject, "%s does not run on %s", x.name, name)
+			return nil, session.Fail(api.CodeNoSuchObject, "%s is not running on %s", x.name, name)
 		}
 		nodes = append(nodes, node)
 	}
@@ -168,9 +168,9 @@ func (x *set) lacksSince(before *set, restarted string) string {
 		switch {
 		case was.Stream == arbitration.Streaming && h.Replay != arbitration.ReplayDelayed &&
 			(h.Stream != arbitration.Streaming || !sends):
-			return m.Node + " does not stream"
+			return m.Node + " is not streaming"
 		case slices.Contains(before.record.Members, m.Node) && !m.Dead && !slices.Contains(x.record.Members, m.Node):
-			return m.Node + " is not synchronous again"
+			return m.Node + " has not become synchronous again"
 		}
 	}
 	return ""

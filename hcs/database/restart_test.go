@@ -40,7 +40,7 @@ func TestRestartOrder(t *testing.T) {
 		{healthySet(), nil, false, "n1 n3 n2"},
 		{healthySet(), []string{"n2", "n3"}, false, "n3 n2"},
 		{healthySet().change("n2", pending).change("n3", pending), nil, true, "n3 n2"},
-		{healthySet(), []string{"n4"}, false, "shop does not run on n4"},
+		{healthySet(), []string{"n4"}, false, "shop is not running on n4"},
 		{healthySet().change("n2", typo), nil, false,
 			"cannot restart shop on n2: it would not start again: postgresql.conf:3. Nothing was restarted"},
 	} {
@@ -59,10 +59,11 @@ func TestRestart_WaitsForReplication(t *testing.T) {
 	dropped := healthySet()
 	dropped.record.Members = []string{"n2", "n3"}
 	for want, now := range map[string]*set{
-		"":                            healthySet(),
-		"n1 has not reported":         healthySet().change("n1", func(h *arbitration.Health) { h.Config.Digest = "" }),
-		"n1 does not stream":          healthySet().change("n2", func(h *arbitration.Health) { h.Senders = nil }),
-		"n1 is not synchronous again": dropped,
+		"":                    healthySet(),
+		"n1 has not reported": healthySet().change("n1", func(h *arbitration.Health) { h.Config.Digest = "" }),
+		"n1 is not streaming": healthySet().change("n2", func(h *arbitration.Health) { h.Senders = nil }),
+
+		"n1 has not become synchronous again": dropped,
 	} {
 		if got := now.lacksSince(healthySet(), "n1"); got != want {
 			t.Errorf("got %q, want %q", got, want)

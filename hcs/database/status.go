@@ -59,11 +59,13 @@ type Findings struct {
 func status(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "status [NAME]", Short: "Show the servers of databases: role, position, lag", Min: 0, Max: 1, Complete: complete.Each(complete.Resources(s)),
-		Long: `LAG is the WAL that a replica has not received, and REPLAY LAG the WAL that it has not replayed. Below the table
-is the answer to whether the database could fail over now without loss. hcs status shows a "no" as a warning.
+		Long: `LAG is the WAL that a replica has not received, and REPLAY LAG the WAL that it has not replayed. The
+line below the table says whether the database could fail over now without loss. hcs status shows a "no" as a
+warning.
 
-The figures are those of the last monitor. A synchronous replica may be the next primary. Of the others it is not certain that they have
-every acknowledged commit. Where nobody can write, the state says for which servers the database waits. If they are gone for good: hcs database failover.`,
+The figures are those of the last monitor. Only a synchronous replica can become the next primary, because the
+others may lack acknowledged commits. If no server accepts writes, the state names the servers that the database is
+waiting for. If they are gone for good: hcs database failover.`,
 		Run: func(ctx context.Context, args []string) error {
 			var names []string
 			if len(args) == 0 {
@@ -93,7 +95,7 @@ every acknowledged commit. Where nobody can write, the state says for which serv
 				t.Text(x.Database, x.Node, x.Role, map[bool]string{true: "yes"}[x.Synchronous], fmt.Sprint(x.Term), x.Position,
 					lag(x, &x.Lag), lag(x, x.ReplayLag), x.Stream, x.Archive.text(), x.Site, x.State)
 			}
-			err := t.Print(list, "There are no databases that have started. See: hcs database create --help")
+			err := t.Print(list, "No database has started yet. See: hcs database create --help")
 			if !s.JSON {
 				printFindings(s, list)
 			}
@@ -229,11 +231,11 @@ func (x *set) servers() (list []Server) {
 		case m.Primary:
 			s.Role = "primary"
 		case replays(m):
-			s.State = "replays its log"
+			s.State = "replaying WAL"
 		case m.Term == 0:
-			s.State = "is copied or rewound"
+			s.State = "being resynced"
 		case m.Source == "":
-			s.State = "receives from nobody"
+			s.State = "not streaming"
 		}
 		s.Findings = &Findings{}
 		x.addHealth(&s)
@@ -301,7 +303,7 @@ func (x *set) disk(node string) string {
 	case x.limit == 0 || used*100 < x.limit*arbitration.Early:
 		return ""
 	case used < x.limit:
-		return fmt.Sprintf("disk %d %% full, read-only from %d %% on", used, x.limit)
+		return fmt.Sprintf("disk %d %% full, read-only at %d %%", used, x.limit)
 	default:
 		return fmt.Sprintf("disk %d %% full: the database is read-only", used)
 	}

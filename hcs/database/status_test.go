@@ -20,7 +20,7 @@ func TestStatus_SaysForWhomTheDatabaseWaits(t *testing.T) {
 		"its replica is copied":       {[]arbitration.Member{primary, copied}, 0, "commits wait for a replica", ""},
 		"more replicas are asked for": {[]arbitration.Member{primary, copied}, 2, "commits wait for 2 replicas", ""},
 		"the others are lost":         {[]arbitration.Member{replica, copied}, 0, "no primary, because the newest commits may be only on n1 or n3", ""},
-		"it has crashed":              {[]arbitration.Member{{Node: "n2", Position: 9}, primary, replica}, 0, "replays its log", ""},
+		"it has crashed":              {[]arbitration.Member{{Node: "n2", Position: 9}, primary, replica}, 0, "replaying WAL", ""},
 		"it is about to take over":    {[]arbitration.Member{replica, {Node: "n3", Term: 7, Source: "n1"}}, 0, "", ""},
 		"it waits for the other site": {[]arbitration.Member{replica, {Node: "n3", Term: 7, Source: "n1"}}, 0, "waits up to 1min for a server at north", "1min"},
 	} {

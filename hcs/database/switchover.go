@@ -24,8 +24,9 @@ import (
 func switchover(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "switchover NAME [NODE]", Short: "Make another server the primary", Min: 1, Max: 2, Complete: complete.Each(complete.Found(s, databases), complete.Nodes(s)),
-		Long: `The present primary becomes a replica. No commit is lost. Without NODE the synchronous replica that lags least takes over. First the primary writes
-everything to its disk, which clients do not notice. Then they wait for a moment.`,
+		Long: `The current primary becomes a replica. No commit is lost. Without NODE, the synchronous replica with
+the least lag takes over. The primary first runs a checkpoint, which does not affect clients. Clients are then
+interrupted briefly.`,
 		Run: func(ctx context.Context, args []string) error {
 			x, err := find(ctx, s, args[0])
 			if err != nil {
@@ -86,7 +87,8 @@ func (x *set) turn(ctx context.Context, s *session.Session, node string) error {
 	if left := p.release(ctx, s, p.replaced...); left != nil {
 		return session.Fail(session.Code(err), "%v\n%v", err, left)
 	}
-	return session.Fail(session.Code(err), "%v\nIts constraint was taken back. Who is the primary now: hcs database status %s", err, x.name)
+	return session.Fail(session.Code(err),
+		"%v\nThe temporary constraint was removed. To see the current primary: hcs database status %s", err, x.name)
 }
 
 // settle takes the constraint back after a switchover. If the primary would go back at once, because of other constraints, one without an end stays.
@@ -97,14 +99,15 @@ func (x *set) settle(ctx context.Context, s *session.Session, p *pin) error {
 		m.Constraint, instead = p.id(), []*cibxml.Element{p.constraint()}
 	}
 	if left := p.release(ctx, s, instead...); left != nil {
-		return session.Fail(session.Code(left), "%s is the primary of %s now.\n%v", p.node, x.name, left)
+		return session.Fail(session.Code(left), "%s is now the primary of %s.\n%v", p.node, x.name, left)
 	}
 	if s.JSON {
 		return s.PrintJSON(m)
 	}
 	s.Say("Moved %s from %s to %s.", m.Resource, x.primary(), p.node)
 	if m.Constraint != "" {
-		s.Say("It would go back at once without the constraint %s, which therefore stays until: hcs resource clear %s", m.Constraint, m.Resource)
+		s.Say("Without the constraint %s it would move back at once, so the constraint stays until: hcs resource "+
+			"clear %s", m.Constraint, m.Resource)
 	}
 	return nil
 }
@@ -151,11 +154,12 @@ func (x *set) successor(node string) (string, error) {
 	})
 	switch i := slices.IndexFunc(fit, func(r Server) bool { return r.Node == node }); {
 	case node == x.primary():
-		return "", session.Fail(api.CodeExists, "%s is the primary of %s already", node, x.name)
+		return "", session.Fail(api.CodeExists, "%s is already the primary of %s", node, x.name)
 	case node != "" && x.unfit(node) != "":
 		return "", session.Fail(api.CodeError, "cannot switch %s over: %s %s", x.name, node, x.unfit(node))
 	case node != "" && i < 0:
-		return "", session.Fail(api.CodeError, "%s is no synchronous replica of %s, so it may lack commits; see: hcs database status %s", node, x.name, x.name)
+		return "", session.Fail(api.CodeError, "%s is not a synchronous replica of %s, so it may lack commits; see: "+
+			"hcs database status %s", node, x.name, x.name)
 	case node != "":
 		return node, nil
 	case len(fit) == 0:

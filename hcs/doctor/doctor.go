@@ -27,10 +27,12 @@ func Command(s *session.Session) *cobra.Command {
 
 func timeouts(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "timeouts [FILE]", Short: "Show every timeout between the death of a node and its confirmed fencing, contradictions between them, and the worst case",
+		Use: "timeouts [FILE]", Short: "Show the timeouts from a node's failure to its confirmed fencing, their " +
+			"conflicts, and the worst case",
 		Min: 0, Max: 1,
-		Long: "Without FILE the timeouts in force are shown, with those in the header of this node's sbd disks. With FILE those of a cluster file that is not applied yet. " +
-			"The exit status is 1 when a contradiction makes fencing fail, or lets it succeed although the node still runs.",
+		Long: "Without FILE, the timeouts in effect are shown, including those in the header of this node's sbd " +
+			"disks. With FILE, those of that cluster file are shown. The exit status is 1 when a contradiction " +
+			"makes fencing fail, or lets it succeed although the node is still running.",
 		Run: func(ctx context.Context, args []string) error {
 			var report api.FenceBudget
 			if len(args) == 1 {
@@ -70,7 +72,7 @@ func timeouts(s *session.Session) *cobra.Command {
 func span(ms int64) string { return budget.Text(time.Duration(ms) * time.Millisecond) }
 
 func show(s *session.Session, r *api.FenceBudget) {
-	t := render.NewTable(s, "timeout", "value", "", "what for")
+	t := render.NewTable(s, "timeout", "value", "", "purpose")
 	for _, x := range r.Settings {
 		derived := ""
 		if x.Derived {

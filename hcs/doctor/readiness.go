@@ -26,7 +26,7 @@ The exit status is 0 without findings, and 1 with any.`
 // addReadiness makes the readiness check what "doctor" does without a subcommand.
 func addReadiness(s *session.Session, c *cobra.Command) {
 	var ignored []string
-	c.Flags().StringSliceVar(&ignored, "ignore", nil, "leave out the findings of this `CHECK` or CHECK:SUBJECT")
+	c.Flags().StringSliceVar(&ignored, "ignore", nil, "ignore the findings of this `CHECK` or CHECK:SUBJECT")
 	c.Example = "  hcs doctor\n  hcs doctor --ignore stack-disabled --ignore site:north\n  hcs doctor --json"
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if s.CIBFile != "" {
@@ -61,7 +61,7 @@ func Fetch(ctx context.Context, s *session.Session) (*api.Readiness, error) {
 	if err != nil && session.Code(err) == api.CodePermission {
 		err = crm.Call(ctx, http.MethodGet, api.PathReadiness, nil, &r)
 		r.Unchecked = append(r.Unchecked,
-			"ports, validate-all and tests of the fence devices: they need an administrator")
+			"ports, validate-all and fence device tests: they need administrator rights")
 	}
 	if ipc.IsUnknownRoute(err) {
 		err = session.Fail(api.CodeProtocol,

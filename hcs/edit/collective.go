@@ -63,11 +63,13 @@ func TakeOut(conf *cibxml.Element, id string) (rest, e *cibxml.Element, removed 
 	}
 	p := Parent(conf, id)
 	if p != nil && p.Name != "group" {
-		return nil, nil, nil, fail(api.CodeUsage, "%s is part of the %s %s; take it out of that first (hcs resource unclone %s)", id, p.Name, p.ID(), p.ID())
+		return nil, nil, nil, fail(api.CodeUsage, "%s is part of the %s %s; unclone it first (hcs resource unclone %s)",
+			id, p.Name, p.ID(), p.ID())
 	}
 	if p != nil && onlyChild(p) {
 		if c := Parent(conf, p.ID()); c != nil {
-			return nil, nil, nil, fail(api.CodeUsage, "%s is the last member of group %s, which is cloned; take the group out of %s first (hcs resource unclone %s)", id, p.ID(), c.ID(), p.ID())
+			return nil, nil, nil, fail(api.CodeUsage, "%s is the last member of group %s, which is cloned; unclone "+
+				"%s first (hcs resource unclone %s)", id, p.ID(), c.ID(), p.ID())
 		}
 		rest, removed = drop(conf, p, id)
 		return rest, e, removed, nil
@@ -86,9 +88,10 @@ func Clone(conf *cibxml.Element, id, clone string, meta []build.Pair) (*cibxml.E
 	}
 	if p := Parent(conf, id); p != nil {
 		if p.Name == "group" {
-			return nil, fail(api.CodeUsage, "%s is in group %s; clone the group, or take it out first (hcs resource ungroup %s %s)", id, p.ID(), p.ID(), id)
+			return nil, fail(api.CodeUsage, "%s is in group %s; clone the group, or remove it from the group first "+
+				"(hcs resource ungroup %s %s)", id, p.ID(), p.ID(), id)
 		}
-		return nil, fail(api.CodeExists, "%s is in %s %s already", id, p.Name, p.ID())
+		return nil, fail(api.CodeExists, "%s is already in %s %s", id, p.Name, p.ID())
 	}
 	if clone == "" {
 		clone = id + "-clone"

@@ -89,7 +89,7 @@ func Resource(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 func Primitive(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 	e, err := Resource(conf, id)
 	if err == nil && e.Name != "primitive" {
-		err = fail(api.CodeNoSuchObject, "%s is a %s; this works on a single resource", id, e.Name)
+		err = fail(api.CodeNoSuchObject, "%s is a %s; this command needs a primitive resource", id, e.Name)
 	}
 	return e, err
 }
@@ -121,9 +121,10 @@ func Missing(kind, id string, names []string) error {
 func FreeID(conf *cibxml.Element, id string) error {
 	switch {
 	case !build.ValidID(id):
-		return fail(api.CodeUsage, "%q cannot be an id: it must begin with a letter or _ and hold only letters, digits, dots, dashes and underscores", id)
+		return fail(api.CodeUsage, "invalid id %q: it must begin with a letter or _ and contain only letters, "+
+			"digits, dots, dashes and underscores", id)
 	case build.NewIDs(conf).Used(id):
-		return fail(api.CodeExists, "the id %q is taken; choose another one", id)
+		return fail(api.CodeExists, "the id %q is already in use; choose another one", id)
 	}
 	return nil
 }

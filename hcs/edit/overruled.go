@@ -80,7 +80,8 @@ func noEffect(old, e *cibxml.Element, tag string, c *rule.Context) error {
 		if counts == p.Value || !there && p.Value == "" {
 			continue
 		}
-		return fail(api.CodeExists, "this would have no effect: the set %s decides about %s now (%s=%s); change or remove it there%s", decider(e, tag, p.Name, &about),
+		return fail(api.CodeExists, "this would have no effect: the set %s overrides %s (%s=%s); change or remove "+
+			"it there%s", decider(e, tag, p.Name, &about),
 			p.Name, p.Name, counts, way(e))
 	}
 	return nil
@@ -107,5 +108,5 @@ func way(e *cibxml.Element) string {
 	case "op_defaults":
 		return ": hcs resource op defaults set update SET NAME=VALUE"
 	}
-	return ": hcs cib query FILE, an editor, hcs cib push FILE"
+	return ": hcs cib query FILE, edit the file, hcs cib push FILE"
 }

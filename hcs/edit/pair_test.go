@@ -87,7 +87,7 @@ func TestOverruled_NamesTheSetThatDecides(t *testing.T) {
 	const holds = `<rule id="r" boolean-op="and"><date_expression id="d" operation="gt" start="2020-01-01"/></rule>`
 	conf := parse(t, `<configuration><rsc_defaults><meta_attributes id="one"><nvpair id="a" name="x" value="1"/></meta_attributes>
 		<meta_attributes id="always" score="10">`+holds+`<nvpair id="b" name="x" value="2"/></meta_attributes></rsc_defaults></configuration>`)
-	for value, said := range map[string]string{"9": "always decides about x", "": "always decides about x"} {
+	for value, said := range map[string]string{"9": "always overrides x", "": "always overrides x"} {
 		err := Overruled(conf, SetDefaults(conf, "rsc_defaults", []build.Pair{{Name: "x", Value: value}}), now)
 		if err == nil || !strings.Contains(err.Error(), said) {
 			t.Errorf("x=%s: %v", value, err)

@@ -21,7 +21,7 @@ import (
 func Schedule(doc *cibxml.Element, now time.Time) (f *session.Forecast, err error) {
 	defer func() { // the scheduler panics when an invariant of its own is broken; a forecast is not worth a crash
 		if r := recover(); r != nil {
-			f, err = nil, fmt.Errorf("the scheduler does not understand this configuration: %v", r)
+			f, err = nil, fmt.Errorf("the scheduler cannot process this configuration: %v", r)
 		}
 	}()
 	d := plan(doc, now, sched.Options{})

@@ -24,9 +24,10 @@ func newest(path, text string, doc *cibxml.Element) (*cibxml.Element, error) {
 	case doc.Name == "configuration": // as "cibadmin --query --scope configuration" prints it
 		doc = cibxml.New("cib").Append(doc)
 	case cib.Section(cibxml.New("cib").Append(cibxml.New("configuration").Append(doc)), doc.Name) == doc:
-		return nil, session.Fail(api.CodeBadData, `%s has only the <%s> of a CIB; without the rest it would be another cluster. Import all that "cibadmin --query" prints.`, path, doc.Name)
+		return nil, session.Fail(api.CodeBadData, "%s contains only the <%s> section of a CIB, which is not the "+
+			"whole cluster. Import the full output of \"cibadmin --query\".", path, doc.Name)
 	case doc.Name != "cib" || doc.Child("configuration") == nil:
-		return nil, session.Fail(api.CodeBadData, "%s is not a CIB: its element is <%s>", path, doc.Name)
+		return nil, session.Fail(api.CodeBadData, "%s is not a CIB: its root element is <%s>", path, doc.Name)
 	}
 	line := lines(text)
 	doc = identified(completed(doc))
@@ -110,7 +111,8 @@ func checkNodes(path string, line func(location string) int, doc *cibxml.Element
 	for _, n := range export.Members(doc.Child("configuration")) {
 		if !clusterfile.PlainName(n.Get("uname")) {
 			where := cibxml.Location([]*cibxml.Element{doc, doc.Child("configuration"), doc.Child("configuration").Child("nodes"), n})
-			return session.Fail(api.CodeConfig, "%s:%d: %q cannot be the name of a node here: letters, digits, dots, dashes and underscores can\nNothing was written.",
+			return session.Fail(api.CodeConfig, "%s:%d: invalid node name %q: use only letters, digits, dots, "+
+				"dashes and underscores\nNothing was written.",
 				path, line(where), n.Get("uname"))
 		}
 	}
@@ -152,7 +154,8 @@ func masked(conf *cibxml.Element) (notes []string) {
 			resource = e.ID()
 		}
 		if v := e.Get("value"); e.IsTag("nvpair") && len(v) >= 4 && strings.Trim(v, "*") == "" {
-			notes = append(notes, fmt.Sprintf("The file has asterisks in the place of a secret: %s of %s. Fill it in.", e.Get("name"), resource))
+			notes = append(notes, fmt.Sprintf("A secret is masked with asterisks in the file: %s of %s. Fill it in.",
+				e.Get("name"), resource))
 		}
 		return true
 	})

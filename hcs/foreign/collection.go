@@ -120,7 +120,7 @@ func (c *collection) texts() (list []Text, notes []string, err error) {
 		list = append(list, conf)
 		for _, other := range c.confs {
 			if path.Base(other.Path) == path.Base(conf.Path) && other.Text != conf.Text {
-				notes = append(notes, fmt.Sprintf("%s is not the same as %s, which was read.", other.Path, conf.Path))
+				notes = append(notes, fmt.Sprintf("%s differs from %s, which was used.", other.Path, conf.Path))
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func mended(text string) (whole, note string) {
 	const end = "</configuration>"
 	conf, _, ended := strings.Cut(whole, end)
 	if _, again := cibxml.Parse(conf + end + "</cib>"); ended && again == nil {
-		return conf + end + "</cib>", "The state after the configuration is broken, and was not read: " + err.Error() + "."
+		return conf + end + "</cib>", "The status section is invalid, and was ignored: " + err.Error() + "."
 	}
 	return text, ""
 }
@@ -89,7 +89,8 @@ func objects(path, text string) (doc *cibxml.Element, notes []string, err error)
 		return nil, nil, err
 	}
 	if len(others) > 0 {
-		notes = append(notes, fmt.Sprintf("These lines of %s are no configuration, and were not read: %s.", path, ranges(others, part)))
+		notes = append(notes, fmt.Sprintf("These lines of %s are not configuration, and were ignored: %s.",
+			path, ranges(others, part)))
 	}
 	return doc, notes, nil
 }

@@ -88,7 +88,7 @@ func Convert(ctx context.Context, texts []Text) (*Imported, error) {
 		src.doc = src.beside
 	}
 	if src.cman != nil && (src.confPath != "" || src.doc != nil && len(cib.Section(src.cman.CIB, "resources").Children) > 0) {
-		return nil, session.Fail(api.CodeUsage, "this cluster.conf has everything; import it alone")
+		return nil, session.Fail(api.CodeUsage, "this cluster.conf describes the whole cluster; import it alone")
 	}
 	result := &Imported{Options: []corosyncconf.Option{}}
 	text := ""
@@ -102,7 +102,8 @@ func Convert(ctx context.Context, texts []Text) (*Imported, error) {
 		r, err := corosyncconf.Convert(corosyncconf.Source{Name: src.confPath, Text: src.conf, Names: nodeNames(src.doc),
 			Cluster: cib.Option(src.doc.Child("configuration").Child("crm_config"), "cluster-name"), Lookup: lookup(ctx)})
 		if err != nil && !strings.Contains(src.conf, "totem") && !strings.Contains(src.conf, "nodelist") {
-			return nil, session.Fail(api.CodeBadData, `%s is nothing that can be imported: no corosync.conf, CIB or cluster.conf, nor what "crm configure show" prints`, src.confPath)
+			return nil, session.Fail(api.CodeBadData, "cannot import %s: it is not a corosync.conf, a CIB, a "+
+				"cluster.conf or the output of \"crm configure show\"", src.confPath)
 		}
 		if err != nil {
 			return nil, session.Fail(api.CodeConfig, "%v\nNothing was written.", err)
@@ -120,14 +121,17 @@ func Convert(ctx context.Context, texts []Text) (*Imported, error) {
 	}
 	result.Notes = append(result.Notes, src.notes...)
 	if corosyncconf.Sample([]byte(src.conf)) {
-		result.Notes = append(result.Notes, fmt.Sprintf("%s may be an example from a package: its nodes have the address of this machine alone. Is there another one?", src.confPath))
+		result.Notes = append(result.Notes, fmt.Sprintf("%s may be a package's example file: its nodes have only "+
+			"local addresses. Check that it is the right file.", src.confPath))
 	}
 	text, addresses, names := export.LeaveBlank(text)
 	if addresses > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("Not every address is in the files. Fill in the empty places: [[node]] links of %s.", render.Plural(addresses, "node", "nodes")))
+		result.Notes = append(result.Notes, fmt.Sprintf("Some addresses are missing from the files. Fill in "+
+			"[[node]] links of %s.", render.Plural(addresses, "node", "nodes")))
 	}
 	if names > 0 {
-		note := fmt.Sprintf("Not every node has a name in the file. Fill in the empty places: [[node]] name of %s.", render.Plural(names, "node", "nodes"))
+		note := fmt.Sprintf("Some node names are missing from the file. Fill in [[node]] name of %s.",
+			render.Plural(names, "node", "nodes"))
 		if src.doc == nil {
 			note += " Or import the CIB too, which has the names."
 		}
@@ -165,7 +169,7 @@ func (s *sources) read(ctx context.Context, path, text string) error {
 	switch {
 	case doc == nil && err == nil:
 	case conf && err != nil:
-		s.notes = append(s.notes, fmt.Sprintf("What %s has for crmsh was not read: %v.", path, err))
+		s.notes = append(s.notes, fmt.Sprintf("Cannot read the crmsh configuration in %s: %v.", path, err))
 	case conf:
 		s.beside = doc
 	case s.doc != nil:
@@ -180,20 +184,23 @@ func (s *sources) read(ctx context.Context, path, text string) error {
 	case !conf && strings.HasPrefix(strings.TrimSpace(text), "<"):
 		return s.readXML(ctx, path, text)
 	case strings.HasPrefix(text, "Cluster Name:"):
-		return session.Fail(api.CodeBadData, `%s is what "pcs config" shows, which does not have everything. Import all that "cibadmin --query" prints.`, path)
+		return session.Fail(api.CodeBadData, "%s is the output of \"pcs config\", which is incomplete. Import the "+
+			"full output of \"cibadmin --query\".", path)
 	case s.confPath != "":
 		return tooMany(path)
 	case corosyncconf.Ours([]byte(text)):
-		return session.Fail(api.CodeBadData, "%s has only the nodes: Holdfast has written it for other programs. Its cluster has a cluster.toml; take that.", path)
+		return session.Fail(api.CodeBadData, "%s lists only the nodes: Holdfast generated it for other programs. "+
+			"Use that cluster's cluster.toml instead.", path)
 	case len(text) > maxConf:
-		return session.Fail(api.CodeBadData, "%s is too large for a corosync.conf: at most %d MB are read", path, maxConf>>20)
+		return session.Fail(api.CodeBadData, "%s is too large for a corosync.conf: the limit is %d MB",
+			path, maxConf>>20)
 	}
 	s.conf, s.confPath = text, path
 	return nil
 }
 
 func tooMany(path string) error {
-	return session.Fail(api.CodeUsage, "%s: one corosync.conf and one CIB can be imported", path)
+	return session.Fail(api.CodeUsage, "%s: only one corosync.conf and one CIB can be imported", path)
 }
 
 func (s *sources) readXML(ctx context.Context, path, text string) error {
@@ -205,11 +212,12 @@ func (s *sources) readXML(ctx context.Context, path, text string) error {
 	line := cut(text)
 	switch {
 	case line > 0:
-		return session.Fail(api.CodeBadData, "%s:%d: A part of the file was left out here; import the whole file", path, line)
+		return session.Fail(api.CodeBadData, "%s:%d: Part of the file is omitted here; import the whole file",
+			path, line)
 	case err != nil:
 		return session.Fail(api.CodeBadData, "%s: %v", path, err)
 	case doc.Name == "cluster" && s.cman != nil:
-		return session.Fail(api.CodeUsage, "%s: one cluster.conf can be imported", path)
+		return session.Fail(api.CodeUsage, "%s: only one cluster.conf can be imported", path)
 	case doc.Name == "cluster":
 		if s.cman, err = cmanconf.Convert(cmanconf.Source{Name: path, Text: text, Lookup: lookup(ctx)}); err != nil {
 			return session.Fail(api.CodeConfig, "%v\nNothing was written.", err)

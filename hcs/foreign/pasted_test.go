@@ -30,7 +30,7 @@ func TestImport_ReadsWhatIsCopiedFromATerminal(t *testing.T) {
 
 func TestImport_SaysThatATextIsNothingToImport(t *testing.T) {
 	for _, text := range []string{"#!/bin/sh\npcs resource create a ocf:test:IP\n", "Dear all,\n", "2 nodes configured\n"} {
-		if _, err := imported(t, []byte(text)); err == nil || !strings.Contains(err.Error(), "backup is nothing that can be imported") {
+		if _, err := imported(t, []byte(text)); err == nil || !strings.Contains(err.Error(), "backup: it is not a corosync.conf") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
@@ -61,7 +61,7 @@ func TestImport_ReadsXMLAsItIsPublished(t *testing.T) {
 		if !strings.Contains(in.Text, `name = "alpha"`) {
 			t.Errorf("%s:\n%s", name, in.Text)
 		}
-		if broken := strings.Contains(strings.Join(in.Notes, "\n"), "is broken, and was not read: line "); broken != (name == "a broken state") {
+		if broken := strings.Contains(strings.Join(in.Notes, "\n"), "is invalid, and was ignored: line "); broken != (name == "a broken state") {
 			t.Errorf("%s: notes %q", name, in.Notes)
 		}
 	}
@@ -80,7 +80,7 @@ func TestImport_ReadsTextsForCrmshAsTheyArePublished(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(in.Text, `id = "db"`) || !strings.Contains(strings.Join(in.Notes, "\n"), "were not read: 1-2, 7-9.") {
+	if !strings.Contains(in.Text, `id = "db"`) || !strings.Contains(strings.Join(in.Notes, "\n"), "were ignored: 1-2, 7-9.") {
 		t.Errorf("%q\n%s", in.Notes, in.Text)
 	}
 	// With corosync.conf in the same text, both are read; what cannot be read is named.
@@ -89,7 +89,7 @@ func TestImport_ReadsTextsForCrmshAsTheyArePublished(t *testing.T) {
 		t.Errorf("%v %+v", err, in)
 	}
 	in, err = imported(t, []byte(conf+"\nThen:\ncrm configure <<EOF\nprimitive db ocf:test:DB params ip=$IP\nEOF\n"))
-	if err != nil || !strings.Contains(strings.Join(in.Notes, "\n"), "for crmsh was not read: ") || !strings.Contains(strings.Join(in.Notes, "\n"), "backup:15: $IP is a script variable") {
+	if err != nil || !strings.Contains(strings.Join(in.Notes, "\n"), "Cannot read the crmsh configuration ") || !strings.Contains(strings.Join(in.Notes, "\n"), "backup:15: $IP is a script variable") {
 		t.Errorf("%v %+v", err, in)
 	}
 }
@@ -99,7 +99,7 @@ func TestImport_SaysWhereAPageLeavesAPartOut(t *testing.T) {
 		strings.Replace(shop, "<resources>", "\n ...\n<resources>", 1),
 		strings.Replace(shop, "<resources>", "\n [...]\n\nAnd so on.", 1)[:230],
 	} {
-		if _, err := imported(t, []byte(text)); err == nil || !strings.Contains(err.Error(), "backup:3: A part of the file was left out here") {
+		if _, err := imported(t, []byte(text)); err == nil || !strings.Contains(err.Error(), "backup:3: Part of the file is omitted here") {
 			t.Errorf("%v", err)
 		}
 	}

@@ -36,12 +36,15 @@ type Given struct {
 func Command(s *session.Session) *cobra.Command {
 	site := ""
 	return verb.New(verb.Verb{
-		Use: "give-up [NODE]...", Short: "Go on without lost nodes, or a lost site", Min: 0, Max: -1, Complete: complete.Each(complete.Nodes(s)),
-		Long: `For the day on which machines are gone and will not be back soon. The rest gets quorum, the lost nodes count as fenced, and their services start elsewhere.
-A replicated database goes on with what the others have; the command shows that first, and asks.
+		Use: "give-up [NODE]...", Short: "Continue without lost nodes, or a lost site",
+		Min: 0, Max: -1, Complete: complete.Each(complete.Nodes(s)),
+		Long: `Use this for disaster recovery, when machines will not be back soon. The remaining nodes get quorum,
+the lost nodes count as fenced, and their services start elsewhere. A replicated database continues with the data of
+the remaining servers; the command shows that first, and asks for confirmation.
 
-Look at the machines, or disconnect their power. If only the network is broken, services run twice. Switch none of them on before the others run the services. After
-that they join when their cluster stack starts, and replicate again.`,
+Verify that the machines are off, or disconnect their power. If only the network has failed, this causes a split
+brain. Do not power any of them on until the remaining nodes run the services. After that they rejoin when their
+cluster stack starts, and replicate again.`,
 		Examples: "  hcs node give-up n1 n2\n  hcs node give-up --site north",
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&site, "site", "", "all nodes whose attribute site is this `name`")
@@ -52,7 +55,8 @@ that they join when their cluster stack starts, and replicate again.`,
 			if err := x.name(ctx, args, site); err != nil {
 				return err
 			}
-			if err := s.Confirm("Off for certain: " + strings.Join(x.lost, " and ") + "? What still runs there would run twice, and its data may be destroyed."); err != nil {
+			if err := s.Confirm("Are you certain that these nodes are off: " + strings.Join(x.lost, " and ") + "? " +
+				"Anything still running there would run twice, and its data may be destroyed."); err != nil {
 				return err
 			}
 			return x.goOn(ctx)
@@ -101,14 +105,16 @@ func (x *disaster) name(ctx context.Context, nodes []string, site string) error 
 		}
 		n := x.view.Nodes[i]
 		if x.view.Has(n.ID) {
-			return session.Fail(api.CodeUnsafe, "%s is a member of the cluster right now, so it is not lost. To take it out of service: hcs node standby %s", n.Name, n.Name)
+			return session.Fail(api.CodeUnsafe, "%s is an active member of the cluster, so it is not lost. To take "+
+				"it out of service: hcs node standby %s", n.Name, n.Name)
 		}
 		if !slices.Contains(x.lost, n.Name) {
 			x.lost = append(x.lost, n.Name)
 		}
 	}
 	if votes, absent := x.rest(); !x.view.Quorum.Quorate && 2*x.view.Quorum.Votes <= votes {
-		return session.Fail(api.CodeNoQuorum, "the rest would still have no quorum, with %d of %d votes; nothing was changed. Missing too: %s. Bring back what is not lost, and name the nodes that are",
+		return session.Fail(api.CodeNoQuorum, "the remaining nodes would still have no quorum, with %d of %d votes; "+
+			"nothing was changed. Also missing: %s. Bring back what is not lost, and name every lost node",
 			x.view.Quorum.Votes, votes, strings.Join(absent, ", "))
 	}
 	return nil
@@ -146,9 +152,11 @@ func at(doc *cibxml.Element, site string) (nodes []string, err error) {
 	case len(nodes) > 0:
 		return nodes, nil
 	case len(sites) == 0:
-		return nil, session.Fail(api.CodeNoSuchObject, "no node has a site. Name the lost nodes; for the next time: hcs node attribute NODE site=%s", site)
+		return nil, session.Fail(api.CodeNoSuchObject, "no node has a site attribute. Name the lost nodes instead; "+
+			"to set it for next time: hcs node attribute NODE site=%s", site)
 	}
-	return nil, session.Fail(api.CodeNoSuchObject, "no node is at the site %s; there is %s", site, strings.Join(sites, " and "))
+	return nil, session.Fail(api.CodeNoSuchObject, "no node is at the site %s; known sites: %s",
+		site, strings.Join(sites, " and "))
 }
 
 func (x *disaster) goOn(ctx context.Context) error {
@@ -158,7 +166,7 @@ func (x *disaster) goOn(ctx context.Context) error {
 	if err := x.bury(ctx); err != nil {
 		return err
 	}
-	x.s.Say("The cluster goes on without %s.", strings.Join(x.lost, " and "))
+	x.s.Say("The cluster continues without %s.", strings.Join(x.lost, " and "))
 	given, err := database.GoOnWithout(ctx, x.s, x.lost)
 	if x.s.JSON && err == nil {
 		return x.s.PrintJSON(Given{x.lost, given})
@@ -190,7 +198,8 @@ func (x *disaster) vote(ctx context.Context) error {
 		return err
 	}
 	if !session.Until(ctx, patience, quorate) {
-		return session.Fail(api.CodeNoQuorum, "the rest still has no quorum: %s. See: hcs quorum status", x.view.Quorum.Reason)
+		return session.Fail(api.CodeNoQuorum, "the remaining nodes still have no quorum: %s. See: hcs quorum status",
+			x.view.Quorum.Reason)
 	}
 	return nil
 }

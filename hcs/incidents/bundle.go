@@ -30,14 +30,15 @@ const maxBundled = 100
 func Bundle(s *session.Session) *cobra.Command {
 	to, since, noLogs := "", 24*time.Hour, false
 	return verb.New(verb.Verb{
-		Use: "bundle [ID]", Short: "Pack what support needs into a tar file", Min: 0, Max: 1,
+		Use: "bundle [ID]", Short: "Write a support bundle as a tar file", Min: 0, Max: 1,
 		Long: `The file has the incident, or all incidents of the last day, as JSON and as text. It also has the
 scheduler's input (for crm_simulate), the CIB, the cluster file, the configuration history, and this node's logs, state,
 links, vitals, alarms and timeline. Secrets are replaced. It also works while the daemons are down.`,
 		Examples: `  hcs incidents bundle --to /tmp/shop.tar.gz
   hcs incidents bundle 20241017-103838-n2-1`,
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&to, "to", "", "the `file` to write; holdfast-TIME.tar.gz here without it, - for the output")
+			f.StringVar(&to, "to", "",
+				"the `file` to write, or - for standard output; the default is ./holdfast-TIME.tar.gz")
 			f.BoolVar(&noLogs, "no-logs", false, "leave out the logs of the daemons")
 			verb.Span(f, &since, "since", "how far back to look")
 		},
@@ -90,7 +91,7 @@ func write(ctx context.Context, s *session.Session, to string, list []api.Incide
 			os.Remove(to)
 			return
 		}
-		s.Say("%s holds %d incidents.", to, len(list))
+		s.Say("%s contains %d incidents.", to, len(list))
 	}()
 	return pack(ctx, s, f, list, logsSince)
 }
@@ -202,7 +203,7 @@ func pack(ctx context.Context, s *session.Session, w io.Writer, list []api.Incid
 		b.err = err
 	}
 	if b.err != nil {
-		return fmt.Errorf("write the bundle: %w", b.err)
+		return fmt.Errorf("cannot write the bundle: %w", b.err)
 	}
 	return nil
 }

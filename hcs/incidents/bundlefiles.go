@@ -167,7 +167,7 @@ func readJournal(ctx context.Context, since time.Time) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("journalctl: %w %s", err, bytes.TrimSpace(stderr.Bytes()))
 	case len(text) == 0:
-		return nil, errors.New("the journal has no lines of holdfast* from that time that this user may read")
+		return nil, errors.New("the journal has no holdfast* entries from that time that this user may read")
 	}
 	// With --since, journalctl counts --lines from the oldest entry unless it runs backwards.
 	lines := slices.Collect(bytes.Lines(text))

@@ -72,7 +72,7 @@ hcs explain describes one of them in detail.`,
 		Flags: func(f *pflag.FlagSet) {
 			verb.Span(f, &since, "since", "how far back to look")
 			f.StringVar(&q.Kind, "kind", "", "only this `kind`: node-lost, fence, resource-failure, multiple-active, change, quorum, throttle, alarm, late-monitor")
-			f.BoolVar(&q.Open, "open", false, "only those that are still going on")
+			f.BoolVar(&q.Open, "open", false, "only open incidents")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			q.Since = s.Now().Add(-since)
@@ -120,7 +120,7 @@ func Table(s *session.Session, list []api.Incident) {
 	t := render.NewTable(s, "began", "took", "kind", "state", "what", "cause", "incident")
 	narrow := s.Terminal && s.Width > 0 && s.Width < tableWidth
 	for _, in := range list {
-		took := "goes on"
+		took := "ongoing"
 		if in.Ended != 0 {
 			took = render.Span(time.Duration(in.Ended-in.Started) * time.Millisecond)
 		}
@@ -160,10 +160,10 @@ func short(text string) string {
 func Input(s *session.Session) *cobra.Command {
 	transition := -1
 	return verb.New(verb.Verb{
-		Use: "input ID", Short: "Print the CIB that the scheduler was given in an incident", Min: 1, Max: 1,
+		Use: "input ID", Short: "Print the scheduler input (CIB) of an incident", Min: 1, Max: 1,
 		Long: "crm_simulate -x FILE -S replays what the scheduler decided then.",
 		Flags: func(f *pflag.FlagSet) {
-			f.IntVar(&transition, "transition", -1, "of this transition; the last one of the incident without it")
+			f.IntVar(&transition, "transition", -1, "use this transition; the default is the incident's last one")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			text, err := planInput(ctx, s, args[0], transition)

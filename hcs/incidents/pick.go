@@ -95,5 +95,6 @@ func moment(now time.Time, text string) (time.Time, error) {
 			return at, nil
 		}
 	}
-	return time.Time{}, session.Fail(api.CodeUsage, "%q is no time; write it as 10:38, 10:38:21 or \"2024-10-17 10:38\"", text)
+	return time.Time{}, session.Fail(api.CodeUsage,
+		"invalid time %q: use a form such as 10:38, 10:38:21 or \"2024-10-17 10:38\"", text)
 }

@@ -23,7 +23,7 @@ func Tell(s *session.Session, in *api.Incident) {
 	t.decisions()
 	t.actions()
 	if in.Result != "" {
-		t.title("What came of it")
+		t.title("Outcome")
 		s.Say("  %s.", in.Result)
 	}
 	if len(in.Advice) > 0 {
@@ -131,7 +131,7 @@ func (t *teller) relevant(a *api.Alarm) bool {
 
 func (t *teller) hang(h *api.Hang) {
 	if h.Starved != "" {
-		t.s.Say("                  the host was starved: %s", h.Starved)
+		t.s.Say("                  the host was overloaded: %s", h.Starved)
 	}
 	for _, p := range h.Processes {
 		words := fmt.Sprintf("%s[%d], child of %d, state %s", p.Comm, p.PID, p.PPID, p.State)
@@ -182,7 +182,7 @@ func (t *teller) vitals() {
 		if len(e.Digests) == 0 {
 			continue
 		}
-		t.title(fmt.Sprintf("The last vitals of %s, which %s holds", e.Digests[0].Node, e.Node))
+		t.title(fmt.Sprintf("The last vitals of %s, as received by %s", e.Digests[0].Node, e.Node))
 		table := render.NewTable(t.s, "time", "available", "trend", "memory pressure", "io pressure", "load", "crmd late", "corosyncd late", "OOM kills", "alarms")
 		for _, d := range eventful(shown(e.Digests, 10)) {
 			table.Text(t.clock(d.At), fmt.Sprintf("%.1f of %.1f GiB", float64(d.Available)/(1<<10), float64(d.Total)/(1<<10)), unless(d.Slope >= 0 || d.Available/-d.Slope > worthTelling, "%+d MiB/s", d.Slope), unless(d.MemFull == 0, "%.0f %%", d.MemFull),
@@ -224,7 +224,7 @@ func (t *teller) actions() {
 	t.title("What was done")
 	table := render.NewTable(t.s, "time", "after", "what", "where", "took", "waited", "")
 	for _, a := range t.in.Actions {
-		took, word := "goes on", render.C(a.Text)
+		took, word := "ongoing", render.C(a.Text)
 		if a.Done != 0 {
 			took = fmt.Sprintf("%d ms", a.Done-a.At)
 			if !a.OK {

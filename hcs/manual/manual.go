@@ -117,18 +117,20 @@ func overview(root *cobra.Command) string {
 	flags(r, root.PersistentFlags())
 	r.heading("EXIT STATUS")
 	for _, s := range [][2]string{{"0", "The command succeeded."}, {"1", "The command failed; the message says why. hcs diff: there is a difference. hcs status --check: something does not work."},
-		{"4", "Permission denied."}, {"64", "The command line has a mistake."}, {"65", "A file or XML cannot be parsed."}, {"66", "A file does not exist."},
-		{"78", "A configuration is not valid."}, {"102", "A daemon that the command needs does not run."}, {"103", "Somebody else changed the configuration in the meantime."},
+		{"4", "Permission denied."}, {"64", "The command line is " +
+			"invalid."}, {"65", "A file or XML cannot be parsed."}, {"66", "A file does not exist."},
+		{"78", "A configuration is not valid."}, {"102", "A daemon that the command needs is not running."}, {"103",
+			"The configuration was changed concurrently."},
 		{"105", "An object does not exist."}, {"106", "The configuration cannot be changed, because there is no quorum."}, {"107", "The command was refused because it is not safe."},
-		{"108", "An object exists already."}, {"124", "The command waited, and the time was over."}} {
+		{"108", "An object already exists."}, {"124", "The command timed out."}} {
 		r.item(s[0], s[1])
 	}
 	r.heading("ENVIRONMENT")
-	r.item("NO_COLOR", "If this is set, the output has no colours. Output that does not go to a terminal never has.")
+	r.item("NO_COLOR", "If set, the output has no colors. Output that does not go to a terminal is never colored.")
 	r.item("HOLDFAST_ETC_DIR, HOLDFAST_VAR_DIR, HOLDFAST_RUN_DIR", "Directories to use in place of /etc/holdfast, /var/lib/holdfast and /run/holdfast.")
 	files(r)
 	r.heading("EXAMPLES")
-	r.line("Make a cluster of three nodes:")
+	r.line("Create a cluster of three nodes:")
 	r.line(".PP")
 	r.text("  n1# hcs cluster init -f cluster.toml\n  n2# hcs cluster join 10.0.0.1 --token ... --ca-hash ...\n  n1# hcs cluster token\n  n3# hcs cluster join 10.0.0.1 --token ... --ca-hash ...\n  n1# hcs status")
 	comingFromPcs(r)
@@ -164,7 +166,8 @@ func comingFromPcs(r *roff) {
 func files(r *roff) {
 	r.heading("FILES")
 	r.item("/etc/holdfast/cluster.toml", "The cluster file; see cluster.toml(5).")
-	r.item("/etc/holdfast/pki, /etc/holdfast/gossip.key", "The cluster's CA, this node's certificate, and the key of its heartbeats.")
+	r.item("/etc/holdfast/pki, /etc/holdfast/gossip.key",
+		"The cluster's CA, this node's certificate, and the heartbeat key.")
 	r.item("/var/lib/holdfast", "The node's copy of the configuration, and the state of the daemons.")
 	r.item("/run/holdfast", "The sockets of the daemons.")
 }
@@ -259,7 +262,7 @@ func flags(r *roff, set *pflag.FlagSet) {
 			term = "-" + f.Shorthand + ", " + term
 		}
 		if f.DefValue != "" && f.DefValue != "false" && f.DefValue != "0s" && f.DefValue != "[]" {
-			text += " (" + f.DefValue + " unless given)"
+			text += " (default: " + f.DefValue + ")"
 		}
 		r.item(term, sentence(text))
 	})

@@ -25,8 +25,8 @@ func attribute(s *session.Session) *cobra.Command {
 	transient, only := false, ""
 	return verb.New(verb.Verb{
 		Use: "attribute [NODE] [NAME=VALUE]...", Short: "Show or set attributes of nodes", Min: 0, Max: -1, Complete: complete.First(complete.Nodes(s)),
-		Long: `Rules can refer to node attributes; see hcs constraint location. An empty value (NAME=) removes an attribute. With --transient the value is
-forgotten when the node leaves the cluster.`,
+		Long: `Rules can refer to node attributes; see hcs constraint location. An empty value (NAME=) removes an
+attribute. With --transient the value is removed when the node leaves the cluster.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&transient, "transient", false, "until the node leaves the cluster")
 			f.StringVar(&only, "name", "", "show only the attribute of this `name`")
@@ -53,7 +53,7 @@ forgotten when the node leaves the cluster.`,
 
 func setTransient(ctx context.Context, s *session.Session, node string, pairs []build.Pair) error {
 	if s.CIBFile != "" {
-		return session.Fail(api.CodeUsage, "transient attributes are not part of a configuration file; leave out --cib")
+		return session.Fail(api.CodeUsage, "transient attributes are not part of a CIB file; omit --cib")
 	}
 	doc, err := s.Document(ctx)
 	if err != nil {
@@ -99,7 +99,7 @@ func forget(ctx context.Context, s *session.Session, nodes []string, name string
 		if err := crm.Call(ctx, http.MethodPost, api.PathAttrs, api.AttrUpdate{Op: "delete", Name: name, Node: node, Dampen: -1}, nil); err != nil {
 			return err
 		}
-		s.Say("Node %s had %s until its next boot; that was removed too.", node, name)
+		s.Say("Node %s also had %s as a transient attribute; it was removed too.", node, name)
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func showAttributes(ctx context.Context, s *session.Session, nodes []string, onl
 		for _, name := range slices.Sorted(maps.Keys(all[node])) {
 			kept := "until the node leaves"
 			if _, permanent := cib.Value(n, "instance_attributes", name); permanent {
-				kept = "for good"
+				kept = "permanent"
 			}
 			t.Row(render.C(node), render.C(name), render.C(all[node][name]), render.T(render.Quiet, kept))
 		}

@@ -30,8 +30,9 @@ func Command(s *session.Session, others ...*cobra.Command) *cobra.Command {
 	return verb.Noun("node", "Show nodes and take them out of service", "", append([]*cobra.Command{
 		list(s),
 		mode(s, "standby", "Move all resources off nodes", "The node stays a member, but runs no resources. hcs node unstandby reverses this.", "standby", "on", "is in standby"),
-		mode(s, "unstandby", "Let nodes run resources again", "", "standby", "", "runs resources again"),
-		mode(s, "maintenance", "Leave the resources on nodes alone", `Nothing is started, stopped or monitored there until hcs node unmaintenance. The node is still fenced when it is lost, and its resources may
+		mode(s, "unstandby", "Let nodes run resources again", "", "standby", "", "can run resources again"),
+		mode(s, "maintenance", "Stop managing the resources on nodes",
+			`Nothing is started, stopped or monitored there until hcs node unmaintenance. The node is still fenced when it is lost, and its resources may
 be started elsewhere then.`, "maintenance", "on", "is in maintenance"),
 		mode(s, "unmaintenance", "Manage the resources on nodes again", "", "maintenance", "", "is out of maintenance"),
 		attribute(s), utilization.OfNodes(s), remove(s)}, others...)...)
@@ -75,14 +76,14 @@ func mode(s *session.Session, name, short, more, attr, value, said string) *cobr
 	all := false
 	return verb.New(verb.Verb{
 		Use: name + " [NODE]...", Short: short, Min: 0, Max: -1, Complete: complete.Each(complete.Nodes(s)),
-		Long: strings.TrimSpace("Without NODE the command is about this node. " + more),
+		Long: strings.TrimSpace("Without NODE the command acts on this node. " + more),
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&all, "all", false, "every node")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if all && len(args) > 0 {
-				return session.Fail(api.CodeUsage, "--all and names exclude each other")
+				return session.Fail(api.CodeUsage, "--all and node names are mutually exclusive")
 			}
 			nodes := slices.Clone(args)
 			if len(nodes) == 0 && !all {
@@ -148,18 +149,19 @@ func emptied(ctx context.Context, s *session.Session, nodes []string) error {
 	for _, n := range state.Read(doc, s.Now()).Nodes {
 		if n.Unclean && !n.Online && (len(nodes) == 0 || slices.Contains(nodes, n.Name)) {
 			lost = append(lost, n.Name)
-			left = append(left, n.Name+" is lost and has not been fenced: what ran there may still run")
+			left = append(left, n.Name+" is lost and has not been fenced: its resources may still be running")
 		}
 	}
 	for _, c := range d.Conditions {
 		for _, n := range c.On {
 			if !slices.Contains(lost, n) && (len(nodes) == 0 || slices.Contains(nodes, n)) {
-				left = append(left, c.Resource+" still runs on "+n+": "+cmp.Or(c.Why, "hcs explain "+c.Resource))
+				left = append(left,
+					c.Resource+" still runs on "+n+": "+cmp.Or(c.Why, "hcs explain "+c.Resource))
 			}
 		}
 	}
 	if len(left) > 0 {
-		return session.Fail(api.CodeError, "not everything has left:\n%s", strings.Join(left, "\n"))
+		return session.Fail(api.CodeError, "some resources have not moved away:\n%s", strings.Join(left, "\n"))
 	}
 	return nil
 }

@@ -17,7 +17,8 @@ import (
 
 func remove(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "remove NODE", Aliases: []string{"delete"}, Short: "Take a node out of the cluster for good", Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
+		Use: "remove NODE", Aliases: []string{"delete"}, Short: "Remove a node from the cluster permanently",
+		Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
 		Long: `Stop the node first, with hcs cluster stop on that node. It is then removed from the cluster file, from the configuration and from the votes.
 hcs cluster destroy, run on the machine itself, removes the rest. To come back, the machine has to join again.`,
 		Run: func(ctx context.Context, args []string) error { return removeNode(ctx, s, args[0]) },
@@ -26,7 +27,7 @@ hcs cluster destroy, run on the machine itself, removes the rest. To come back, 
 
 func removeNode(ctx context.Context, s *session.Session, name string) error {
 	if s.CIBFile != "" {
-		return session.Fail(api.CodeUsage, "a node is removed from a cluster, not from a file; leave out --cib")
+		return session.Fail(api.CodeUsage, "cannot remove a node from a CIB file; omit --cib")
 	}
 	crm := s.CRM()
 	defer crm.Close()
@@ -53,7 +54,7 @@ func removeNode(ctx context.Context, s *session.Session, name string) error {
 			return err
 		}
 	}
-	if err := s.Confirm("Take " + name + " out of the cluster for good?"); err != nil {
+	if err := s.Confirm("Remove " + name + " from the cluster permanently?"); err != nil {
 		return err
 	}
 	if found {

@@ -27,7 +27,7 @@ var redundant = map[string][]string{
 
 // acceptRedundant adds the redundant options that a command does not have itself.
 func acceptRedundant(root *cobra.Command) {
-	root.PersistentFlags().String("request-timeout", "", "accepted; there is no pcsd to wait for")
+	root.PersistentFlags().String("request-timeout", "", "accepted for pcs compatibility; has no effect")
 	root.PersistentFlags().Lookup("request-timeout").Hidden = true
 	for words, names := range redundant {
 		c, _, _ := root.Find(strings.Fields(words)) // a test looks for them

@@ -21,7 +21,7 @@ func Words(s *session.Session, root *cobra.Command) {
 	root.Flags().StringVarP(&s.CIBFile, "file", "f", "", "the same as --cib")
 	root.Flags().Lookup("file").Hidden = true
 	root.PersistentFlags().Bool("full", false, "show everything")
-	root.PersistentFlags().Bool("debug", false, "accepted; there is nothing more to tell")
+	root.PersistentFlags().Bool("debug", false, "accepted for pcs compatibility; has no effect")
 	root.PersistentFlags().Lookup("full").Hidden, root.PersistentFlags().Lookup("debug").Hidden = true, true
 	acceptRedundant(root)
 	below(root, "status").AddCommand(inspect.StatusXML(s))
@@ -48,7 +48,8 @@ func below(c *cobra.Command, name string) *cobra.Command {
 		for _, c := range cmd.Commands() {
 			words = append(words, c.Name())
 		}
-		return session.Fail(api.CodeUsage, "%s exists only for users of pcs; it has: %s", cmd.CommandPath(), strings.Join(words, ", "))
+		return session.Fail(api.CodeUsage, "%s exists only for pcs compatibility; its subcommands are: %s",
+			cmd.CommandPath(), strings.Join(words, ", "))
 	}
 	c.AddCommand(sub)
 	return sub

@@ -11,11 +11,13 @@ type Word struct {
 }
 
 const (
-	joining      = "A machine joins with a token, not with a password: run hcs cluster token on a node, then hcs cluster join on the machine."
-	file         = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply brings a changed one into effect on every node."
-	remote       = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
-	arbiter      = "The server is a service of systemd on its machine, holdfast-qdevice: systemctl start, stop, enable or disable it."
-	noPcsd       = "hcs needs no daemon of its own: the nodes of a cluster know each other."
+	joining = "A machine joins with a token, not with a password: run hcs cluster token on a node, then hcs cluster join on the machine."
+	file    = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply " +
+		"applies a changed one on every node."
+	remote  = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
+	arbiter = "The server is the systemd service holdfast-qdevice on its machine: use systemctl start, stop, " +
+		"enable or disable."
+	noPcsd       = "hcs needs no pcsd: the nodes authenticate each other with certificates."
 	bundles      = "A bundle is written in XML: hcs cib create --section resources, or [[xml]] in the cluster file."
 	format       = "--json prints it for programs; without it hcs prints the notation of the cluster file, which hcs apply reads"
 	oneRecipient = "an alert has each recipient once; for other options create a second alert"
@@ -24,10 +26,12 @@ const (
 
 // Table are the commands of pcs that have another place, or none.
 var Table = []Word{
-	{"cluster setup", "", "hcs cluster init NAME NODE=ADDRESS... makes a cluster on its first node; the others come in with hcs cluster join."},
+	{"cluster setup", "", "hcs cluster init NAME NODE=ADDRESS... creates a cluster on its first node; the others " +
+		"join with hcs cluster join."},
 	{"cluster auth", "", joining},
 	{"cluster sync", "", "There is nothing to do: the nodes copy the cluster file to each other."},
-	{"cluster kill", "", "hcs cluster stop stops this node in order. systemctl kill -s KILL 'holdfast-*' kills the daemons, and the node is fenced."},
+	{"cluster kill", "", "hcs cluster stop shuts this node down cleanly. systemctl kill -s KILL 'holdfast-*' kills " +
+		"the daemons, and the node is fenced."},
 	{"cluster config", "", file},
 	{"cluster corosync", "", file},
 	{"cluster reload", "", file},
@@ -41,7 +45,7 @@ var Table = []Word{
 	{"cluster pcsd-status", "", noPcsd},
 	{"cluster certkey", "", noPcsd},
 	{"cluster remote-node", "", remote},
-	{"config import-cman", "", "hcs cluster import /etc/cluster/cluster.conf makes a cluster file of it."},
+	{"config import-cman", "", "hcs cluster import /etc/cluster/cluster.conf converts it to a cluster file."},
 	{"cluster edit", "", "hcs cib query FILE writes the configuration to a file, hcs cib push FILE loads the changed file."},
 	{"cluster standby", "node standby", ""},
 	{"cluster unstandby", "node unstandby", ""},
@@ -57,8 +61,8 @@ var Table = []Word{
 	{"cluster node delete-guest", "", remote},
 	{"cluster node remove-guest", "", remote},
 	{"host auth", "", joining},
-	{"host deauth", "", "hcs node remove takes a node out of the cluster, and with it every right that it had."},
-	{"quorum device heuristics", "", "hcs quorum device update heuristics mode=off switches them off."},
+	{"host deauth", "", "hcs node remove removes a node from the cluster, and revokes all its access."},
+	{"quorum device heuristics", "", "hcs quorum device update heuristics mode=off disables them."},
 	{"qdevice start", "", arbiter},
 	{"qdevice stop", "", arbiter},
 	{"qdevice kill", "", arbiter},
@@ -67,15 +71,17 @@ var Table = []Word{
 	{"client", "", noPcsd},
 	{"pcsd", "", noPcsd},
 	{"booth", "", noBooth},
-	{"dr", "", "hcs --json status on the other site says how it is."},
+	{"dr", "", "Run hcs --json status on the other site to see its state."},
 	{"status status", "status", ""},
 	{"status nodes", "node list", ""},
 	{"status resources", "resource status", ""},
 	{"status cluster", "cluster status", ""},
 	{"status corosync", "cluster status", ""},
 	{"status quorum", "quorum status", ""},
-	{"status qdevice", "", "hcs quorum device status shows this node's connection, hcs qdevice status what a server on this machine serves."},
-	{"status wait", "", "crm_resource --wait waits until the cluster is idle; commands of hcs that change something have --wait."},
+	{"status qdevice", "", "hcs quorum device status shows this node's connection, hcs qdevice status the clients " +
+		"of a server on this machine."},
+	{"status wait", "",
+		"crm_resource --wait waits until the cluster is idle; hcs commands that change something have --wait."},
 	{"property defaults", "property list --defaults", ""},
 	{"status groups", "resource group list", ""},
 	{"status pcsd", "", noPcsd},
@@ -112,8 +118,9 @@ var Table = []Word{
 
 // options are those of pcs that have another place, by the command that they are given to.
 var options = map[string]string{
-	"hcs cluster start --wait":                       "it waits for the daemons anyway; --limit says how long",
-	"hcs cluster destroy --all":                      "this cleans the machine that it is run on; run it on every node",
+	"hcs cluster start --wait": "it always waits for the daemons; --limit sets the timeout",
+	"hcs cluster destroy --all": "this affects only the machine that it runs on; run it on " +
+		"every node",
 	"hcs stonith config --output-format":             format,
 	"hcs resource config --output-format":            format,
 	"hcs resource config --hide-inactive":            "hcs resource status --hide-inactive shows the active resources",

@@ -23,7 +23,8 @@ import (
 
 // Command is "property".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Default(verb.Noun("property", "Show and change properties of the cluster", "", list(s), set(s), unset(s), describe(s)), "list")
+	return verb.Default(verb.Noun("property", "Show and change cluster properties",
+		"", list(s), set(s), unset(s), describe(s)), "list")
 }
 
 // names completes property names, with a suffix.
@@ -49,10 +50,10 @@ func list(s *session.Session) *cobra.Command {
 	all := false
 	return verb.New(verb.Verb{
 		Use: "list [NAME]...", Aliases: []string{"config", "show", "get"}, Short: "Show properties", Min: 0, Max: -1, Complete: names(""),
-		Long: "Without names, those that are set.",
+		Long: "Without names, the properties that are set are shown.",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&all, "all", false, "also those that have their default")
-			f.BoolVar(&all, "defaults", false, "the same, for users of pcs")
+			f.BoolVar(&all, "all", false, "also show properties that have their default value")
+			f.BoolVar(&all, "defaults", false, "the same, for pcs compatibility")
 			f.Lookup("defaults").Hidden = true
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -133,10 +134,11 @@ func set(s *session.Session) *cobra.Command {
 	force, node := false, ""
 	return verb.New(verb.Verb{
 		Use: "set NAME=VALUE...", Short: "Set properties", Min: 1, Max: -1, Complete: names("="),
-		Long:     "An empty value (NAME=) brings the default back.",
+		Long:     "An empty value (NAME=) restores the default.",
 		Examples: "  hcs property set no-quorum-policy=freeze stonith-timeout=90s",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "set it even if the name is unknown, if the cluster sets it by itself, or if fencing timeouts contradict each other afterwards")
+			f.BoolVar(&force, "force", false, "set it even if the name is unknown, the cluster maintains it, or "+
+				"fencing timeouts would contradict each other")
 			ofNode(f, &node)
 			verb.Wait(s, f)
 		},
@@ -151,7 +153,8 @@ func set(s *session.Session) *cobra.Command {
 			if !force {
 				for _, p := range pairs {
 					if option.Cluster.Find(p.Name) == nil && option.Resource.Find(p.Name) != nil {
-						return session.Fail(api.CodeUsage, "%s is set for resources, not for the cluster: hcs resource defaults %s=%s", p.Name, p.Name, p.Value)
+						return session.Fail(api.CodeUsage, "%s is a resource option, not a cluster property; use: "+
+							"hcs resource defaults %s=%s", p.Name, p.Name, p.Value)
 					}
 				}
 				if err := verb.Check("property", option.Cluster, pairs); err != nil {
@@ -159,7 +162,7 @@ func set(s *session.Session) *cobra.Command {
 				}
 				for _, p := range pairs {
 					if option.Cluster.Find(p.Name).Own {
-						return session.Fail(api.CodeUnsafe, "the cluster sets %s by itself; --force overrides it", p.Name)
+						return session.Fail(api.CodeUnsafe, "the cluster maintains %s; --force overrides it", p.Name)
 					}
 				}
 			}
@@ -182,7 +185,7 @@ func said(pairs []build.Pair) string {
 		all = append(all, "Set "+strings.Join(set, ", ")+".")
 	}
 	if len(back) > 0 {
-		all = append(all, "Brought "+strings.Join(back, ", ")+" back to the default.")
+		all = append(all, "Reset "+strings.Join(back, ", ")+" to the default.")
 	}
 	return strings.Join(all, " ")
 }
@@ -190,9 +193,9 @@ func said(pairs []build.Pair) string {
 func unset(s *session.Session) *cobra.Command {
 	force, node := false, ""
 	return verb.New(verb.Verb{
-		Use: "unset NAME...", Short: "Bring properties back to their defaults", Min: 1, Max: -1, Complete: names(""),
+		Use: "unset NAME...", Short: "Reset properties to their defaults", Min: 1, Max: -1, Complete: names(""),
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "do it even if fencing timeouts contradict each other afterwards")
+			f.BoolVar(&force, "force", false, "reset it even if fencing timeouts would contradict each other")
 			ofNode(f, &node)
 			verb.Wait(s, f)
 		},
@@ -216,14 +219,14 @@ func unset(s *session.Session) *cobra.Command {
 			if node != "" {
 				return changeNode(ctx, s, node, pairs)
 			}
-			return change(ctx, s, force, "Brought "+strings.Join(args, ", ")+" back to the default.", pairs)
+			return change(ctx, s, force, "Reset "+strings.Join(args, ", ")+" to the default.", pairs)
 		},
 	})
 }
 
 // ofNode gives a command the option with which pcs before 0.11 set attributes of nodes.
 func ofNode(f *pflag.FlagSet, node *string) {
-	f.StringVar(node, "node", "", "an attribute of this `node`, as hcs node attribute")
+	f.StringVar(node, "node", "", "set an attribute of this `node` instead, like hcs node attribute")
 	f.Lookup("node").Hidden = true
 }
 

@@ -22,8 +22,9 @@ import (
 )
 
 func certs(s *session.Session) *cobra.Command {
-	return verb.Noun("certs", "Certificates of this cluster for its quorum device server", `A server has a CA of its own. A cluster makes a request, the server's
-administrator signs it, and the cluster imports the result together with the CA. It does not matter whether the server is hcs qdevice serve or corosync-qnetd:
+	return verb.Noun("certs", "Manage this cluster's certificates for its quorum device server", `A server has a CA of
+its own. A cluster creates a request, the server's administrator signs it, and the cluster imports the result
+together with the CA. It does not matter whether the server is hcs qdevice serve or corosync-qnetd:
 
   cluster:  hcs qdevice certs request -o shop.crq
   server:   hcs qdevice sign shop shop.crq -o shop.crt
@@ -52,8 +53,9 @@ func clusterName(s *session.Session) (string, error) {
 func request(s *session.Session) *cobra.Command {
 	out := ""
 	return verb.New(verb.Verb{
-		Use: "request", Short: "Make a certificate request for the quorum device server", Min: 0, Max: 0,
-		Long: "The key stays on this node until the certificate is imported. Until then the present certificate stays in use.",
+		Use: "request", Short: "Create a certificate request for the quorum device server", Min: 0, Max: 0,
+		Long: "The key stays on this node until the certificate is imported. Until then the current certificate " +
+			"stays in use.",
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVarP(&out, "output", "o", "", "write the request, in DER, to this `file`")
 		},
@@ -87,23 +89,25 @@ func importCommand(s *session.Session) *cobra.Command {
 	var ca, cert string
 	return verb.New(verb.Verb{
 		Use: "import", Short: "Import the signed certificate; run this on every node", Min: 0, Max: 0,
-		Long: `Certificates can be PEM or DER. The CA certificate of corosync-qnetd is /etc/corosync/qnetd/nssdb/qnetd-cacert.crt; corosync-qnetd-certutil writes
-signed certificates into the same directory. If the cluster runs, every member gets the certificates and connects again. Members that are away fetch
-them later. If the cluster does not run, only this node has them.`,
+		Long: `Certificates can be PEM or DER. The CA certificate of corosync-qnetd is
+/etc/corosync/qnetd/nssdb/qnetd-cacert.crt; corosync-qnetd-certutil writes signed certificates into the same
+directory. If the cluster runs, every member gets the certificates and connects again. Members that are offline
+fetch them later. If the cluster is not running, only this node has them.`,
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&ca, "ca", "", "`file` with the server's CA certificate; the one in use unless given")
+			f.StringVar(&ca, "ca", "", "`file` with the server's CA certificate; the default is the one in use")
 			f.StringVar(&cert, "cert", "", "`file` with this cluster's certificate")
 		},
 		Run: func(ctx context.Context, _ []string) error {
 			if cert == "" {
-				return session.Fail(api.CodeUsage, "hcs qdevice certs import needs --cert FILE, and the first time --ca FILE")
+				return session.Fail(api.CodeUsage,
+					"hcs qdevice certs import needs --cert FILE, and on first use also --ca FILE")
 			}
 			if ca == "" {
 				ca = credentials.CAPath(s.Dirs.Qdevice())
 			}
 			rawCA, err := os.ReadFile(ca)
 			if err != nil {
-				return session.Fail(api.CodeNoInput, "the server's CA: %v", err)
+				return session.Fail(api.CodeNoInput, "invalid CA certificate of the server: %v", err)
 			}
 			rawCert, err := os.ReadFile(cert)
 			if err != nil {

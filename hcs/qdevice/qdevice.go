@@ -10,9 +10,10 @@ import (
 
 // Command is "qdevice".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Noun("qdevice", "Run a quorum device server, and get certificates for one", `A quorum device server stands outside of a cluster and says which part of it goes on when the
-nodes cannot talk to each other. It serves any number of clusters. corosync-qnetd is one, hcs qdevice serve another; both speak the same protocol.
+	return verb.Noun("qdevice", "Run a quorum device server, and get certificates for one", `A quorum device server
+runs outside the cluster, and decides which partition gets quorum when the nodes cannot reach each other. It serves
+any number of clusters. corosync-qnetd and hcs qdevice serve are such servers; both speak the same protocol.
 
-hcs quorum device add makes a cluster use a server.`,
+hcs quorum device add configures a cluster to use a server.`,
 		setup(s), serve(s), serverStatus(s), signCommand(s), renew(s), destroy(s), certs(s))
 }

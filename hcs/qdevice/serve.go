@@ -41,8 +41,9 @@ func serve(s *session.Session) *cobra.Command {
 	var o serveOptions
 	return verb.New(verb.Verb{
 		Use: "serve", Short: "Run a quorum device server on this machine", Min: 0, Max: 0,
-		Long: `Serves every cluster that has a certificate of this server, until it is stopped. holdfast-qdevice.service runs this command. Only certificates are
-kept on disk: after a restart the server decides from what the nodes report.`,
+		Long: `Serves every cluster that has a certificate from this server, until it is stopped.
+holdfast-qdevice.service runs this command. Only certificates are kept on disk: after a restart the server decides
+from what the nodes report.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&o.listen, "listen", "", "listen on this `address` only")
 			f.IntVar(&o.port, "port", wire.Port, "TCP port")
@@ -57,7 +58,7 @@ kept on disk: after a restart the server decides from what the nodes report.`,
 func runServer(ctx context.Context, s *session.Session, o serveOptions) error {
 	mode, ok := map[string]wire.TLS{"required": wire.TLSRequired, "on": wire.TLSSupported, "off": wire.TLSUnsupported}[o.tls]
 	if !ok || o.max < 1 {
-		return session.Fail(api.CodeUsage, "--tls is required, on or off, and --max-clients at least 1")
+		return session.Fail(api.CodeUsage, "--tls must be required, on or off, and --max-clients must be at least 1")
 	}
 	var config *tls.Config
 	if mode != wire.TLSUnsupported {
@@ -76,7 +77,7 @@ func runServer(ctx context.Context, s *session.Session, o serveOptions) error {
 		listener.Close()
 		return session.Fail(api.CodeIO, "%v", err)
 	}
-	log.Info("the quorum device server runs", "addr", listener.Addr(), "tls", mode, "client_certificates", !o.anyone)
+	log.Info("the quorum device server started", "addr", listener.Addr(), "tls", mode, "client_certificates", !o.anyone)
 	sdnotify.Notify(sdnotify.Ready)
 	defer interrupt.Hold(ctx)()
 	return service.New(service.Config{Listener: listener, Admin: admin, TLS: mode, Credentials: config, ClientCert: !o.anyone, MaxClients: o.max, Log: log}).Run(ctx)
@@ -96,14 +97,15 @@ func serverStatus(s *session.Session) *cobra.Command {
 			var st service.Status
 			if err := c.Call(ctx, http.MethodGet, service.PathStatus, nil, &st); err != nil {
 				if session.NotRunning(err) {
-					return session.Fail(api.CodeNotConnected, "no quorum device server of hcs runs on this machine; hcs qdevice serve starts one. (corosync-qnetd-tool -s is for corosync-qnetd.)")
+					return session.Fail(api.CodeNotConnected, "no hcs quorum device server is running on this "+
+						"machine; hcs qdevice serve starts one. (For corosync-qnetd use corosync-qnetd-tool -s.)")
 				}
 				return err
 			}
 			if len(args) > 0 {
 				st.Clusters = slices.DeleteFunc(st.Clusters, func(k arbiter.Cluster) bool { return k.Name != args[0] })
 				if len(st.Clusters) == 0 {
-					return session.Fail(api.CodeNoSuchObject, "no node of a cluster %s is connected", args[0])
+					return session.Fail(api.CodeNoSuchObject, "no node of cluster %s is connected", args[0])
 				}
 			}
 			if s.JSON {

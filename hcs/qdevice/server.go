@@ -34,8 +34,10 @@ func modelWords(args []string) error {
 
 func setup(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "setup [model net]", Short: "Make the certificates of a quorum device server on this machine", Min: 0, Max: 2,
-		Long: "Makes a CA and the server's certificate. The machine must not be a node of a cluster that it arbitrates for.",
+		Use: "setup [model net]", Short: "Create the certificates of a quorum device server on this machine",
+		Min: 0, Max: 2,
+		Long: "Creates a CA and the server's certificate. The machine must not be a node of a cluster that it " +
+			"arbitrates for.",
 		Run: func(_ context.Context, args []string) error {
 			if err := modelWords(args); err != nil {
 				return err
@@ -43,12 +45,14 @@ func setup(s *session.Session) *cobra.Command {
 			dir := s.Dirs.Qnetd()
 			err := credentials.Setup(dir)
 			if errors.Is(err, credentials.ErrExists) {
-				return session.Fail(api.CodeExists, "%v; hcs qdevice renew makes a new certificate of the server, hcs qdevice destroy removes everything", err)
+				return session.Fail(api.CodeExists, "%v; hcs qdevice renew renews the server's certificate, hcs "+
+					"qdevice destroy removes everything", err)
 			}
 			if err != nil {
 				return session.Fail(api.CodeCantCreate, "%v", err)
 			}
-			s.Say("Made the CA %s and the server's certificate. Start the server: hcs qdevice serve", credentials.CAPath(dir))
+			s.Say("Created the CA %s and the server's certificate. Start the server: hcs qdevice serve",
+				credentials.CAPath(dir))
 			if s.JSON {
 				return s.PrintJSON(map[string]string{"ca": credentials.CAPath(dir)})
 			}
@@ -59,7 +63,7 @@ func setup(s *session.Session) *cobra.Command {
 
 func renew(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "renew", Short: "Make a new certificate of the quorum device server, under the same CA", Min: 0, Max: 0,
+		Use: "renew", Short: "Renew the quorum device server's certificate, under the same CA", Min: 0, Max: 0,
 		Long: "A running server uses it for new connections. Nothing has to be done on the clusters.",
 		Run: func(_ context.Context, _ []string) error {
 			if err := credentials.RenewServer(s.Dirs.Qnetd()); err != nil {
@@ -78,7 +82,7 @@ func signCommand(s *session.Session) *cobra.Command {
 		Long: `CLUSTER is the name of the cluster in its configuration. The certificate is valid for this name only. The request can also come from
 corosync-qdevice-net-certutil -r. The certificate is written as DER, which both kinds of clusters accept.`,
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVarP(&out, "output", "o", "", "`file` of the certificate; cluster-CLUSTER.crt unless given")
+			f.StringVarP(&out, "output", "o", "", "`file` for the certificate; the default is cluster-CLUSTER.crt")
 		},
 		Run: func(_ context.Context, args []string) error {
 			raw, err := os.ReadFile(args[1])
@@ -95,7 +99,8 @@ corosync-qdevice-net-certutil -r. The certificate is written as DER, which both 
 			if err := atomicfile.Write(out, der, 0o644); err != nil {
 				return session.Fail(api.CodeCantCreate, "%v", err)
 			}
-			s.Say("Wrote the certificate of cluster %s to %s. It needs the CA too: %s", args[0], out, credentials.CAPath(s.Dirs.Qnetd()))
+			s.Say("Wrote the certificate of cluster %s to %s. The cluster also needs the CA certificate: %s",
+				args[0], out, credentials.CAPath(s.Dirs.Qnetd()))
 			if s.JSON {
 				return s.PrintJSON(map[string]string{"certificate": out, "ca": credentials.CAPath(s.Dirs.Qnetd())})
 			}
@@ -107,7 +112,7 @@ corosync-qdevice-net-certutil -r. The certificate is written as DER, which both 
 func destroy(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "destroy [model net]", Short: "Remove the CA and certificates of the quorum device server", Min: 0, Max: 2,
-		Long: "Stop the server first. The certificates that it signed are worthless from then on, even if you set up a new server.",
+		Long: "Stop the server first. The certificates that it signed become invalid, even if you set up a new server.",
 		Run: func(_ context.Context, args []string) error {
 			if err := modelWords(args); err != nil {
 				return err

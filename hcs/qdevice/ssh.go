@@ -40,7 +40,7 @@ fi`
 func get(s *session.Session) *cobra.Command {
 	ssh := "ssh"
 	return verb.New(verb.Verb{
-		Use: "get HOST", Short: "Have a certificate signed on the server over ssh, and take it", Min: 1, Max: 1,
+		Use: "get HOST", Short: "Have a certificate signed on the server over ssh, and import it", Min: 1, Max: 1,
 		Long: `HOST is a host name for ssh, or USER@NAME. The user must be root there, or must be allowed to read the CA. The command finds out whether the server
 is corosync-qnetd or hcs qdevice serve.`,
 		Flags: func(f *pflag.FlagSet) { f.StringVar(&ssh, "ssh", ssh, "the `program` to use") },
@@ -74,17 +74,19 @@ func signOver(ctx context.Context, s *session.Session, ssh, host, cluster string
 	cmd.Stdin = strings.NewReader(encode64(request))
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	if err := cmd.Run(); err != nil {
-		return nil, nil, session.Fail(api.CodeError, "have the certificate signed on %s: %v\n%s", host, err, strings.TrimSpace(errs.String()))
+		return nil, nil, session.Fail(api.CodeError, "cannot get the certificate signed on %s: %v\n%s",
+			host, err, strings.TrimSpace(errs.String()))
 	}
 	lines := strings.Fields(out.String())
 	if len(lines) != 2 {
-		return nil, nil, session.Fail(api.CodeProtocol, "%s did not answer with two certificates, but with %q", host, out.String())
+		return nil, nil, session.Fail(api.CodeProtocol, "expected two certificates from %s, but got %q",
+			host, out.String())
 	}
 	if ca, err = decode64(lines[0]); err == nil {
 		cert, err = decode64(lines[1])
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("certificates of %s: %w", host, err)
+		return nil, nil, fmt.Errorf("invalid certificates from %s: %w", host, err)
 	}
 	return ca, cert, nil
 }

@@ -30,14 +30,17 @@ var (
 )
 
 func device(s *session.Session) *cobra.Command {
-	return verb.Noun("device", "Use a quorum device: a server outside of the cluster that decides which part of it goes on", "",
+	return verb.Noun("device", "Manage the quorum device: an external server that decides which partition gets quorum",
+		"",
 		add(s), updateDevice(s), remove(s), deviceStatus(s))
 }
 
-const deviceLong = `Options before "model net" are those of the device: timeout, sync_timeout (milliseconds), votes, master_wins. Those behind it are about the server:
-host, port, algorithm (ffsplit or lms), tie_breaker (lowest, highest or a node's id), tls (on, off or required), connect_timeout, force_ip_version,
-keep_active_partition_tie_breaker. Those behind "heuristics" are mode (on, off or sync), timeout, sync_timeout, interval and exec_NAME="/path/of/program ARGUMENTS":
-a node whose programs fail loses against one whose programs succeed.`
+const deviceLong = `Options before "model net" apply to the device: timeout, sync_timeout (milliseconds), votes,
+master_wins. Those after it apply to the server: host, port, algorithm (ffsplit or lms), tie_breaker (lowest,
+highest or a node's id), tls (on, off or required), connect_timeout, force_ip_version,
+keep_active_partition_tie_breaker. Those after "heuristics" are mode (on, off or sync), timeout, sync_timeout,
+interval and exec_NAME="/path/of/program ARGUMENTS": a node whose programs fail loses against one whose programs
+succeed.`
 
 func add(s *session.Session) *cobra.Command {
 	force := false
@@ -45,15 +48,17 @@ func add(s *session.Session) *cobra.Command {
 		Use: "add [OPTION=VALUE...] model net host=HOST algorithm=ALGORITHM [OPTION=VALUE...] [heuristics OPTION=VALUE...]", Short: "Add a quorum device to the cluster", Min: 1, Max: -1,
 		Long: deviceLong + `
 
-ffsplit gives its one vote to half of the nodes; lms lets as few as one node go on. The cluster needs a certificate of the server first, unless tls=off:
-hcs qdevice certs get HOST. two_node is removed from the cluster file: the device takes its place.`,
+ffsplit gives its one vote to one half in an even split; lms lets even a single node keep quorum. The cluster needs
+a certificate from the server first, unless tls=off: hcs qdevice certs get HOST. two_node is removed from the
+cluster file: the device takes its place.`,
 		Examples: "  hcs quorum device add model net host=10.0.0.9 algorithm=ffsplit\n  hcs quorum device add model net host=q algorithm=lms heuristics mode=on exec_ping=\"/bin/ping -c1 -W1 10.0.0.254\"",
-		Flags:    func(f *pflag.FlagSet) { f.BoolVar(&force, "force", false, "also without a certificate") },
+		Flags:    func(f *pflag.FlagSet) { f.BoolVar(&force, "force", false, "add it even without a certificate") },
 		Run: func(ctx context.Context, args []string) error {
 			var d *parted
 			_, _, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) {
 				if f.Parsed.Quorum.Device != nil {
-					return "", session.Fail(api.CodeExists, "there is a quorum device already: hcs quorum device update changes it, hcs quorum device delete removes it")
+					return "", session.Fail(api.CodeExists, "a quorum device already exists: hcs quorum device "+
+						"update changes it, hcs quorum device delete removes it")
 				}
 				var err error
 				if d, err = parts(args, true); err != nil {
@@ -87,7 +92,8 @@ func certified(s *session.Session, d *parted, force bool) error {
 	}
 	if _, err := credentials.ReadNode(s.Dirs.Qdevice()); errors.Is(err, fs.ErrNotExist) {
 		host := strings.Trim(d.get("net", "host"), `"`)
-		return session.Fail(api.CodeNoInput, "this cluster has no certificate of the server yet. Get one first: hcs qdevice certs get %s\n(or tls=off, or --force to do it later)", host)
+		return session.Fail(api.CodeNoInput, "this cluster has no certificate from the server yet. Get one first: "+
+			"hcs qdevice certs get %s\n(or use tls=off, or --force to do it later)", host)
 	}
 	return nil
 }
@@ -127,8 +133,8 @@ func noDevice() error {
 
 func remove(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "delete", Aliases: []string{"remove"}, Short: "Take the quorum device out of the cluster", Min: 0, Max: 0,
-		Long: "A cluster of two nodes gets two_node instead, because it would stop with either node otherwise.",
+		Use: "delete", Aliases: []string{"remove"}, Short: "Remove the quorum device from the cluster", Min: 0, Max: 0,
+		Long: "A two-node cluster gets two_node instead; otherwise the loss of either node would stop it.",
 		Run: func(ctx context.Context, _ []string) error {
 			_, _, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) {
 				if f.Parsed.Quorum.Device == nil {
@@ -164,7 +170,7 @@ func parts(args []string, model bool) (*parted, error) {
 			if len(section.Words) > 0 && section.Words[0] == "net" {
 				section.Words = section.Words[1:]
 			} else if model {
-				return nil, session.Fail(api.CodeUsage, `write "model net": there is no other model`)
+				return nil, session.Fail(api.CodeUsage, `use "model net": it is the only model`)
 			}
 		case "heuristics":
 			at, known = 2, heuristicKeys
@@ -175,7 +181,8 @@ func parts(args []string, model bool) (*parted, error) {
 		}
 		for _, p := range pairs {
 			if !slices.Contains(known, p.Name) && !(at == 2 && strings.HasPrefix(p.Name, "exec_")) {
-				return nil, session.Fail(api.CodeUsage, "there is no option %s here; there are %s", p.Name, strings.Join(known, ", "))
+				return nil, session.Fail(api.CodeUsage, "unknown option %s; use one of %s",
+					p.Name, strings.Join(known, ", "))
 			}
 			d.list[at] = append(d.list[at], setting(p))
 		}

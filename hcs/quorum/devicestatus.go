@@ -53,7 +53,8 @@ func printDevice(s *session.Session, st *api.QdeviceStatus, full bool) {
 	if st.Problem != "" {
 		s.Say("  %s", st.Problem)
 	}
-	vote := map[string]string{"ACK": "this part of the cluster has the device's vote", "NACK": "it has not"}[st.Vote]
+	vote := map[string]string{"ACK": "this partition has the device's vote", "NACK": "this partition does " +
+		"not have the device's vote"}[st.Vote]
 	if vote == "" {
 		vote = "the server has not decided yet"
 	}
@@ -64,7 +65,8 @@ func printDevice(s *session.Session, st *api.QdeviceStatus, full bool) {
 	}
 	s.Say("Cluster %s, algorithm %s, tie-breaker %s, votes %d, TLS %s", st.Cluster, st.Algorithm, tie, st.Votes, tls(st))
 	if st.Heuristics != "off" {
-		s.Say("Heuristics (%s): %s; at the last change of the membership %s, when connecting %s, regularly %s", st.Heuristics, st.Result, st.Membership, st.Connect, st.Regular)
+		s.Say("Heuristics (%s): %s; at the last membership change %s, on connect %s, periodic %s",
+			st.Heuristics, st.Result, st.Membership, st.Connect, st.Regular)
 	}
 	if full {
 		s.Say("Ring %s, timeout %d ms, sync_timeout %d ms, connect_timeout %d ms, heartbeat %d ms", st.Ring, st.Timeout, st.SyncTimeout, st.ConnectTimeout, st.Heartbeat)

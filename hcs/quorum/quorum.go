@@ -35,7 +35,7 @@ func sections(f *fileedit.File) string {
 
 func config(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "config", Short: "Show what the cluster file says about quorum", Min: 0, Max: 0,
+		Use: "config", Short: "Show the quorum settings of the cluster file", Min: 0, Max: 0,
 		Run: func(ctx context.Context, _ []string) error {
 			f, err := fileedit.Load(ctx, s, subject)
 			if err != nil {

@@ -75,8 +75,9 @@ func orNone(text string) string {
 func expectedVotes(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "expected-votes NUMBER", Short: "Change the number of expected votes while the cluster runs", Min: 1, Max: 1,
-		Long: `A lower number gives quorum to a partition that has lost nodes for good. Use it only when you are certain that the other nodes are off: if two
-partitions both have quorum, every resource runs twice. To change the number permanently, write it into the cluster file.`,
+		Long: `A lower number gives quorum to a partition that has lost nodes for good. Use it only when you are
+certain that the other nodes are off: if two partitions both have quorum, the result is a split brain. To change the
+number permanently, write it into the cluster file.`,
 		Run: func(ctx context.Context, args []string) error {
 			n, err := strconv.Atoi(args[0])
 			if err != nil || n < 1 {
@@ -97,7 +98,7 @@ partitions both have quorum, every resource runs twice. To change the number per
 			if err := corosync.Call(ctx, http.MethodPost, api.PathVotes, api.VotesChange{Votes: n}, nil); err != nil {
 				return err
 			}
-			s.Say("Expected votes are %d now.", n)
+			s.Say("Expected votes are now %d.", n)
 			if s.JSON {
 				return s.PrintJSON(api.VotesChange{Votes: n})
 			}

@@ -55,7 +55,7 @@ running cluster. The others take effect when corosyncd is restarted on each node
 				s.Say("%s: takes effect on a node when corosyncd is restarted there (hcs cluster stop, hcs cluster start).", strings.Join(later, ", "))
 			}
 			if changed {
-				s.Say("Changed the options of quorum.")
+				s.Say("Changed the quorum options.")
 			}
 			if s.JSON {
 				return s.PrintJSON(map[string]any{"changed": args, "at_next_start": later})
@@ -69,7 +69,8 @@ running cluster. The others take effect when corosyncd is restarted on each node
 func options(pairs []build.Pair) (settings []clusterfile.Setting, later []string, err error) {
 	for _, p := range pairs {
 		if !slices.Contains(optionNames, p.Name) {
-			return nil, nil, session.Fail(api.CodeUsage, "there is no option %s; there are %s", p.Name, strings.Join(optionNames, ", "))
+			return nil, nil, session.Fail(api.CodeUsage, "unknown option %s; use one of %s",
+				p.Name, strings.Join(optionNames, ", "))
 		}
 		if slices.Contains(atStart, p.Name) {
 			later = append(later, p.Name)
@@ -93,7 +94,7 @@ func literal(v string) string {
 func votesCommand(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "votes NODE NUMBER", Short: "Change the votes of a node while the cluster runs", Min: 2, Max: 2,
-		Long: "To change them lastingly, write votes into [[node]] of the cluster file.",
+		Long: "To change them permanently, set votes in the [[node]] section of the cluster file.",
 		Run: func(ctx context.Context, args []string) error {
 			n, err := strconv.Atoi(args[1])
 			if err != nil || n < 0 {
@@ -113,7 +114,7 @@ func votesCommand(s *session.Session) *cobra.Command {
 			if err := corosync.Call(ctx, http.MethodPost, api.PathVotes, in, nil); err != nil {
 				return err
 			}
-			s.Say("Node %s has %d votes now.", st.View.Nodes[i].Name, n)
+			s.Say("Node %s now has %d votes.", st.View.Nodes[i].Name, n)
 			if s.JSON {
 				return s.PrintJSON(in)
 			}
@@ -125,8 +126,9 @@ func votesCommand(s *session.Session) *cobra.Command {
 func unblock(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "unblock", Short: "Stop waiting for missing nodes after a start", Min: 0, Max: 0,
-		Long: `With wait_for_all a cluster that starts does nothing until every node has been seen once. This command ends the waiting. Be certain that the
-missing nodes are off: if they run, resources run twice. If they ran after this node was stopped, this node may have an old configuration.`,
+		Long: `With wait_for_all a starting cluster does nothing until every node has been seen once. This command
+ends the wait. Be certain that the missing nodes are off: if they run, resources run twice. If they ran after this
+node was stopped, this node may have an old configuration.`,
 		Run: func(ctx context.Context, _ []string) error {
 			corosync := s.Corosync()
 			defer corosync.Close()
@@ -143,13 +145,14 @@ missing nodes are off: if they run, resources run twice. If they ran after this 
 			if len(missing) == 0 {
 				return session.Fail(api.CodeError, "no node is missing: %s", st.View.Quorum.Reason)
 			}
-			if err := s.Confirm("Are " + strings.Join(missing, ", ") + " off for certain? If not, resources will run twice."); err != nil {
+			if err := s.Confirm("Are you certain that these nodes are off: " + strings.Join(missing, ", ") + "? If " +
+				"not, resources will run twice."); err != nil {
 				return err
 			}
 			if err := corosync.Call(ctx, http.MethodPut, api.PathCmap, api.CmapEntry{Key: "quorum.cancel_wait_for_all", Type: "u8", Value: "1"}, nil); err != nil {
 				return err
 			}
-			s.Say("The cluster does not wait for %s any longer.", strings.Join(missing, ", "))
+			s.Say("The cluster no longer waits for %s.", strings.Join(missing, ", "))
 			return nil
 		},
 	})

@@ -28,7 +28,7 @@ func stuck(s *session.Session, doc *cibxml.Element, ids []string) string {
 			if p.Pending != "" || slices.ContainsFunc(f.Effects, func(e session.Effect) bool { return ends(e, id, p.Node) }) {
 				continue
 			}
-			return fmt.Sprintf("the cluster does not stop %s on %s now: %s", id, p.Node, why(c, r, p, f))
+			return fmt.Sprintf("the cluster cannot stop %s on %s now: %s", id, p.Node, why(c, r, p, f))
 		}
 	}
 	return ""
@@ -51,7 +51,7 @@ func why(c *state.Cluster, r *state.Resource, p state.Place, f *session.Forecast
 	case n != nil && n.Maintenance:
 		return fmt.Sprintf("the node is in maintenance mode (hcs node unmaintenance %s)", p.Node)
 	case r.Blocked:
-		return failed(c, r.ID, p.Node) + fmt.Sprintf(" (when the cause is gone: hcs resource cleanup %s)", r.ID)
+		return failed(c, r.ID, p.Node) + fmt.Sprintf(" (after fixing the cause: hcs resource cleanup %s)", r.ID)
 	case !r.Managed || r.Maintenance:
 		return fmt.Sprintf("the resource is not managed (hcs resource manage %s)", r.ID)
 	case !c.Quorate:
@@ -62,14 +62,14 @@ func why(c *state.Cluster, r *state.Resource, p state.Place, f *session.Forecast
 			return e.Reason
 		}
 	}
-	return "something else has to stop before it and does not"
+	return "another resource has to stop first, and cannot"
 }
 
 // blocked says which of the resources will not stop any more, because its stop has failed; "" if none.
 func blocked(c *state.Cluster, ids []string) string {
 	for _, id := range ids {
 		if r := c.Find(id); r != nil && r.Blocked && len(r.Active) > 0 {
-			return fmt.Sprintf("%s does not stop on %s: %s", id, r.Active[0].Node, failed(c, id, r.Active[0].Node))
+			return fmt.Sprintf("%s did not stop on %s: %s", id, r.Active[0].Node, failed(c, id, r.Active[0].Node))
 		}
 	}
 	return ""
@@ -107,7 +107,8 @@ func Risks(s *session.Session, doc, next *cibxml.Element) []string {
 	}
 	var risks []string
 	if others := meanwhile(already, ids, before, after); len(others) > 0 {
-		risks = append(risks, fmt.Sprintf("%s stops too until %s is removed, and starts again after that", strings.Join(others, ", "), strings.Join(ids, ", ")))
+		risks = append(risks, fmt.Sprintf("%s will also stop until %s is removed, and then start again",
+			strings.Join(others, ", "), strings.Join(ids, ", ")))
 	}
 	for _, id := range ids {
 		if why := stuck(s, doc, []string{id}); why != "" {

@@ -55,7 +55,7 @@ func (h *holder) remove(ctx context.Context, doc, next *cibxml.Element, write fu
 	}
 	if cluster.Fencing && !cluster.FenceDevices && !s.Blind(doc) {
 		// The cluster touches no resource before it can fence. Nothing that is removed now can have a node fenced.
-		s.Warn("the cluster stops %s when it has a fence device, not before", strings.Join(ids, ", "))
+		s.Warn("the cluster cannot stop %s until it has a fence device", strings.Join(ids, ", "))
 		return write(version)
 	}
 	if err := possible(s, doc, ids); err != nil {
@@ -157,7 +157,8 @@ func (h *holder) wait(ctx context.Context, version string) error {
 		case now.Sub(moved) > patience:
 			return refusal(why)
 		case now.Sub(begin) > limit:
-			return session.Fail(api.CodeTimeout, "%s did not stop within %s%s. Nothing was removed; it may run on", strings.Join(left, ", "), limit, h.unfenced(ctx))
+			return session.Fail(api.CodeTimeout, "%s did not stop within %s%s. Nothing was removed; it may still be "+
+				"running", strings.Join(left, ", "), limit, h.unfenced(ctx))
 		case !told && now.Sub(begin) > silent && !h.s.JSON:
 			told = true
 			fmt.Fprintf(h.s.Err, "Waiting until %s has stopped%s; an interrupt leaves everything as it was.\n", strings.Join(left, ", "), h.unfenced(ctx))

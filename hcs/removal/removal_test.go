@@ -132,7 +132,7 @@ func TestPossible_NotInALoopOfOrders(t *testing.T) {
 // A member of a group needs those before it until they are removed. Whoever plans a removal has to know that it stops.
 func TestRisks_NameWhatStopsMeanwhile(t *testing.T) {
 	doc, s := three(t, [2]string{`<group id="g">`, `</group>`}, ""), foreseeing()
-	for id, want := range map[string]string{"vip": "app stops too until vip is removed, and starts again after that", "app": ""} {
+	for id, want := range map[string]string{"vip": "app will also stop until vip is removed, and then start again", "app": ""} {
 		next, _, err := edit.Remove(doc.Child("configuration"), id)
 		if err != nil {
 			t.Fatal(err)

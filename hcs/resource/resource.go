@@ -17,7 +17,7 @@ import (
 
 // Command is "resource".
 func Command(s *session.Session) *cobra.Command {
-	c := verb.Default(verb.Noun("resource", "Create, change, move and watch resources", "",
+	c := verb.Default(verb.Noun("resource", "Create, change, move and show resources", "",
 		operate.Status(s), define.Config(s, false), define.List(s, false), define.Describe(s, false),
 		define.Create(s, false), define.Update(s, false), define.Meta(s, false), utilization.OfResources(s), define.Delete(s, false),
 		define.Op(s), define.Defaults(s, "rsc_defaults"),

@@ -19,7 +19,7 @@ func (s *Session) Confirm(question string) error {
 		return nil
 	}
 	if !s.AnswerFrom {
-		return Fail(api.CodeUsage, "%s This question needs an answer: run the command in a terminal, or add --yes", question)
+		return Fail(api.CodeUsage, "%s Confirmation is required: run the command in a terminal, or add --yes", question)
 	}
 	fmt.Fprintf(s.Err, "%s [y/N] ", question)
 	line, err := bufio.NewReader(s.In).ReadString('\n')

@@ -57,7 +57,7 @@ func (s *Session) tell(ctx context.Context, said string, e *Edited) error {
 	} else {
 		s.Say("%s", said)
 		if len(e.Also) > 0 {
-			s.Say("Removed with it: %s.", strings.Join(e.Also, ", "))
+			s.Say("Also removed: %s.", strings.Join(e.Also, ", "))
 		}
 		s.Contradictions(e)
 		s.Unprotected(e)

@@ -41,12 +41,12 @@ func (s *Session) view(ctx context.Context, latest bool) (doc *cibxml.Element, p
 	}
 	s.partial = reply.Partial
 	if doc, err = cibxml.Parse(reply.XML); err != nil {
-		return nil, false, fmt.Errorf("read the configuration: %w", err)
+		return nil, false, fmt.Errorf("cannot read the configuration: %w", err)
 	}
 	if reply.Partial {
 		version, err := cib.ParseVersion(reply.Version)
 		if err != nil {
-			return nil, false, fmt.Errorf("read the configuration: %w", err)
+			return nil, false, fmt.Errorf("cannot read the configuration: %w", err)
 		}
 		doc = s.completed(ctx, doc, version)
 	}
@@ -56,7 +56,8 @@ func (s *Session) view(ctx context.Context, latest bool) (doc *cibxml.Element, p
 func (s *Session) readFile() (doc *cibxml.Element, text string, err error) {
 	text, err = textfile.Read(s.CIBFile, cibxml.MaxSize)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, "", Fail(api.CodeNoInput, "%v; this writes the cluster's configuration there: hcs cib query %s", err, s.CIBFile)
+		return nil, "", Fail(api.CodeNoInput, "%v; to create it from the cluster's configuration: hcs cib query %s",
+			err, s.CIBFile)
 	}
 	if err != nil {
 		return nil, "", Fail(api.CodeNoInput, "%v", err)

@@ -16,7 +16,8 @@ func (s *Session) Contradictions(e *Edited) {
 	was := loops(s, e.Before)
 	for _, l := range loops(s, e.After) {
 		if !slices.Contains(was, l) {
-			s.Warn("order constraints contradict each other now. Resources that are stopped will not start again: %s", l)
+			s.Warn(
+				"order constraints now contradict each other. Resources that are stopped will not start again: %s", l)
 		}
 	}
 }

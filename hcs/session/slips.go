@@ -25,7 +25,7 @@ func (s *Session) unrepeated(e *Edited) {
 	was := ignored(e.Before)
 	for _, id := range ignored(e.After) {
 		if !slices.Contains(was, id) {
-			s.Warn("the operation %s is ignored, with its timeout, because only monitors are repeated; give it interval=0", id)
+			s.Warn("the operation %s and its timeout are ignored, because only monitors can recur; set interval=0", id)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func (s *Session) doubles(e *Edited) {
 			continue
 		}
 		if i := slices.IndexFunc(now, func(x string) bool { return x != id && strings.EqualFold(x, id) }); i >= 0 {
-			s.Warn("%s is new, and there is %s too; they differ only in capitals", id, now[i])
+			s.Warn("the new %s differs from the existing %s only in case", id, now[i])
 		}
 	}
 }

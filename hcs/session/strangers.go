@@ -21,7 +21,7 @@ func (s *Session) strangers(e *Edited) {
 		}
 		for _, host := range devices.Hosts(d) {
 			if !slices.Contains(old, host) && !isNode(e.After, host) {
-				s.Warn("%s is to fence %s, but no node has this name", d.ID, host)
+				s.Warn("%s is configured to fence %s, but no node has this name", d.ID, host)
 			}
 		}
 		if text := d.Params["pcmk_host_map"]; text != "" && len(devices.ParseMap(text)) == 0 {

@@ -30,7 +30,8 @@ func (s *Session) Timely(ctx context.Context, force bool, change func(conf *cibx
 		}
 		for _, c := range after {
 			if !old[c] {
-				return nil, Fail(api.CodeUnsafe, "timeouts of fencing would contradict each other: %s (hcs doctor timeouts shows the calculation, --force does it anyway)", c)
+				return nil, Fail(api.CodeUnsafe, "fencing timeouts would contradict each other: %s (hcs doctor "+
+					"timeouts shows the calculation, --force does it anyway)", c)
 			}
 		}
 		return next, nil

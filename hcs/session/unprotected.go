@@ -7,6 +7,7 @@ func (s *Session) Unprotected(e *Edited) {
 	free := func(string) bool { return false }
 	was, is := devices.From(e.Before, free), devices.From(e.After, free)
 	if is.Enabled && is.WatchdogTimeout == 0 && len(was.Devices) > 0 && len(is.Devices) == 0 {
-		s.Warn("no fence device is in use any more: a lost node cannot be fenced, and what ran there is not started elsewhere")
+		s.Warn(
+			"no fence device is in use any more: a lost node cannot be fenced, so its resources would not be recovered")
 	}
 }

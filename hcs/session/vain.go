@@ -28,18 +28,19 @@ func (s *Session) vain(e *Edited) {
 			continue
 		}
 		if over(r, s.Now()) {
-			s.Warn("the time of the rule %s is over, so it is never true", r.ID())
+			s.Warn("the rule %s has expired, so it is never true", r.ID())
 		}
 		r.Walk(func(x *cibxml.Element) bool {
 			if name := x.Get("name"); x.IsTag("op_expression") && !slices.Contains(actions, name) && option.Nearest(name, actions) != "" {
-				s.Warn("the rule %s is about the action %s; did you mean %s?", r.ID(), name, option.Nearest(name, actions))
+				s.Warn("the rule %s refers to the action %s; did you mean %s?",
+					r.ID(), name, option.Nearest(name, actions))
 			}
 			name := x.Get("attribute")
 			if node := x.Get("value"); x.IsTag("expression") && name == "#uname" && slices.Contains([]string{"eq", "ne"}, x.Get("operation")) && !isNode(e.After, node) {
-				s.Warn("the rule %s asks for the node %s, but no node has this name", r.ID(), node)
+				s.Warn("the rule %s refers to the node %s, but no node has this name", r.ID(), node)
 			}
 			if near := option.Nearest(name, known); x.IsTag("expression") && near != "" && !slices.Contains(known, name) {
-				s.Warn("the rule %s asks for the attribute %s, which no node has; did you mean %s?", r.ID(), name, near)
+				s.Warn("the rule %s tests the attribute %s, which no node has; did you mean %s?", r.ID(), name, near)
 			}
 			return true
 		})

@@ -40,7 +40,7 @@ func (s *Session) WaitIdle(ctx context.Context, version string) error {
 // WaitFor waits until a change of the configuration has been carried out, for at most s.Wait. That something has not
 // come about is an error with the reason. What else happens in the cluster is not waited for.
 func (s *Session) WaitFor(ctx context.Context, e *Edited) error {
-	return s.waitFor(ctx, e, "the configuration was changed, but some resources are not as they should be:\n")
+	return s.waitFor(ctx, e, "the configuration was changed, but some resources did not reach their target state:\n")
 }
 
 // WaitStep is WaitFor for a change that the command takes back: the error has only the reasons.
@@ -85,7 +85,8 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 		if err == nil || !away(ctx, crm, err) {
 			heard = time.Now()
 		} else if time.Since(heard) >= awayLimit {
-			return Fail(Code(err), "%v\nThe change stays in effect, but this node cannot tell what becomes of it; look on another one with: hcs status", err)
+			return Fail(Code(err), "%v\nThe change stays in effect, but this node cannot follow its progress; check "+
+				"on another node with: hcs status", err)
 		}
 		over := time.Now().After(deadline)
 		if err == nil && idle(st, want) {
@@ -105,7 +106,9 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 			case current && quiet >= quietPolls && (!left || quiet >= stalledPolls), reached >= quietPolls:
 				return notDone(otherwise, goal.Missed(d))
 			case over:
-				return Fail(api.CodeTimeout, "%s", strings.Join(append(goal.Missed(d), fmt.Sprintf("the cluster has not finished after %s (%s). The change stays in effect and the cluster goes on; watch it with: hcs status --watch",
+				return Fail(api.CodeTimeout, "%s", strings.Join(append(goal.Missed(d), fmt.Sprintf(
+					"the cluster has not finished after %s (%s). The change stays in effect and the cluster keeps "+
+						"working on it; watch it with: hcs status --watch",
 					s.Wait, busyWith(st, err))), "\n"))
 			}
 		}
@@ -141,7 +144,7 @@ func (s *Session) diagnosis(ctx context.Context, st *api.CRMStatus) (*state.Diag
 	}
 	d, err := state.Diagnose(doc, s.Now())
 	if err != nil {
-		s.Warn("cannot tell whether resources run as they should: %v", err)
+		s.Warn("cannot tell whether the resources reached their target state: %v", err)
 	}
 	if st == nil {
 		return d, false, nil

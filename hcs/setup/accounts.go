@@ -32,7 +32,8 @@ func accounts(ctx context.Context, there func(name string) bool, run func(ctx co
 			continue
 		}
 		if err := run(ctx, a.add[0], a.add[1:]...); err != nil {
-			return made, session.Fail(api.CodeError, "the files are in place, but %s is missing and cannot be made: %v\nMake it with: %s", a.name, err, strings.Join(a.add, " "))
+			return made, session.Fail(api.CodeError, "the files are in place, but %s is missing and cannot be "+
+				"created: %v\nCreate it with: %s", a.name, err, strings.Join(a.add, " "))
 		}
 		made = append(made, a.name)
 	}

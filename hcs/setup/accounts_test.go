@@ -30,7 +30,7 @@ func TestAccounts_MakesWhatIsMissing(t *testing.T) {
 		if !slices.Equal(ran, c.ran) || !slices.Equal(made, c.made) {
 			t.Errorf("with %v: ran %v, made %v", c.there, ran, made)
 		}
-		if c.fail && (err == nil || !strings.Contains(err.Error(), "Make it with: groupadd --system haclient")) {
+		if c.fail && (err == nil || !strings.Contains(err.Error(), "Create it with: groupadd --system haclient")) {
 			t.Errorf("the error does not say what to do: %v", err)
 		} else if !c.fail && err != nil {
 			t.Error(err)

@@ -38,22 +38,26 @@ func Command(s *session.Session) *cobra.Command {
 	var o options
 	var c *cobra.Command
 	c = verb.New(verb.Verb{
-		Use: "setup", Short: "Install on this machine what a node needs", Min: 0, Max: 0,
-		Long: `After go install this completes the installation. It copies the programs to /usr/sbin and /usr/libexec/holdfast, and installs the systemd units, the agents ocf:holdfast:*, the man pages
-and the completion of command lines. Where they are missing, it makes the group haclient, whose members may administer the cluster, and the user hacluster. It
-starts and enables nothing.
+		Use: "setup", Short: "Install the files that a cluster node needs on this machine", Min: 0, Max: 0,
+		Long: `After go install this completes the installation. It copies the programs to /usr/sbin and
+/usr/libexec/holdfast, and installs the systemd units, the agents ocf:holdfast:*, the man pages and shell
+completion. Where they are missing, it creates the group haclient, whose members may administer the cluster, and the
+user hacluster. It starts and enables nothing.
 
-What is right already stays as it is, so the command can be repeated, and it installs a new version over an older one. Files of packages and of other programs
-are never replaced: if one is in the way, nothing is changed. A node that runs uses the new version after hcs cluster stop and hcs cluster start.`,
+The command is idempotent, and also upgrades an older installation. Files of packages and of other programs are
+never replaced: if one is in the way, nothing is changed. A running node uses the new version after hcs cluster stop
+and hcs cluster start.`,
 		Examples: `  go install ./cmd/...          # in a clone of the repository
   sudo $(go env GOPATH)/bin/hcs node setup`,
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&o.commands, "commands", "", "install the drop-in commands too, such as crm_mon and cibadmin, under the names that Pacemaker and Corosync give them; with =`only` nothing else")
+			f.StringVar(&o.commands, "commands", "", "also install the drop-in commands, such as crm_mon and "+
+				"cibadmin, under their Pacemaker and Corosync names; with =`only`, install nothing else")
 			f.Lookup("commands").NoOptDefVal = alsoCommands
 			f.StringVar(&o.root, "root", "/", "install below this `directory`, for a package or an image")
-			f.StringVar(&o.bin, "bin-dir", "", "the `directory` of the programs that are copied; that of hcs unless given")
-			f.StringToStringVar(&o.dirs, "dirs", nil, "other directories than the usual ones")
-			f.BoolVar(&o.overwrite, "overwrite", false, "replace whatever is there")
+			f.StringVar(&o.bin, "bin-dir", "",
+				"the `directory` to copy the programs from; the default is the directory of hcs")
+			f.StringToStringVar(&o.dirs, "dirs", nil, "override the installation directories")
+			f.BoolVar(&o.overwrite, "overwrite", false, "replace existing files")
 			f.Lookup("dirs").Hidden, f.Lookup("overwrite").Hidden = true, true
 		},
 		Run: func(ctx context.Context, _ []string) error { return setUp(ctx, s, o, c.Root()) },
@@ -112,7 +116,7 @@ func setUp(ctx context.Context, s *session.Session, o options, hcs *cobra.Comman
 		}
 	}
 	if len(changes) == 0 && len(done.Removed) == 0 {
-		s.Say("Everything is in place already.")
+		s.Say("Everything is already in place.")
 	}
 	if root == "/" && o.commands != onlyCommands {
 		made, err := accounts(ctx, hasAccount, runProgram)
@@ -125,7 +129,8 @@ func setUp(ctx context.Context, s *session.Session, o options, hcs *cobra.Comman
 	}
 	if root == "/" && BySystemd(s) {
 		if out, err := exec.CommandContext(ctx, "systemctl", "daemon-reload").CombinedOutput(); err != nil {
-			return session.Fail(api.CodeError, "the files are in place, but systemd does not read its units again: %v\n%s\nTry again with: systemctl daemon-reload", err, strings.TrimSpace(string(out)))
+			return session.Fail(api.CodeError, "the files are in place, but systemd could not reload its units: %v\n"+
+				"%s\nTry again with: systemctl daemon-reload", err, strings.TrimSpace(string(out)))
 		}
 		if err := reactivateNodeUnit(ctx); err != nil {
 			return err
@@ -146,7 +151,7 @@ func wanted(s *session.Session, o options, hcs *cobra.Command) ([]file, error) {
 	switch o.commands {
 	case "", alsoCommands, onlyCommands:
 	default:
-		return nil, session.Fail(api.CodeUsage, "--commands=%s: it takes no value, or only", o.commands)
+		return nil, session.Fail(api.CodeUsage, "invalid --commands=%s: use --commands or --commands=only", o.commands)
 	}
 	var files []file
 	if o.commands != onlyCommands {
@@ -177,7 +182,8 @@ func complete(bin string) error {
 		case err != nil || built.Main.Path != module:
 			missing = append(missing, name)
 		case version != "" && built.Main.Version != version:
-			return session.Fail(api.CodeConfig, "the programs in %s are of different versions: %s is of %s, others are of %s. Install all from one clone: go install ./cmd/...",
+			return session.Fail(api.CodeConfig, "the programs in %s have different versions: %s is %s, others are "+
+				"%s. Install all from one clone: go install ./cmd/...",
 				bin, name, built.Main.Version, version)
 		default:
 			version = built.Main.Version

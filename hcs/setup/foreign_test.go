@@ -46,8 +46,8 @@ func refused(t *testing.T, root string, code int, want []string, args ...string)
 func TestSetup_LeavesTheFilesOfOthersAlone(t *testing.T) {
 	root := t.TempDir()
 	put(t, root, map[string]string{"usr/sbin/crmd": "#!/bin/sh\n", "usr/sbin/crm_mon": "#!/bin/sh\n", "usr/sbin/cibadmin": "#!/bin/sh\n"})
-	refused(t, root, api.CodeExists, []string{"nothing was changed", "/usr/sbin/crmd: not of Holdfast"})
-	refused(t, root, api.CodeExists, []string{"/usr/sbin/cibadmin and 1 more: not of Holdfast"}, "--commands=only")
+	refused(t, root, api.CodeExists, []string{"nothing was changed", "/usr/sbin/crmd: does not belong to Holdfast"})
+	refused(t, root, api.CodeExists, []string{"/usr/sbin/cibadmin and 1 more: does not belong to Holdfast"}, "--commands=only")
 	if err := os.Remove(filepath.Join(root, "usr/sbin/crmd")); err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestSetup_LeavesTheFilesOfPackagesAlone(t *testing.T) {
 		"lib/systemd/system/holdfast.service":        "[Unit]\nDescription=Holdfast\n",
 		"usr/sbin/crm_mon":                           "#!/bin/sh\n",
 	})
-	refused(t, root, api.CodeExists, []string{"/lib/systemd/system/holdfast.service: of the package holdfast", "/usr/sbin/crm_mon: of the package pacemaker-cli-utils"}, "--commands")
+	refused(t, root, api.CodeExists, []string{"/lib/systemd/system/holdfast.service: belongs to the package holdfast", "/usr/sbin/crm_mon: belongs to the package pacemaker-cli-utils"}, "--commands")
 }
 
 func status(name string) string {

@@ -42,7 +42,8 @@ func directories(given map[string]string) (map[string]string, error) {
 	}
 	for name, dir := range given {
 		if usual[name] == "" || !filepath.IsAbs(dir) {
-			return nil, session.Fail(api.CodeUsage, "--dirs %s=%s: it takes an absolute path for each of %s", name, dir, strings.Join(slices.Sorted(maps.Keys(usual)), ", "))
+			return nil, session.Fail(api.CodeUsage, "invalid --dirs %s=%s: use an absolute path for one of %s",
+				name, dir, strings.Join(slices.Sorted(maps.Keys(usual)), ", "))
 		}
 		dirs[name] = dir
 	}
@@ -161,7 +162,7 @@ func completions(share string, root *cobra.Command) ([]file, error) {
 	var bash, zsh, fish bytes.Buffer
 	for _, err := range []error{root.GenBashCompletionV2(&bash, true), root.GenZshCompletion(&zsh), root.GenFishCompletion(&fish, true)} {
 		if err != nil {
-			return nil, fmt.Errorf("write the completion of hcs: %w", err)
+			return nil, fmt.Errorf("cannot write the shell completion of hcs: %w", err)
 		}
 	}
 	return []file{

@@ -11,7 +11,7 @@ import (
 func Missing(s *session.Session) string {
 	var list []string
 	if BySystemd(s) && !isUnitInstalled("/", "holdfast.service") {
-		list = append(list, "the systemd units, without which the node does not start with the machine")
+		list = append(list, "the systemd units, without which the node does not start at boot")
 	}
 	ocf := s.Getenv("OCF_ROOT")
 	if ocf == "" {

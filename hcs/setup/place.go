@@ -52,9 +52,9 @@ func free(root string, changes []change) error {
 	var foreign conflicts
 	for _, c := range changes {
 		if owner := packages[c.path]; c.replace && owner != "" {
-			foreign.add("of the package "+owner+", which has to be updated or removed by the package manager", c.path)
+			foreign.add("belongs to the package "+owner+"; update or remove it with the package manager", c.path)
 		} else if c.replace && !ours(c.at, &c.file) {
-			foreign.add("not of Holdfast; move it away if nobody needs it", c.path)
+			foreign.add("does not belong to Holdfast; move it away if it is not needed", c.path)
 		}
 	}
 	if len(foreign.reasons) > 0 {
@@ -142,5 +142,5 @@ func failed(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return session.Fail(api.CodePermission, "Permission denied: %v. Run it as root.", err)
 	}
-	return fmt.Errorf("set up this node: %w. When that is mended, run hcs node setup again", err)
+	return fmt.Errorf("cannot set up this node: %w. Fix that, then run hcs node setup again", err)
 }

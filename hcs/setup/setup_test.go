@@ -209,7 +209,7 @@ func TestSetup_ChangesOnlyWhatIsNotRight(t *testing.T) {
 	if len(first.Installed) == 0 || len(first.Replaced) > 0 {
 		t.Fatalf("the first time: %+v", first)
 	}
-	if code, out, errs := hcs(t, "--root", root); code != 0 || out != "Everything is in place already.\n" {
+	if code, out, errs := hcs(t, "--root", root); code != 0 || out != "Everything is already in place.\n" {
 		t.Errorf("the second time: exit code %d, %s%s", code, out, errs)
 	}
 	want := tree(t, root)

@@ -29,7 +29,7 @@ type Diagnosis struct {
 func Diagnose(doc *cibxml.Element, now time.Time) (d *Diagnosis, err error) {
 	defer func() { // the scheduler panics when an invariant of its own is broken; a diagnosis is not worth a crash
 		if r := recover(); r != nil {
-			d, err = &Diagnosis{}, fmt.Errorf("the scheduler does not understand this configuration: %v", r)
+			d, err = &Diagnosis{}, fmt.Errorf("the scheduler cannot process this configuration: %v", r)
 		}
 	}()
 	plan := whatif.Plan(sched.Input{Doc: doc, Now: now.Unix(), Zone: now.Location()}, sched.Options{Explain: true})

@@ -141,7 +141,7 @@ func (g *Goal) Missed(d *Diagnosis) []string {
 		case len(c.On) == 0:
 			missed = append(missed, id+" does not run: "+c.Why)
 		case c.Cause == account.Failed || c.Cause == account.Blocked || c.Cause == account.Multiple || c.Cause == account.Lost || c.Cause == account.Circling:
-			missed = append(missed, id+" does not run as it should: "+c.Why)
+			missed = append(missed, id+" is not in its target state: "+c.Why)
 		}
 	}
 	for _, id := range g.down {

@@ -47,7 +47,7 @@ func TestGoal(t *testing.T) {
 		"another one is in trouble":   {"-- resources --\n<dummy id=\"B\"/>", "n1 B start 5\n", other, "n2 A start\nn1 B start 5\n", "", ""},
 		"nothing is asked of what is": {a, "", a, "", "", ""},
 		"disabled, in a loop of orders": {loop + other, "n1 A start\nn1 B start\n", loop + strings.Replace(other, `"A"`, `"A" meta="target-role=Stopped"`, 1), "n1 A start\nn1 B start\n", "",
-			"B does not run as it should: its orders contradict each other; A still runs on n1: its orders contradict each other"},
+			"B is not in its target state: its orders contradict each other; A still runs on n1: its orders contradict each other"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := cluster(t, c.before, c.was)

@@ -37,7 +37,7 @@ settings in the sections [detector."NAME"] of the cluster file. For a lost node 
 		Flags: func(f *pflag.FlagSet) {
 			Watch(f, &o.every)
 			f.BoolVarP(&o.long, "long", "l", false, "also show the evidence, and advice")
-			f.BoolVar(&o.ended, "ended", false, "also show alarms that ended lately")
+			f.BoolVar(&o.ended, "ended", false, "also show recently cleared alarms")
 			f.BoolVar(&o.detectors, "detectors", false, "list the detectors with this node's settings instead")
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -64,7 +64,7 @@ func alarms(ctx context.Context, s *session.Session, o alarmOptions, args []stri
 	if len(args) > 0 {
 		st.Nodes = slices.DeleteFunc(st.Nodes, func(n api.NodeAlarms) bool { return n.Node != args[0] })
 		if len(st.Nodes) == 0 {
-			return session.Fail(api.CodeNoSuchObject, "nothing is known of a node %q", args[0])
+			return session.Fail(api.CodeNoSuchObject, "unknown node %q", args[0])
 		}
 	}
 	if !o.ended {
@@ -178,7 +178,7 @@ func detectors(ctx context.Context, s *session.Session, long bool) error {
 		t := render.NewTable(s, "detector", "means", "thresholds", "action")
 		for _, d := range list {
 			if !d.Enabled {
-				d.Action = "switched off"
+				d.Action = "disabled"
 			}
 			t.Text(d.Name, d.Title, thresholds(&d), d.Action)
 		}

@@ -46,7 +46,7 @@ the last incident, and the earlier ones. With a time: only the incident of that 
   hcs explain last
   hcs explain n3 --steps --since 10m`,
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&at, "at", "", "tell what happened at this `time`: 10:38, 10:38:21 or \"2024-10-17 10:38\"")
+			f.StringVar(&at, "at", "", "show what happened at this `time`: 10:38, 10:38:21 or \"2024-10-17 10:38\"")
 			f.BoolVar(&steps, "steps", false, "also show every single step that this node recorded")
 			since = defaultSince
 			verb.Span(f, &since, "since", "how far back to look for steps")
@@ -161,7 +161,7 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 		e.Resource, e.Node = st.Find(subject), st.Node(subject)
 		if e.Resource == nil && e.Node == nil {
 			_, err := edit.Resource(doc.Child("configuration"), subject)
-			return nil, session.Fail(api.CodeNoSuchObject, "%v, and no node of that name", err)
+			return nil, session.Fail(api.CodeNoSuchObject, "%v, and no node has that name", err)
 		}
 	}
 	var why map[string]string
@@ -273,7 +273,7 @@ func (e *Explanation) write(s *session.Session, since time.Duration, steps bool)
 		}
 	}
 	if len(e.Notes) > 0 && e.Incident == nil { // which has them
-		title("Why the scheduler decided so")
+		title("Why the scheduler decided this")
 		for _, n := range e.Notes {
 			subject := ""
 			if e.Subject == "" {
@@ -293,7 +293,7 @@ func (e *Explanation) write(s *session.Session, since time.Duration, steps bool)
 	switch {
 	case len(e.Timeline) > 0:
 	case e.Incident != nil:
-		s.Say("  nothing that this node took part in; hcs explain on another node shows that node's steps")
+		s.Say("  this node recorded no steps; run hcs explain on another node to see that node's steps")
 	default:
 		s.Say("  nothing")
 	}
@@ -307,7 +307,7 @@ func whereIs(r *state.Resource) string {
 		for _, p := range r.Active {
 			word, _ := show.Word(p)
 			if p.Unclean {
-				word = "perhaps still " + word
+				word = "possibly still " + word
 			}
 			if text := word + " on " + p.Node; !slices.Contains(parts, text) {
 				parts = append(parts, text)

@@ -50,7 +50,8 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 		} else if o.Corosync == nil && session.Code(err) == api.CodePermission {
 			return nil, err
 		} else if o.Corosync == nil {
-			return nil, session.Fail(session.Code(err), "the cluster does not run on this node: %v\nStart it with: hcs cluster start", err)
+			return nil, session.Fail(session.Code(err),
+				"the cluster does not run on this node: %v\nStart it with: hcs cluster start", err)
 		}
 	}
 	var diagnosis *state.Diagnosis
@@ -83,8 +84,9 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 		o.Problems = append(o.Problems, checkup.Problem{Severity: checkup.Note, Text: "access control hides a part of the configuration from this user"})
 	}
 	if s.CIBFile == "" && o.CRM == nil {
-		o.Problems = append([]checkup.Problem{{Severity: checkup.Bad, Text: "crmd does not run on this node: nothing is known of its resources",
-			Advice: "hcs cluster start, or see the log of crmd"}}, o.Problems...)
+		o.Problems = append([]checkup.Problem{{Severity: checkup.Bad, Text: "crmd is not running on this node: the " +
+			"state of its resources is unknown",
+			Advice: "hcs cluster start, or see crmd's log"}}, o.Problems...)
 	}
 	o.Health = checkup.JudgeHealth(facts, o.Problems)
 	if slices.ContainsFunc(o.Databases, func(d Database) bool { return d.ReadOnly }) {

@@ -21,7 +21,7 @@ func Links(s *session.Session) *cobra.Command {
 	var every time.Duration
 	return verb.New(verb.Verb{
 		Use: "links", Short: "Show the links to the other nodes", Min: 0, Max: 0,
-		Long:  "A node is lost when all of its links have been silent for the token time.",
+		Long:  "A node is lost when all of its links have been silent for the token timeout.",
 		Flags: func(f *pflag.FlagSet) { Watch(f, &every) },
 		Run: func(ctx context.Context, _ []string) error {
 			return Repeat(ctx, s, every, func(s *session.Session) error { return links(ctx, s) })
@@ -69,8 +69,8 @@ func links(ctx context.Context, s *session.Session) error {
 	t.Write(s.Out)
 	for _, l := range list {
 		if l.PathMTU > 0 {
-			s.Say("The path MTU to %s on link %d is %d bytes, less than the interface's MTU. "+
-				"The cluster keeps to it; your services may not.", names[l.Node], l.Link, l.PathMTU)
+			s.Say("The path MTU to %s on link %d is %d bytes, less than the interface's MTU. The cluster adapts to "+
+				"it; your services may not.", names[l.Node], l.Link, l.PathMTU)
 		}
 	}
 	return nil

@@ -26,16 +26,17 @@ func Simulate(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "simulate [NODE...]", Short: "Predict what would happen if a node failed", Min: 0, Max: -1,
 		Complete: complete.Nodes(s),
-		Long: `For each node, or for the given nodes: whether it would be fenced, where its resources would go on, and which would be lost and why. The scheduler computes
-this from the present state; nothing is changed. The forecast takes the votes, the quorum device, the state of the fence devices and what is installed on
-each node into account. With --cib only the configuration is known, and quorum is assumed unless --without-quorum is given. With --check the exit status is 1
-when a service would be lost or the node could not be fenced.`,
+		Long: `For each node, or for the given nodes: whether it would be fenced, where its resources would be
+recovered, and which would be lost and why. The scheduler computes this from the present state; nothing is changed.
+The forecast takes the votes, the quorum device, the state of the fence devices and what is installed on each node
+into account. With --cib only the configuration is known, and quorum is assumed unless --without-quorum is given.
+With --check the exit status is 1 when a service would be lost or the node could not be fenced.`,
 		Examples: `  hcs simulate
   hcs simulate n1 --json
   hcs simulate --check || echo "not safe to lose a node now"`,
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&check, "check", false, "end with exit status 1 when something would be lost")
-			f.BoolVar(&noQuorum, "without-quorum", false, "the other nodes do not have quorum")
+			f.BoolVar(&check, "check", false, "exit with status 1 when something would be lost")
+			f.BoolVar(&noQuorum, "without-quorum", false, "assume that the remaining nodes have no quorum")
 		},
 		Run: func(ctx context.Context, nodes []string) error {
 			doc, err := s.Document(ctx)
@@ -43,7 +44,8 @@ when a service would be lost or the node could not be fenced.`,
 				return err
 			}
 			if s.Blind(doc) {
-				return session.Fail(api.CodePermission, "access control hides the fence devices from this user, and without them it cannot be foreseen what a failure does")
+				return session.Fail(api.CodePermission,
+					"cannot predict the effect of a failure: access control hides the fence devices from this user")
 			}
 			in := sched.Input{Doc: doc, Now: s.Now().Unix(), Zone: s.Now().Location()}
 			f := whatif.NewForecaster(whatif.Input{Input: in, NoQuorum: noQuorum})

@@ -32,8 +32,8 @@ when something does not work.`,
   hcs status --json | jq '.problems[].text'`,
 		Flags: func(f *pflag.FlagSet) {
 			Watch(f, &every)
-			f.BoolVar(&check, "check", false, "end with exit status 1 when something does not work")
-			f.BoolVar(&active, "hide-inactive", false, "leave out resources that are active nowhere")
+			f.BoolVar(&check, "check", false, "exit with status 1 when something does not work")
+			f.BoolVar(&active, "hide-inactive", false, "hide inactive resources")
 		},
 		Run: func(ctx context.Context, _ []string) error {
 			bad := 0
@@ -83,7 +83,8 @@ func overview(s *session.Session, o *Overview) {
 		show.Nodes(s, o.Cluster, o.Links)
 		s.Say("")
 		if len(o.Cluster.Resources) == 0 {
-			s.Say("There are no resources yet. hcs resource create makes one, hcs apply takes them from a cluster file.")
+			s.Say("There are no resources yet. hcs resource create creates one, hcs apply loads them from a cluster " +
+				"file.")
 		} else {
 			show.Resources(s, o.Cluster.Resources)
 		}

@@ -39,10 +39,10 @@ func supervised(ctx context.Context, crm *ipc.Client, r *state.Resource) []api.S
 func supervision(s *session.Session, x api.Supervision) {
 	switch {
 	case len(x.Processes) == 0:
-		s.Say("  no process of it is known; [supervise.%s] pidfile tells where one is named", x.Resource)
+		s.Say("  none of its processes is known; set pidfile in [supervise.%s]", x.Resource)
 		return
 	case x.Spared != "":
-		s.Say("  %s: a hang is an alarm only", x.Spared)
+		s.Say("  %s: a hang only raises an alarm", x.Spared)
 		return
 	}
 	for _, p := range x.Processes {
@@ -57,10 +57,12 @@ func supervision(s *session.Session, x api.Supervision) {
 		s.Say("  at most %6s  %s", time.Duration(b.Max)*time.Millisecond, b.Name)
 		sum += b.Max
 	}
-	word := map[string]string{"failover": "it runs elsewhere", "restart": "it runs again", "alarm": "an alarm tells"}[x.OnHang]
-	s.Say("  %s", fmt.Sprintf("in all %s at most until %s (on_hang = %s)", time.Duration(sum)*time.Millisecond, word, x.OnHang))
+	word := map[string]string{"failover": "it runs elsewhere", "restart": "it runs again", "alarm": "an alarm is raised"}[x.OnHang]
+	s.Say("  %s", fmt.Sprintf("at most %s in total until %s (on_hang = %s)",
+		time.Duration(sum)*time.Millisecond, word, x.OnHang))
 	if x.Uninterruptible > 0 {
-		s.Say("  a process that waits in the kernel without a break (state D) is noticed after %s; it cannot be killed, so a stop that fails has the node fenced",
+		s.Say("  a process in uninterruptible sleep (state D) is detected after %s; it cannot be killed, so its "+
+			"stop fails and the node is fenced",
 			render.Span(time.Duration(x.Uninterruptible)*time.Millisecond))
 	}
 }

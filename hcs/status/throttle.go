@@ -24,9 +24,9 @@ func Throttle(s *session.Session) *cobra.Command {
 	var every time.Duration
 	return verb.New(verb.Verb{
 		Use: "throttle", Short: "Show how many actions each node may run at once, and why", Min: 0, Max: 0,
-		Long: `A loaded node may run fewer actions at once. Its maximum is for a node without load, its limit is for the
-present load. Recovery does not wait for routine work. All numbers of this rule are settings in the section [throttle]
-of the cluster file. Measurements and thresholds are shown for this node and for nodes that have reported them.`,
+		Long: `A loaded node may run fewer actions at once. The maximum applies to an idle node, and the limit to
+the current load. Recovery does not wait for routine work. All thresholds are settings in the section [throttle] of
+the cluster file. Measurements and thresholds are shown for this node and for nodes that have reported them.`,
 		Flags: func(f *pflag.FlagSet) { Watch(f, &every) },
 		Run: func(ctx context.Context, _ []string) error {
 			return Repeat(ctx, s, every, func(s *session.Session) error { return throttle(ctx, s) })
@@ -63,7 +63,8 @@ func throttle(ctx context.Context, s *session.Session) error {
 		}
 	}
 	if len(st.Exempt) > 0 {
-		s.Say("\nThese do not wait because of load, only for the maximum: %s.", strings.Join(words(st.Exempt), ", "))
+		s.Say("\nThese are not throttled, and only the maximum applies to them: %s.",
+			strings.Join(words(st.Exempt), ", "))
 	}
 	if st.BatchLimit > 0 {
 		others := map[bool]string{true: "", false: " of the others"}[len(st.Exempt) == 0]
@@ -71,7 +72,8 @@ func throttle(ctx context.Context, s *session.Session) error {
 	}
 	for _, n := range st.Nodes {
 		for _, w := range n.Waiting {
-			line := fmt.Sprintf("%s has waited for %s for %s", w.Action, n.Node, render.Span(s.Now().Sub(render.Millis(w.Since))))
+			line := fmt.Sprintf("%s has waited %s for %s",
+				w.Action, n.Node, render.Span(s.Now().Sub(render.Millis(w.Since))))
 			s.Say("%s", strings.TrimSuffix(line+": "+w.Reason, ": "))
 		}
 	}

@@ -112,7 +112,8 @@ func updateDisks(ctx context.Context, s *session.Session, device string, change 
 	d.role, _ = cib.Value(e, "meta_attributes", "target-role")
 	switch d.now = change(d.old); {
 	case len(d.now) == 0:
-		return session.Fail(api.CodeUsage, "%s would have no disk left; remove it as a whole: hcs stonith delete %s", device, device)
+		return session.Fail(api.CodeUsage,
+			"%s would have no disk left; delete the device instead: hcs stonith delete %s", device, device)
 	case slices.Equal(d.old, d.now):
 		s.Say("Nothing to change.")
 		return nil
@@ -136,7 +137,7 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 	}
 	kind := e.Get("type")
 	if e.Get("class") != "stonith" || kind != "fence_scsi" && kind != "fence_mpath" {
-		return nil, session.Fail(api.CodeUsage, "%s is no device of fence_scsi or fence_mpath", device)
+		return nil, session.Fail(api.CodeUsage, "%s is not a fence_scsi or fence_mpath device", device)
 	}
 	if r := state.Read(doc, s.Now()).Find(device); r == nil || len(r.Active) == 0 {
 		return nil, session.Fail(api.CodeUsage, "%s is not started anywhere; start it first: hcs stonith enable %s", device, device)
@@ -149,8 +150,9 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 	}
 	for _, x := range list {
 		if x.ID == device && kind == "fence_scsi" && x.Driver == "legacy" {
-			return nil, session.Fail(api.CodeUnsafe, "%s is served by the program fence_scsi, which may take a node's access away for a moment when it gives it anew, so that writes fail; "+
-				"hcs stonith meta %s driver=native has it served by Holdfast, if it knows all of the parameters", device, device)
+			return nil, session.Fail(api.CodeUnsafe, "%s uses the program fence_scsi, which may briefly revoke a "+
+				"node's access while unfencing it again, so that writes fail; hcs stonith meta %s driver=native "+
+				"selects Holdfast's driver, if that supports all the parameters", device, device)
 		}
 	}
 	return e, nil
@@ -195,7 +197,8 @@ func (d *disks) carryOut(ctx context.Context, s *session.Session, doc *cibxml.El
 	}
 	if err != nil {
 		if _, uerr := s.Edit(whole, d.undo); uerr != nil {
-			return fmt.Errorf("%w; and %s is still stopped, so that it cannot fence: hcs stonith enable %s (%w)", err, d.device, d.device, uerr)
+			return fmt.Errorf("%w; %s is still stopped and cannot fence: hcs stonith enable %s (%w)",
+				err, d.device, d.device, uerr)
 		}
 		return err
 	}
@@ -209,9 +212,12 @@ func (d *disks) carryOut(ctx context.Context, s *session.Session, doc *cibxml.El
 		}
 	}
 	if len(without) > 0 {
-		return session.Fail(api.CodeError, "%s has its new disks, but not every node has access to them:\n%s\nWhat runs goes on. Try again with: hcs stonith fence NODE --on", d.device, strings.Join(without, "\n"))
+		return session.Fail(api.CodeError, "%s has its new disks, but not every node has access to them:\n%s\n"+
+			"Running resources are not affected. Try again with: hcs stonith fence NODE --on",
+			d.device, strings.Join(without, "\n"))
 	}
-	s.Say("%s has the disks %s now. Only the device was restarted, and the nodes have their access.", d.device, strings.Join(d.now, ", "))
+	s.Say("%s now has the disks %s. Only the device was restarted, and all nodes have access.",
+		d.device, strings.Join(d.now, ", "))
 	if s.JSON {
 		return s.PrintJSON(map[string][]string{"devices": d.now, "nodes": nodes})
 	}
@@ -241,7 +247,7 @@ func remember(ctx context.Context, s *session.Session, node string, a forecast.A
 		doc, err := s.Document(ctx)
 		return err == nil && forecast.Given(doc)[node] == a
 	}) {
-		return session.Fail(api.CodeTimeout, "the cluster does not take the attribute %s of %s", forecast.AttrAll, node)
+		return session.Fail(api.CodeTimeout, "cannot set the attribute %s of %s", forecast.AttrAll, node)
 	}
 	return nil
 }

@@ -31,17 +31,20 @@ func sbdEnable(s *session.Session) *cobra.Command {
 	var c api.GuardChange
 	var skip, force bool
 	return verb.New(verb.Verb{
-		Use: "enable [watchdog=PATH[@NODE]]... [device=PATH[@NODE]]... [SBD_OPTION=VALUE]...", Short: "Let sbd guard every node with its watchdog", Min: 0, Max: -1,
-		Long: `A guarded node is reset by its watchdog when it gets a message on a shared disk, when it loses the disks or, without disks, when it loses the cluster. Defaults:
-/dev/watchdog, no disk, SBD_WATCHDOG_TIMEOUT=5, SBD_STARTMODE=always, SBD_DELAY_START=no. PATH@NODE is for that node only. The settings are written to
-/etc/default/sbd on each node and take effect when its stack is started the next time.`,
+		Use: "enable [watchdog=PATH[@NODE]]... [device=PATH[@NODE]]... [SBD_OPTION=VALUE]...", Short: "Enable the " +
+			"sbd watcher on every node", Min: 0, Max: -1,
+		Long: `With the sbd watcher, a node's watchdog resets it when it gets a fence message on a shared disk,
+when it loses the disks or, without disks, when it loses quorum. Defaults: /dev/watchdog, no disk,
+SBD_WATCHDOG_TIMEOUT=5, SBD_STARTMODE=always, SBD_DELAY_START=no. PATH@NODE applies to that node only. The settings
+are written to /etc/default/sbd on each node, and take effect at the next start of its stack.`,
 		Examples: `  hcs stonith sbd device setup device=/dev/disk/by-id/scsi-36001405
   hcs stonith sbd enable device=/dev/disk/by-id/scsi-36001405 watchdog=/dev/watchdog1@n2`,
 		Complete: complete.Each(complete.Fixed("watchdog=", "device=", "SBD_WATCHDOG_TIMEOUT=", "SBD_STARTMODE=", "SBD_DELAY_START=", "SBD_TIMEOUT_ACTION=")),
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&c.AnyWatchdog, "no-watchdog-validation", false, "do not check that the watchdogs exist")
-			f.BoolVar(&skip, "skip-offline", false, "leave out nodes that are not in the cluster")
-			f.BoolVar(&force, "force", false, "also with disks that are not prepared, or with a "+watchdogTimeout+" that is too short")
+			f.BoolVar(&skip, "skip-offline", false, "skip nodes that are offline")
+			f.BoolVar(&force, "force", false,
+				"enable it even with uninitialized disks, or with a "+watchdogTimeout+" that is too short")
 		},
 		Run: func(ctx context.Context, words []string) error {
 			view, names, err := members(ctx, s, skip)
@@ -84,7 +87,7 @@ func readWords(words []string, view *api.View) (*wanted, error) {
 			}
 			paths[node] = append(paths[node], path)
 			if name == "watchdog" && len(paths[node]) > 1 {
-				return nil, session.Fail(api.CodeUsage, "%s: a node has one watchdog", word)
+				return nil, session.Fail(api.CodeUsage, "%s: a node can have only one watchdog", word)
 			}
 		case ok && option && name != "SBD_DEVICE" && name != "SBD_WATCHDOG_DEV":
 			w.options[name] = v
@@ -167,7 +170,8 @@ func patient(conf *cibxml.Element, seconds string) error {
 	n, err := strconv.Atoi(seconds)
 	ms, bad := value.Duration(cib.Option(conf.Child("crm_config"), watchdogTimeout))
 	if least := 2 * n; err == nil && bad == nil && ms > 0 && ms < int64(least)*1000 {
-		return session.Fail(api.CodeUnsafe, "lost nodes count as dead after %s=%s, and a watchdog of %s s needs twice its time: hcs property set %s=%ds first (--force does it anyway)",
+		return session.Fail(api.CodeUnsafe, "lost nodes count as fenced after %s=%s, but a watchdog timeout of %s s "+
+			"needs twice as long: run hcs property set %s=%ds first (--force does it anyway)",
 			watchdogTimeout, cib.Option(conf.Child("crm_config"), watchdogTimeout), seconds, watchdogTimeout, least)
 	}
 	return nil
@@ -178,9 +182,11 @@ func next(s *session.Session, conf *cibxml.Element, w *wanted, list []api.Guard)
 	disks := list[0].Devices
 	switch {
 	case len(disks) > 0 && len(overDisks(conf)) == 0:
-		s.Say("When every node is guarded, create the fence device that uses the disks: hcs stonith create sbd fence_sbd")
+		s.Say("When sbd runs on every node, create the fence device that uses the disks: hcs stonith create sbd " +
+			"fence_sbd")
 	case len(disks) == 0 && cib.Option(conf.Child("crm_config"), watchdogTimeout) == "":
-		s.Say("When every node is guarded, set the time after which a lost node counts as dead, to twice the watchdog's time: hcs property set %s=%ds", watchdogTimeout, 2*list[0].Timeout/1000)
+		s.Say("When sbd runs on every node, set the time after which a lost node counts as fenced to twice the "+
+			"watchdog timeout: hcs property set %s=%ds", watchdogTimeout, 2*list[0].Timeout/1000)
 	}
 	if len(disks) == 0 && w.twoNode {
 		s.Warn("without a disk two nodes cannot decide which of them survives: use device=PATH, or add a quorum device")
@@ -204,15 +210,18 @@ func overDisks(conf *cibxml.Element) []string {
 // distrustWatchdogs makes certain that nobody takes an unguarded node for dead because its watchdog should have reset it.
 func distrustWatchdogs(ctx context.Context, s *session.Session, force bool) error {
 	conf := known(ctx, s)
-	const unsure = "crmd does not answer, so that nobody knows whether nodes are fenced by their watchdogs"
+	const unsure = "cannot tell whether the cluster relies on watchdog fencing: crmd does not answer"
 	if conf == nil && !force {
-		return session.Fail(api.CodeNotConnected, unsure+" (--force does it all the same: for a node whose crmd does not start because sbd does not)")
+		return session.Fail(api.CodeNotConnected,
+			unsure+" (--force does it anyway, for a node whose crmd cannot start because sbd fails)")
 	} else if conf == nil {
-		s.Warn(unsure + "; when it runs again see to it that there is no device of fence_sbd, and that " + watchdogTimeout + " is 0")
+		s.Warn(unsure + "; when it is running again, make sure that there is no fence_sbd device, and that " +
+			watchdogTimeout + " is 0")
 		return nil
 	}
 	if ids := overDisks(conf); len(ids) > 0 && !force {
-		return session.Fail(api.CodeUnsafe, "%s would take nodes for fenced that nobody guards any more: remove it first, with hcs stonith delete %s (--force does it anyway)",
+		return session.Fail(api.CodeUnsafe, "%s would report nodes as fenced although sbd no longer resets them: "+
+			"remove it first, with hcs stonith delete %s (--force does it anyway)",
 			strings.Join(ids, ", "), strings.Join(ids, " "))
 	}
 	if v := cib.Option(conf.Child("crm_config"), watchdogTimeout); v == "" || v == "0" {
@@ -222,7 +231,7 @@ func distrustWatchdogs(ctx context.Context, s *session.Session, force bool) erro
 		return edit.SetProperties(conf, []build.Pair{{Name: watchdogTimeout, Value: "0"}}), nil
 	})
 	if err == nil {
-		s.Say("Set %s to 0: lost nodes are not taken for dead by their watchdogs any more.", watchdogTimeout)
+		s.Say("Set %s to 0: lost nodes are no longer assumed to be reset by their watchdogs.", watchdogTimeout)
 	}
 	return err
 }

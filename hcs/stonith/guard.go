@@ -43,9 +43,10 @@ func members(ctx context.Context, s *session.Session, skip bool) (view *api.View
 		}
 	}
 	if len(away) > 0 && !skip {
-		return nil, nil, session.Fail(api.CodeError, "%s cannot be set up, because it is not in the cluster right now; start it first, or leave it out with --skip-offline", strings.Join(away, ", "))
+		return nil, nil, session.Fail(api.CodeError,
+			"cannot set up %s: it is offline; start it first, or skip it with --skip-offline", strings.Join(away, ", "))
 	} else if len(away) > 0 {
-		s.Warn("%s is left out; run the command again when it is back", strings.Join(away, ", "))
+		s.Warn("skipped %s; run the command again when it is back", strings.Join(away, ", "))
 	}
 	return &st.View, names, nil
 }
@@ -59,7 +60,7 @@ func guards(ctx context.Context, s *session.Session) (list []api.Guard, err erro
 	for _, n := range st.View.Members {
 		g, err := guardOf(ctx, s, n.Name, nil)
 		if err != nil {
-			s.Warn("%s does not say how it is guarded: %v", n.Name, err)
+			s.Warn("cannot get the sbd status of %s: %v", n.Name, err)
 			continue
 		}
 		list = append(list, g)
@@ -104,7 +105,7 @@ func orNo(text string) string {
 
 // sbdStates shows which nodes are guarded.
 func sbdStates(s *session.Session, list []api.Guard) {
-	t := render.NewTable(s, "node", "starts with it", "runs", "watchdog", "disks")
+	t := render.NewTable(s, "node", "starts with stack", "runs", "watchdog", "disks")
 	var outdated []string
 	for _, g := range list {
 		starts, runs := render.T(render.Quiet, "no"), render.T(render.Quiet, "no")
@@ -162,12 +163,14 @@ func watchersOf(ctx context.Context, s *session.Session, paths []string) (nodes 
 func sbdDisable(s *session.Session) *cobra.Command {
 	var skip, force bool
 	return verb.New(verb.Verb{
-		Use: "disable", Short: "Stop guarding the nodes with sbd", Min: 0, Max: 0,
-		Long: `A running guard goes on until the stack of its node is stopped. Nodes without a guard do not reset themselves. So a device of fence_sbd must be removed first,
-and stonith-watchdog-timeout is set to 0. After that you need another fence device.`,
+		Use: "disable", Short: "Disable the sbd watcher on every node", Min: 0, Max: 0,
+		Long: `A running watcher continues until its node's stack is stopped. Nodes without a watcher do not reset
+themselves, so any fence_sbd device must be removed first, and stonith-watchdog-timeout is set to 0. You then need
+another fence device.`,
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&skip, "skip-offline", false, "leave out nodes that are not in the cluster")
-			f.BoolVar(&force, "force", false, "also while a device of fence_sbd is in use, or when crmd does not answer")
+			f.BoolVar(&skip, "skip-offline", false, "skip nodes that are offline")
+			f.BoolVar(&force, "force", false,
+				"disable it even while a fence_sbd device is in use, or if crmd does not answer")
 		},
 		Run: func(ctx context.Context, _ []string) error {
 			_, names, err := members(ctx, s, skip)
@@ -185,7 +188,7 @@ and stonith-watchdog-timeout is set to 0. After that you need another fence devi
 				}
 				list = append(list, g)
 			}
-			s.Say("sbd does not start with %s any more.", strings.Join(names, ", "))
+			s.Say("sbd no longer starts with %s.", strings.Join(names, ", "))
 			return effective(s, list, false)
 		},
 	})
@@ -208,14 +211,15 @@ func effective(s *session.Session, list []api.Guard, on bool) error {
 	}
 	steps := "hcs cluster stop, hcs cluster start"
 	if len(running) > 0 {
-		s.Say("The guard that runs on %s goes on as it is for now.", strings.Join(running, ", "))
+		s.Say("The sbd watcher on %s keeps running with its old settings for now.", strings.Join(running, ", "))
 		steps = "hcs cluster stop, systemctl stop holdfast, hcs cluster start"
 	}
 	if on || len(running) > 0 {
-		s.Say("Restart the stack for it to take effect, on one node after the other: %s.", steps)
+		s.Say("For this to take effect, restart the stack on each node in turn: %s.", steps)
 	}
 	if len(bare) > 0 {
-		s.Warn("systemd does not run the daemons on %s: start and stop the guard there yourself, before the stack and after it: sbd -n NODE -p /run/sbd.pid watch",
+		s.Warn("systemd does not manage the daemons on %s: start the sbd watcher there yourself before the stack, "+
+			"and stop it after the stack: sbd -n NODE -p /run/sbd.pid watch",
 			strings.Join(bare, ", "))
 	}
 	return nil

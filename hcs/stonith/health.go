@@ -16,7 +16,8 @@ import (
 
 func health(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "health", Short: "Show whether each fence device answers and reaches its nodes, and how past fencing went", Min: 0, Max: 0,
+		Use: "health", Short: "Show whether each fence device answers and reaches its nodes, with fencing statistics",
+		Min: 0, Max: 0,
 		Long: `Every node probes its devices periodically without fencing any node ([fencing] probe in the cluster file).
 A device works if it answers and is verified for each of its nodes; one that only answers is unverified. The statistics
 come from the fencing history of all nodes. When two nodes are partitioned, the one with fewer resources delays its

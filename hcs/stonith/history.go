@@ -21,7 +21,7 @@ func history(s *session.Session) *cobra.Command {
 	clear := false
 	v := verb.Verb{
 		Use: "history [NODE]", Short: "Show which nodes were fenced, when, by whom and why", Min: 0, Max: 1, Complete: complete.First(complete.Nodes(s)),
-		Flags: func(f *pflag.FlagSet) { f.BoolVar(&clear, "clear", false, "forget what is finished instead") },
+		Flags: func(f *pflag.FlagSet) { f.BoolVar(&clear, "clear", false, "clear the finished entries instead") },
 		Run: func(ctx context.Context, args []string) error {
 			if clear {
 				return forget(ctx, s, args)
@@ -33,11 +33,11 @@ func history(s *session.Session) *cobra.Command {
 	v.Use, v.Flags = "show [NODE]", nil
 	v.Run = func(ctx context.Context, args []string) error { return showHistory(ctx, s, args) }
 	show := verb.New(v)
-	v.Use, v.Short = "cleanup [NODE]", "Forget what is finished"
+	v.Use, v.Short = "cleanup [NODE]", "Clear the finished entries of the fencing history"
 	v.Long = "This also ends the quarantine of nodes that were fenced too often."
 	v.Run = func(ctx context.Context, args []string) error { return forget(ctx, s, args) }
 	c.AddCommand(show, verb.New(v), verb.New(verb.Verb{
-		Use: "update", Short: "Show the history; that of all nodes is always known", Min: 0, Max: 0,
+		Use: "update", Short: "Show the history; it always covers all nodes", Min: 0, Max: 0,
 		Run: func(ctx context.Context, args []string) error { return showHistory(ctx, s, args) },
 	}))
 	return c
@@ -80,7 +80,7 @@ func events(s *session.Session, list []api.FenceEvent) {
 		s.Say("Nothing was fenced.")
 		return
 	}
-	t := render.NewTable(s, "time", "node", "action", "state", "by", "asked by", "took", "remarks")
+	t := render.NewTable(s, "time", "node", "action", "state", "by", "requested by", "took", "remarks")
 	for _, e := range list {
 		at, took := e.Result.Done, ""
 		if at == 0 {

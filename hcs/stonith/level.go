@@ -93,7 +93,8 @@ func plain(target string) string {
 func target(conf *cibxml.Element, text string) (build.FencingLevel, error) {
 	if p, ok := strings.CutPrefix(text, "regexp%"); ok {
 		if _, err := regexp.Compile(p); err != nil {
-			return build.FencingLevel{}, session.Fail(api.CodeUsage, "%q is not a regular expression, and would fit no node", p)
+			return build.FencingLevel{}, session.Fail(api.CodeUsage,
+				"invalid regular expression %q: it would match no node", p)
 		}
 		return build.FencingLevel{Pattern: p}, nil
 	}
@@ -134,7 +135,7 @@ func missing(err error, allowed bool) error {
 func index(text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > 9 {
-		return 0, session.Fail(api.CodeUsage, "%q is not a level: a number from 1 to 9", text)
+		return 0, session.Fail(api.CodeUsage, "invalid level %q: use a number from 1 to 9", text)
 	}
 	return n, nil
 }
@@ -147,7 +148,7 @@ func levelAdd(s *session.Session) *cobra.Command {
 		Long:     "TARGET is a node, a regular expression for nodes (regexp%PATTERN) or a node attribute (attrib%NAME=VALUE).",
 		Examples: "  hcs stonith level add 1 n1 power-n1\n  hcs stonith level add 2 n1 pdu-a pdu-b",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "also for nodes and devices that do not exist yet")
+			f.BoolVar(&force, "force", false, "add it even if the nodes or devices do not exist yet")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			n, err := index(args[0])
@@ -173,7 +174,8 @@ func levelAdd(s *session.Session) *cobra.Command {
 				}
 				for _, old := range levels(conf) {
 					if old.Level == n && sameTarget(old.Target, args[1]) {
-						return nil, session.Fail(api.CodeExists, "%s has a level %d already (%s); remove it first", args[1], n, strings.Join(old.Devices, ", "))
+						return nil, session.Fail(api.CodeExists, "%s already has a level %d (%s); remove it first",
+							args[1], n, strings.Join(old.Devices, ", "))
 					}
 				}
 				for _, d := range list {
@@ -204,7 +206,7 @@ func levelAdd(s *session.Session) *cobra.Command {
 			}
 			if a, ok := strings.CutPrefix(args[1], "attrib%"); ok {
 				if name, value, _ := strings.Cut(a, "="); !marked(e.After.Child("configuration"), name, value) {
-					s.Warn("no node has the attribute %s, so the level is used for none", a)
+					s.Warn("no node has the attribute %s, so the level applies to no node", a)
 				}
 			}
 			return nil

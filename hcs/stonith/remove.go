@@ -49,15 +49,15 @@ func (w *which) read(words []string) error {
 		switch {
 		case word == "stonith":
 			if w.devices = words[i+1:]; len(w.devices) == 0 {
-				return session.Fail(api.CodeUsage, "a fence device is missing behind stonith")
+				return session.Fail(api.CodeUsage, "a fence device is missing after the word \"stonith\"")
 			}
 			return nil
 		case word == "target" && i == 0:
 			if len(words) == 1 || words[1] == "stonith" {
-				return session.Fail(api.CodeUsage, "a node is missing behind target")
+				return session.Fail(api.CodeUsage, "a node is missing after the word \"target\"")
 			}
 		case w.target != "":
-			return session.Fail(api.CodeUsage, "%q is too much; devices follow the word stonith", word)
+			return session.Fail(api.CodeUsage, "unexpected %q; put devices after the word \"stonith\"", word)
 		default:
 			w.target = plain(word)
 		}
@@ -115,7 +115,8 @@ func levelRemove(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "remove LEVEL [TARGET] [stonith DEVICE...]", Aliases: []string{"delete"}, Short: "Remove a fencing level", Min: 1, Max: -1,
 		Complete: complete.Each(complete.Fixed("1", "2", "3"), complete.Nodes(s)),
-		Long:     "Without TARGET the level of all targets is removed. With devices only where it consists of exactly these.",
+		Long: "Without TARGET, the level is removed for all targets. With devices, it is removed only where it " +
+			"consists of exactly those devices.",
 		Run: func(ctx context.Context, args []string) error {
 			n, err := index(args[0])
 			if err != nil {
@@ -186,9 +187,9 @@ func verify(conf *cibxml.Element) []string {
 		pattern, byPattern := strings.CutPrefix(l.Target, "regexp%")
 		switch re, err := regexp.Compile(pattern); {
 		case byPattern && err != nil:
-			note("the pattern cannot be read: %v", err)
+			note("invalid pattern: %v", err)
 		case byPattern && !slices.ContainsFunc(nodes, re.MatchString):
-			note("no node has such a name")
+			note("no node name matches")
 		case !byPattern && !strings.HasPrefix(l.Target, "attrib%") && !slices.ContainsFunc(nodes, func(n string) bool { return sameTarget(n, l.Target) }):
 			note("there is no such node")
 		}

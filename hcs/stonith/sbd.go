@@ -18,10 +18,11 @@ import (
 
 // sbd is "stonith sbd": the command sbd in the words of pcs. It works on this node.
 func sbd(s *session.Session) *cobra.Command {
-	return verb.Noun("sbd", "Guard nodes with their watchdogs, and fence them by messages on shared disks",
+	return verb.Noun("sbd", "Manage sbd: watchdog self-fencing, and fencing through shared disks",
 		"enable, disable, config and status work on every node, the other commands on this node. The command sbd can do more.",
 		sbdEnable(s), sbdDisable(s), sbdConfig(s),
-		verb.Noun("device", "Prepare a shared disk, or send a node a message over it", "", sbdSetup(s), sbdMessage(s)),
+		verb.Noun("device", "Initialize a shared disk, or send a node a message through it",
+			"", sbdSetup(s), sbdMessage(s)),
 		sbdStatus(s),
 		verb.Noun("watchdog", "Find and test this node's watchdogs", "", sbdWatchdogs(s), sbdTest(s)))
 }
@@ -45,7 +46,8 @@ var timeouts = map[string]string{"watchdog-timeout": "-1", "allocate-timeout": "
 func sbdSetup(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "setup device=PATH [device=PATH]... [NAME=SECONDS]...", Short: "Write header and empty slots to shared disks", Min: 1, Max: -1,
-		Long:     "What is on the disks is lost. NAME is watchdog-timeout, allocate-timeout, loop-timeout or msgwait-timeout; msgwait-timeout should be at least twice the watchdog's.",
+		Long: "All data on the disks is lost. NAME is watchdog-timeout, allocate-timeout, loop-timeout or " +
+			"msgwait-timeout; msgwait-timeout should be at least twice watchdog-timeout.",
 		Examples: "  hcs stonith sbd device setup device=/dev/disk/by-id/scsi-36001405 watchdog-timeout=10 msgwait-timeout=20",
 		Complete: complete.Each(complete.Fixed("device=", "watchdog-timeout=", "msgwait-timeout=")), Flags: unasked(s),
 		Run: func(ctx context.Context, words []string) error {
@@ -62,13 +64,13 @@ func sbdSetup(s *session.Session) *cobra.Command {
 				args = append(args, letter, value)
 			}
 			if len(disks) == 0 {
-				return session.Fail(api.CodeUsage, "no disk is named; say device=PATH")
+				return session.Fail(api.CodeUsage, "no disk was given; use device=PATH")
 			}
 			if nodes := watchersOf(ctx, s, disks); len(nodes) > 0 {
 				s.Warn("the disk is in use on %s; with other timeouts, these nodes cannot be fenced through it until their "+
 					"stacks are restarted", strings.Join(nodes, ", "))
 			}
-			if err := s.Confirm(fmt.Sprintf("Overwrite what is on %s?", strings.Join(disks, ", "))); err != nil {
+			if err := s.Confirm(fmt.Sprintf("Overwrite the data on %s?", strings.Join(disks, ", "))); err != nil {
 				return err
 			}
 			return runSBD(ctx, s, append(args, "create")...)
@@ -80,7 +82,8 @@ func sbdMessage(s *session.Session) *cobra.Command {
 	kinds := []string{"test", "reset", "off", "crashdump", "exit", "clear"}
 	return verb.New(verb.Verb{
 		Use: "message PATH NODE MESSAGE", Short: "Write a message into a node's slot", Min: 3, Max: 3,
-		Long:     "MESSAGE is " + strings.Join(kinds, ", ") + ". reset, off and crashdump end the node at once; the cluster is not told, so that hcs stonith fence is better.",
+		Long: "MESSAGE is " + strings.Join(kinds, ", ") + ". reset, off and crashdump take the node down at " +
+			"once without notifying the cluster, so prefer hcs stonith fence.",
 		Complete: complete.Each(complete.Fixed(), complete.Nodes(s), complete.Fixed(kinds...)), Flags: unasked(s),
 		Run: func(ctx context.Context, args []string) error {
 			if m := args[2]; m == "reset" || m == "off" || m == "crashdump" {
@@ -95,8 +98,9 @@ func sbdMessage(s *session.Session) *cobra.Command {
 
 func sbdStatus(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "status [PATH]...", Short: "Show which nodes are guarded, and the headers and slots of this node's shared disks", Min: 0, Max: -1,
-		Long: "With PATH only that disk.",
+		Use: "status [PATH]...", Short: "Show where the sbd watcher runs, and the headers and slots of this node's " +
+			"shared disks", Min: 0, Max: -1,
+		Long: "With PATH, only that disk.",
 		Run: func(ctx context.Context, disks []string) error {
 			if len(disks) > 0 {
 				return sbdDisks(ctx, s, disks)

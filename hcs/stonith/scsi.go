@@ -18,13 +18,15 @@ func scsiDevices(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "update-scsi-devices DEVICE set PATH... | add PATH... remove PATH...", Short: "Change the shared disks of a reservation device without restarting resources", Min: 3, Max: -1,
 		Complete: complete.Each(complete.Devices(s), complete.Fixed("set", "add", "remove")),
-		Long: `For devices of fence_scsi and fence_mpath. hcs stonith update would stop every resource until the nodes have their access again. With this command the nodes
-keep their access and get access to the new disks while everything runs. Only the fence device is restarted, so it cannot fence for about a second. When the command
-has succeeded, resources can use the new disks.`,
+		Long: `For fence_scsi and fence_mpath devices. hcs stonith update would stop every resource until the nodes
+are unfenced again. With this command the nodes keep their access and get access to the new disks while everything
+runs. Only the fence device is restarted, so it cannot fence for about a second. When the command has succeeded,
+resources can use the new disks.`,
 		Examples: "  hcs stonith update-scsi-devices scsi add /dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
 		Run: func(ctx context.Context, args []string) error {
 			if s.CIBFile != "" {
-				return session.Fail(api.CodeUsage, "this is for a cluster that runs; in a file nothing is restarted: hcs -f FILE stonith update %s devices=PATH,...", args[0])
+				return session.Fail(api.CodeUsage, "this command needs a running cluster; for a CIB file use: hcs "+
+					"-f FILE stonith update %s devices=PATH,...", args[0])
 			}
 			change, err := diskWords(args[1:])
 			if err != nil {
@@ -42,11 +44,12 @@ func diskWords(words []string) (func(old []string) []string, error) {
 		name := strings.Replace(sec.Keyword, "delete", "remove", 1)
 		switch {
 		case name == "" && len(sec.Words) > 0:
-			return nil, session.Fail(api.CodeUsage, "%q: first comes set, add or remove", sec.Words[0])
+			return nil, session.Fail(api.CodeUsage, "unexpected %q: expected set, add or remove", sec.Words[0])
 		case name == "":
 			continue
 		case len(sec.Words) == 0:
-			return nil, session.Fail(api.CodeUsage, "which disks are to be %s?", map[string]string{"set": "used", "add": "added", "remove": "removed"}[name])
+			return nil, session.Fail(api.CodeUsage, "specify the disks to be %s",
+				map[string]string{"set": "used", "add": "added", "remove": "removed"}[name])
 		}
 		for _, path := range sec.Words {
 			if !strings.HasPrefix(path, "/") || strings.Contains(path, ",") {

@@ -18,7 +18,7 @@ func forDevices(s *session.Session, c *cobra.Command) *cobra.Command {
 		}
 		for _, id := range args {
 			if e := edit.Find(doc.Child("configuration"), id); e != nil && service(e) {
-				s.Warn("%s is not a fence device; for resources there is: hcs resource %s %s", id, cmd.Name(), id)
+				s.Warn("%s is not a fence device; for resources use: hcs resource %s %s", id, cmd.Name(), id)
 			}
 		}
 		return run(cmd, args)

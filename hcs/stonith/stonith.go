@@ -65,17 +65,18 @@ func node(ctx context.Context, s *session.Session, st *api.CorosyncStatus, name 
 func fence(s *session.Session) *cobra.Command {
 	var off, on bool
 	return verb.New(verb.Verb{
-		Use: "fence NODE", Short: "Reboot a node by its fence device, or switch it off or on", Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
+		Use: "fence NODE", Short: "Fence a node: reboot it, or power it off or on",
+		Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
 		Long: "Everything that runs on the node is killed. The cluster starts its resources elsewhere.",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&off, "off", false, "switch it off")
-			f.BoolVar(&on, "on", false, "switch it on")
+			f.BoolVar(&off, "off", false, "power it off")
+			f.BoolVar(&on, "on", false, "power it on")
 		},
 		Run: func(ctx context.Context, args []string) error {
 			action := "reboot"
 			switch {
 			case on && off:
-				return session.Fail(api.CodeUsage, "--off and --on exclude each other")
+				return session.Fail(api.CodeUsage, "--off and --on are mutually exclusive")
 			case off:
 				action = "off"
 			case on:
@@ -93,7 +94,7 @@ func shoot(ctx context.Context, s *session.Session, target, action string) error
 	}
 	timeout := timeoutOf(ctx, s)
 	if action != "on" {
-		what := map[string]string{"reboot": "Reboot", "off": "Switch off"}[action]
+		what := map[string]string{"reboot": "Reboot", "off": "Power off"}[action]
 		if err := s.Confirm(fmt.Sprintf("%s node %s by force? Everything that runs there is killed.", what, target)); err != nil {
 			return err
 		}
@@ -101,7 +102,7 @@ func shoot(ctx context.Context, s *session.Session, target, action string) error
 	fencer := s.Fencer()
 	defer fencer.Close()
 	req := api.FenceRequest{ID: fmt.Sprintf("hcs-%d-%d", os.Getpid(), s.Now().UnixNano()), Target: target, Action: action, Timeout: timeout.Milliseconds(),
-		Client: fmt.Sprintf("hcs.%d", os.Getpid()), Origin: st.Name, Reason: "asked for by an administrator"}
+		Client: fmt.Sprintf("hcs.%d", os.Getpid()), Origin: st.Name, Reason: "requested by an administrator"}
 	var res api.FenceResult
 	if err := fencer.Call(ctx, http.MethodPost, api.PathFence, req, &res); err != nil {
 		return err
@@ -115,7 +116,8 @@ func shoot(ctx context.Context, s *session.Session, target, action string) error
 		if err := node(ctx, s, &st, target); err != nil {
 			return err
 		}
-		return session.Fail(api.CodeError, "%s of %s failed: %s. The node may still run.", action, target, why(res))
+		return session.Fail(api.CodeError, "%s of %s failed: %s. The node may still be running.",
+			action, target, why(res))
 	}
 	s.Say("%s of %s succeeded, by %s%s in %s.", action, target, orUnknown(res.Delegate), device(res.Device),
 		render.Span(time.Duration(res.Done-res.Started)*time.Millisecond))
@@ -157,14 +159,14 @@ func timeoutOf(ctx context.Context, s *session.Session) time.Duration {
 
 // unasked gives a command that asks first the option with which pcs answers.
 func unasked(s *session.Session) func(f *pflag.FlagSet) {
-	return func(f *pflag.FlagSet) { f.BoolVar(&s.Yes, "force", s.Yes, "do not ask, as --yes") }
+	return func(f *pflag.FlagSet) { f.BoolVar(&s.Yes, "force", s.Yes, "do not ask for confirmation, like --yes") }
 }
 
 func confirm(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "confirm NODE", Short: "Confirm that a lost node is off, if it cannot be fenced", Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
-		Long: `The cluster then starts the node's resources elsewhere. If the node is not off, they run twice and may destroy their data. Look at the machine first, or
-disconnect its power.`,
+		Long: `The cluster then starts the node's resources elsewhere. If the node is not off, they run twice and
+may destroy their data. Check the machine first, or disconnect its power.`,
 		Flags: unasked(s),
 		Run: func(ctx context.Context, args []string) error {
 			st, err := self(ctx, s)
@@ -176,10 +178,12 @@ disconnect its power.`,
 			}
 			for _, m := range st.View.Members {
 				if m.Name == args[0] {
-					return session.Fail(api.CodeUnsafe, "%s is a member of the cluster right now, so it is not off", args[0])
+					return session.Fail(api.CodeUnsafe, "%s is an active member of the cluster, so it is not off",
+						args[0])
 				}
 			}
-			if err := s.Confirm(fmt.Sprintf("Are you certain that %s is off? If it still runs, its data may be destroyed.", args[0])); err != nil {
+			if err := s.Confirm(fmt.Sprintf("Are you certain that %s is off? If it is still running, its data may "+
+				"be destroyed.", args[0])); err != nil {
 				return err
 			}
 			fencer := s.Fencer()
@@ -204,7 +208,8 @@ func status(s *session.Session) *cobra.Command {
 		Complete: complete.First(func(ctx context.Context, args []string) []string {
 			return append(complete.Devices(s)(ctx, args), complete.Nodes(s)(ctx, args)...)
 		}),
-		Long: "With DEVICE only that one, with NODE only those that can fence it. With --node, or for a file, it shows where the cluster runs their monitors.",
+		Long: "With DEVICE, only that device is shown; with NODE, only the devices that can fence it. With --node, " +
+			"or for a CIB file, it shows where the cluster runs their monitors.",
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&node, "node", "", "only devices whose monitor runs on this `node`")
 			verb.Accept(f, "hide-inactive")

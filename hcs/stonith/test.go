@@ -24,7 +24,7 @@ type testResult struct {
 func test(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "test DEVICE [NODE]", Min: 1, Max: 2,
-		Short:    "Check that a fence device answers and reaches its nodes, without fencing anybody",
+		Short:    "Check that a fence device answers and reaches its nodes, without fencing any node",
 		Complete: complete.Each(complete.Devices(s), complete.Nodes(s)),
 		Long: `Without NODE the device's monitor is run, with NODE it is asked for that node's power state. Then the
 device is compared with what its nodes report about themselves. The exit status is 1 when it does not answer or a

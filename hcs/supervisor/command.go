@@ -26,18 +26,20 @@ func Command(s *session.Session) *cobra.Command {
 	var bin, logFile string
 	return verb.New(verb.Verb{
 		Use: "run", Short: "Run this node's daemons and keep them running, where systemd does not", Min: 0, Max: 0,
-		Long: `Starts corosyncd, fenced and crmd and passes on their output. A daemon that ends or hangs is restarted; the first time at once, so that the other
-nodes do not miss its heartbeats. On SIGTERM or SIGINT the node leaves in order: its resources stop or move first. After a second signal the
-command no longer waits for them. It can be process 1 of a container, because it also collects orphaned processes.`,
+		Long: `Starts corosyncd, fenced and crmd and passes on their output. A daemon that exits or hangs is
+restarted, the first time immediately, so that the other nodes miss no heartbeats. On SIGTERM or SIGINT the node
+shuts down cleanly: its resources stop or move first. After a second signal the command no longer waits for them. It
+can be PID 1 of a container, because it also reaps orphaned processes.`,
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&bin, "bin-dir", "", "the `directory` of the daemons; beside hcs, else in PATH, unless given")
+			f.StringVar(&bin, "bin-dir", "", "the `directory` of the daemons; the default is that of hcs, then PATH")
 			drain = drainLimit
 			verb.Span(f, &drain, "drain-limit", "how long the resources may take to stop")
 			f.StringVar(&logFile, "log-file", "", "write the log to this `file`, which is kept below 32 MiB, instead of standard error")
 		},
 		Run: func(ctx context.Context, _ []string) error {
 			if _, err := os.Stat(s.Dirs.ClusterFile()); err != nil {
-				return session.Fail(api.CodeConfig, "this machine belongs to no cluster: %v. Make one with hcs cluster init, or join one with hcs cluster join.", err)
+				return session.Fail(api.CodeConfig, "this machine belongs to no cluster: %v. Create one with hcs "+
+					"cluster init, or join one with hcs cluster join.", err)
 			}
 			out := s.Err
 			if logFile != "" {
@@ -84,12 +86,12 @@ func newRotating(path string, max int64) (io.WriteCloser, error) {
 func (r *rotating) open() error {
 	f, err := os.OpenFile(r.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o640)
 	if err != nil {
-		return fmt.Errorf("open the log: %w", err)
+		return fmt.Errorf("cannot open the log file: %w", err)
 	}
 	info, err := f.Stat()
 	if err != nil {
 		f.Close()
-		return fmt.Errorf("open the log: %w", err)
+		return fmt.Errorf("cannot open the log file: %w", err)
 	}
 	r.f, r.size = f, info.Size()
 	return nil

@@ -49,7 +49,7 @@ func (l *lineLog) put(line string) {
 func (l *lineLog) run() {
 	for line := range l.lines {
 		if n := l.dropped.Swap(0); n > 0 {
-			fmt.Fprintf(l.out, "node: %d lines were left out, because the log was not written fast enough\n", n)
+			fmt.Fprintf(l.out, "node: dropped %d lines, because the log could not be written fast enough\n", n)
 		}
 		fmt.Fprintln(l.out, line)
 	}

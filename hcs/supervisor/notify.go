@@ -28,11 +28,11 @@ const maxNotify = 4096
 
 func listenNotify(path string) (*notifySocket, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("start the node: %w", err)
+		return nil, fmt.Errorf("cannot start the node: %w", err)
 	}
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
-		return nil, fmt.Errorf("start the node: %w", err)
+		return nil, fmt.Errorf("cannot start the node: %w", err)
 	}
 	raw, err := conn.SyscallConn()
 	if err == nil {
@@ -45,7 +45,7 @@ func listenNotify(path string) (*notifySocket, error) {
 	}
 	if err != nil {
 		conn.Close()
-		return nil, fmt.Errorf("start the node: %s: %w", path, err)
+		return nil, fmt.Errorf("cannot start the node: %s: %w", path, err)
 	}
 	return &notifySocket{path: path, conn: conn}, nil
 }

@@ -103,22 +103,23 @@ func (s *Supervisor) reapOne() bool {
 // lock makes sure that one supervisor runs for these directories.
 func lock(path string) (unlock func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return nil, fmt.Errorf("start the node: %w", err)
+		return nil, fmt.Errorf("cannot start the node: %w", err)
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("start the node: %w", err)
+		return nil, fmt.Errorf("cannot start the node: %w", err)
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		pid, _ := os.ReadFile(path) // for the message only
 		f.Close()
-		return nil, session.Fail(api.CodeExists, "the node runs already (hcs node run, process %s); stop it with: hcs cluster stop", pid)
+		return nil, session.Fail(api.CodeExists,
+			"the node is already running (hcs node run, process %s); stop it with: hcs cluster stop", pid)
 	}
 	if err := f.Truncate(0); err == nil {
 		_, err = fmt.Fprintf(f, "%d", os.Getpid())
 		if err != nil {
 			f.Close()
-			return nil, fmt.Errorf("start the node: write %s: %w", path, err)
+			return nil, fmt.Errorf("cannot start the node: cannot write %s: %w", path, err)
 		}
 	}
 	return func() { f.Close() }, nil

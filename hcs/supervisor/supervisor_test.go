@@ -360,7 +360,7 @@ func TestLog_ASlowReaderCostsLinesNotTime(t *testing.T) {
 	close(b.release)
 	l.close()
 	<-done
-	if out := b.String(); strings.Count(out, "line\n") != maxLines || !strings.Contains(out, fmt.Sprintf("node: %d lines were left out", 2*maxLines)) {
+	if out := b.String(); strings.Count(out, "line\n") != maxLines || !strings.Contains(out, fmt.Sprintf("node: dropped %d lines", 2*maxLines)) {
 		t.Errorf("%d lines were written", strings.Count(out, "line\n"))
 	}
 }

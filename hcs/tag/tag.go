@@ -21,8 +21,9 @@ import (
 
 // Command is "tag".
 func Command(s *session.Session) *cobra.Command {
-	return verb.Default(verb.Noun("tag", "Give several resources one name",
-		"Constraints take a tag for a resource, and so do hcs resource status, enable, disable, manage and unmanage. Otherwise the resources stay independent of each other.",
+	return verb.Default(verb.Noun("tag", "Manage tags: one name for several resources",
+		"A tag can replace a resource in constraints, and in hcs resource status, enable, disable, manage and "+
+			"unmanage. Otherwise the resources stay independent of each other.",
 		config(s), create(s), update(s), remove(s)), "config")
 }
 
@@ -34,7 +35,8 @@ type Tag struct {
 
 func config(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "config [TAG]...", Aliases: []string{"list", "show"}, Short: "Show tags and what they name", Min: 0, Max: -1,
+		Use: "config [TAG]...", Aliases: []string{"list", "show"}, Short: "Show tags and their resources",
+		Min: 0, Max: -1,
 		Complete: complete.Each(complete.Elements(s, "tags")),
 		Run: func(ctx context.Context, ids []string) error {
 			doc, err := s.Document(ctx)
@@ -70,19 +72,20 @@ func config(s *session.Session) *cobra.Command {
 
 func create(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "create TAG ID...", Short: "Give resources a common name", Min: 2, Max: -1,
+		Use: "create TAG ID...", Short: "Create a tag for several resources", Min: 2, Max: -1,
 		Complete: complete.Each(complete.Fixed(), complete.Resources(s)), Examples: "  hcs tag create shop web db",
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
-			_, err := s.Change(ctx, "The tag "+args[0]+" names "+strings.Join(args[1:], ", ")+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
-				if err := edit.FreeID(conf, args[0]); err != nil {
-					return nil, err
-				}
-				if err := taggable(conf, args[1:]); err != nil {
-					return nil, err
-				}
-				return edit.Append(conf, "tags", build.Tag(args[0], args[1:])), nil
-			})
+			_, err := s.Change(ctx, "The tag "+args[0]+" refers to "+strings.Join(args[1:], ", ")+".",
+				func(conf *cibxml.Element) (*cibxml.Element, error) {
+					if err := edit.FreeID(conf, args[0]); err != nil {
+						return nil, err
+					}
+					if err := taggable(conf, args[1:]); err != nil {
+						return nil, err
+					}
+					return edit.Append(conf, "tags", build.Tag(args[0], args[1:])), nil
+				})
 			return err
 		},
 	})
@@ -112,7 +115,8 @@ func remove(s *session.Session) *cobra.Command {
 						return nil, err
 					}
 					if users := edit.Referring(conf, id); len(users) > 0 {
-						return nil, session.Fail(api.CodeUsage, "%s is named in constraints; remove them first: hcs constraint delete %s", id, strings.Join(users, " "))
+						return nil, session.Fail(api.CodeUsage, "%s is used in constraints; remove them first: hcs "+
+							"constraint delete %s", id, strings.Join(users, " "))
 					}
 				}
 				return edit.RemoveByID(conf, "tags", ids...)

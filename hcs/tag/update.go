@@ -25,18 +25,18 @@ type move struct {
 func update(s *session.Session) *cobra.Command {
 	var m move
 	return verb.New(verb.Verb{
-		Use: "update TAG [add ID...] [remove ID...]", Short: "Change what a tag names", Min: 3, Max: -1,
+		Use: "update TAG [add ID...] [remove ID...]", Short: "Add resources to a tag, or remove them", Min: 3, Max: -1,
 		Complete: complete.Each(complete.Elements(s, "tags"), complete.Fixed("add", "remove"), complete.Resources(s)),
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&m.before, "before", "", "put what is added before this `resource` of the tag")
-			f.StringVar(&m.after, "after", "", "put what is added after this `resource` of the tag")
+			f.StringVar(&m.before, "before", "", "insert the added resources before this `resource` of the tag")
+			f.StringVar(&m.after, "after", "", "insert the added resources after this `resource` of the tag")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			for _, sec := range verb.Cut(args[1:], "add", "remove", "delete") {
 				switch {
 				case sec.Keyword == "" && len(sec.Words) > 0:
-					return session.Fail(api.CodeUsage, "after the tag comes add or remove, not %q", sec.Words[0])
+					return session.Fail(api.CodeUsage, "expected add or remove after the tag, not %q", sec.Words[0])
 				case sec.Keyword == "add":
 					m.add = append(m.add, sec.Words...)
 				default:
@@ -44,7 +44,7 @@ func update(s *session.Session) *cobra.Command {
 				}
 			}
 			if (m.before != "" || m.after != "") && len(m.add) == 0 || m.before != "" && m.after != "" {
-				return session.Fail(api.CodeUsage, "--before or --after says where something is added")
+				return session.Fail(api.CodeUsage, "--before and --after can only be used with add")
 			}
 			_, err := s.Change(ctx, "Changed the tag "+args[0]+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
 				e, err := edit.Element(conf, "tags", args[0])
@@ -69,7 +69,7 @@ func update(s *session.Session) *cobra.Command {
 func (m move) apply(tag string, ids []string) ([]string, error) {
 	for _, id := range m.remove {
 		if !slices.Contains(ids, id) {
-			return nil, session.Fail(api.CodeNoSuchObject, "%s does not name %s", tag, id)
+			return nil, session.Fail(api.CodeNoSuchObject, "tag %s does not contain %s", tag, id)
 		}
 	}
 	gone := func(id string) bool { return slices.Contains(m.add, id) || slices.Contains(m.remove, id) }
@@ -81,7 +81,8 @@ func (m move) apply(tag string, ids []string) ([]string, error) {
 	at := len(left)
 	if place != "" {
 		if at = slices.Index(left, place); at < 0 {
-			return nil, session.Fail(api.CodeNoSuchObject, "%s does not name %s, or it would be put beside itself", tag, place)
+			return nil, session.Fail(api.CodeNoSuchObject,
+				"tag %s does not contain %s, or that resource is itself being added", tag, place)
 		}
 		if m.after != "" {
 			at++
@@ -89,7 +90,7 @@ func (m move) apply(tag string, ids []string) ([]string, error) {
 	}
 	add := slices.DeleteFunc(slices.Clone(m.add), func(id string) bool { return slices.Contains(left, id) })
 	if left = slices.Insert(left, at, add...); len(left) == 0 {
-		return nil, session.Fail(api.CodeUsage, "%s would name nothing; remove it: hcs tag delete %s", tag, tag)
+		return nil, session.Fail(api.CodeUsage, "tag %s would be empty; remove it: hcs tag delete %s", tag, tag)
 	}
 	return left, nil
 }

@@ -60,10 +60,11 @@ func command(s *session.Session, k kind) *cobra.Command {
 	who := strings.ToUpper(k.noun)
 	return verb.New(verb.Verb{
 		Use: "utilization [" + who + " [NAME=NUMBER]...]", Short: k.short, Min: 0, Max: -1, Complete: complete.First(k.complete),
-		Long:     "Capacities count when the property placement-strategy is not default. The units are your own. An empty value (NAME=) removes a number.",
+		Long: "Capacities are used when the property placement-strategy is not default. You choose the units. " +
+			"An empty value (NAME=) removes a value.",
 		Examples: map[string]string{"node": "  hcs node utilization n1 cpu=8 memory=64000", "resource": "  hcs resource utilization db cpu=4 memory=16000"}[k.noun],
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&only, "name", "", "show only the number of this `name`")
+			f.StringVar(&only, "name", "", "show only the value with this `name`")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -107,5 +108,5 @@ func show(ctx context.Context, s *session.Session, k kind, names []string, only 
 			t.Text(name, p.Name, p.Value)
 		}
 	}
-	return t.Print(all, "There is none.")
+	return t.Print(all, "No utilization is set.")
 }

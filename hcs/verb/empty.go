@@ -19,7 +19,7 @@ var lenient = []string{"hcs cluster", "hcs qdevice", "hcs node setup", "hcs node
 // on without its file, node or group, and change the cluster, every node or a resource of its own.
 func filled(cmd *cobra.Command, words []string) error {
 	empty := func(what string) error {
-		return session.Fail(api.CodeUsage, "%s: %s is empty; is a variable of the shell not set?", cmd.CommandPath(), what)
+		return session.Fail(api.CodeUsage, "%s: %s is empty; is a shell variable unset?", cmd.CommandPath(), what)
 	}
 	if at := slices.Index(words, ""); at == 0 {
 		return empty("the first operand")

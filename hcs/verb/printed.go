@@ -18,11 +18,11 @@ func Printed(args []string) string {
 		name, pair, first, last := ends(w)
 		switch {
 		case strings.ContainsRune(printedQuotes, first) || strings.ContainsRune(printedQuotes, last):
-			return name + " has quotes of a printed text, and the shell knows only \" and '"
+			return name + " contains typographic quotes; the shell recognizes only \" and '"
 		case pair && strings.ContainsRune(printedDashes, first):
-			return name + " has the dash of a printed text; type: " + name + "=-..."
+			return name + " contains a typographic dash; type: " + name + "=-..."
 		case !pair && strings.ContainsAny(w, printedDashes):
-			return name + " has the dash of a printed text; type: " + typed(w)
+			return name + " contains a typographic dash; type: " + typed(w)
 		}
 	}
 	return ""

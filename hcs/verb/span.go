@@ -26,7 +26,7 @@ func (s *span) Set(text string) error {
 	}
 	ms, err := value.Duration(text)
 	if err != nil {
-		return fmt.Errorf("%q is not a length of time such as 30s, 5m or 1h", text)
+		return fmt.Errorf("%q is not a duration such as 30s, 5m or 1h", text)
 	}
 	*s = span(time.Duration(ms) * time.Millisecond)
 	return nil

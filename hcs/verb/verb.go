@@ -101,7 +101,7 @@ func Noun(use, short, more string, below ...*cobra.Command) *cobra.Command {
 func Default(noun *cobra.Command, name string) *cobra.Command {
 	for _, c := range noun.Commands() {
 		if c.Name() == name {
-			noun.Long += "\n\nWithout a command it does what " + name + " does."
+			noun.Long += "\n\nWithout a subcommand it runs " + name + "."
 			noun.Flags().AddFlagSet(c.Flags())
 			noun.RunE = c.RunE
 		}
@@ -188,7 +188,7 @@ const defaultWait = 5 * time.Minute
 
 // Wait gives a command the option --wait.
 func Wait(s *session.Session, f *pflag.FlagSet) {
-	Span(f, &s.Wait, "wait", "wait until the cluster has carried the change out, at most this `time`")
+	Span(f, &s.Wait, "wait", "wait at most this `time` until the cluster has carried out the change")
 	f.Lookup("wait").NoOptDefVal = defaultWait.String()
 }
 
@@ -199,6 +199,6 @@ func Older(f *pflag.FlagSet, name, old string) {
 
 // Accept gives a command an option that pcs has, for what this command does anyway.
 func Accept(f *pflag.FlagSet, name string) {
-	f.Bool(name, true, "accepted for users of pcs; has no effect")
+	f.Bool(name, true, "accepted for pcs compatibility; has no effect")
 	f.Lookup(name).Hidden = true
 }

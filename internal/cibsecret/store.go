@@ -18,16 +18,17 @@ type Secret struct{ Resource, Name, Value string }
 func (s Secret) Check() error {
 	for _, id := range []string{s.Resource, s.Name} {
 		if id == "" || id[0] == '.' || strings.ContainsAny(id, "/\x00") || strings.HasSuffix(id, signed) {
-			return fmt.Errorf("%q cannot be the name of a file, so its value cannot be kept out of the CIB", id)
+			return fmt.Errorf("%q is not a valid file name, so its value cannot be kept out of the CIB", id)
 		}
 	}
 	switch {
 	case len(s.Value) > maxSecret:
 		return fmt.Errorf("the value of %s has %d bytes; a secret has at most %d", s.Name, len(s.Value), maxSecret)
 	case s.Value != firstOf(s.Value) || strings.Contains(s.Value, "\x00"):
-		return fmt.Errorf("the value of %s has several lines, or blanks at its end, which a secret cannot have", s.Name)
+		return fmt.Errorf("the value of %s has several lines or trailing whitespace, which a secret cannot have",
+			s.Name)
 	case s.Value == Mark:
-		return fmt.Errorf("%s is what stands in the CIB for a secret, and not the value of %s", Mark, s.Name)
+		return fmt.Errorf("%s is the CIB's placeholder for a secret, not the value of %s", Mark, s.Name)
 	}
 	return nil
 }

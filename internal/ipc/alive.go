@@ -42,8 +42,8 @@ func (t *impatient) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, end := context.WithCancelCause(req.Context())
 	waiting, answered := context.WithCancel(ctx)
 	defer answered()
-	still := Errorf(codeTimeout, "%s has not answered for %s: it is stopped or hangs. It may still carry out this request when it goes on; "+
-		"the other nodes can be asked meanwhile", t.who, aliveTries*t.timeout)
+	still := Errorf(codeTimeout, "%s has not answered for %s: it is stopped or hangs. It may still carry out this "+
+		"request when it resumes; use another node in the meantime", t.who, aliveTries*t.timeout)
 	go func() {
 		if t.standsStill(waiting) {
 			end(still)

@@ -34,7 +34,7 @@ const (
 )
 
 // ErrClosed is the cause when the user may not even open the daemon's socket.
-var ErrClosed = errors.New("only root and the members of the group " + AdminGroup + " may talk to it")
+var ErrClosed = errors.New("only root and the members of the group " + AdminGroup + " may connect to it")
 
 // dialTimeout bounds the time for connecting. A local socket does not accept connections when its daemon hangs and its
 // backlog is full.
@@ -132,7 +132,7 @@ func (c *Client) send(ctx context.Context, method, path string, in any) (*http.R
 		}
 		var op *net.OpError
 		if errors.As(err, &op) && op.Op == "dial" && errors.Is(err, fs.ErrPermission) {
-			e := Errorf(codeDenied, "Permission denied: %s does not answer this user; %v", c.who, ErrClosed)
+			e := Errorf(codeDenied, "Permission denied: %s refuses this user; %v", c.who, ErrClosed)
 			e.Cause = ErrClosed
 			return nil, e
 		}

@@ -35,7 +35,7 @@ func allowAdmins(socket string) error {
 		err = os.Chown(socket, -1, gid)
 	}
 	if err != nil {
-		return fmt.Errorf("open %s for group %s: %w", socket, AdminGroup, err)
+		return fmt.Errorf("cannot give group access to %s for group %s: %w", socket, AdminGroup, err)
 	}
 	return nil
 }

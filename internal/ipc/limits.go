@@ -67,7 +67,8 @@ func (c *crowd) enter(ctx context.Context, conn net.Conn) context.Context {
 		c.open[s.who]++
 		c.conns[conn] = append(c.conns[conn], s.who)
 		if c.open[s.who] > s.most {
-			ctx = context.WithValue(ctx, refusalKey{}, Errorf(1, "%s has more than %d connections to this daemon; it has to close some", s.who, s.most))
+			ctx = context.WithValue(ctx, refusalKey{}, Errorf(1,
+				"%s has more than %d connections to this daemon; close some first", s.who, s.most))
 		}
 	}
 	return ctx
@@ -118,7 +119,8 @@ func (b *body) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.n += int64(n)
 	if b.crowd.sent.Add(int64(n)) > b.crowd.bodies {
-		return 0, Errorf(1, "this daemon is being sent more than %d MiB at the same time; try again later", b.crowd.bodies>>20)
+		return 0, Errorf(1, "this daemon is receiving more than %d MiB of requests at once; try again later",
+			b.crowd.bodies>>20)
 	}
 	if err != nil { // what the connection is read for from now on has no limit: that its client goes away
 		_ = b.rc.SetReadDeadline(time.Time{})

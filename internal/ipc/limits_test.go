@@ -101,7 +101,7 @@ func TestServe_RefusesWhatIsTooMuchToKeep(t *testing.T) {
 	go func() { held <- c.Call(t.Context(), "POST", "/wait", word{strings.Repeat("x", 900)}, nil) }()
 	for { // until the server has it
 		err := c.Call(t.Context(), "POST", "/echo", word{strings.Repeat("x", 900)}, nil)
-		if err != nil && strings.Contains(err.Error(), "at the same time") {
+		if err != nil && strings.Contains(err.Error(), "at once") {
 			break
 		}
 		if err != nil {

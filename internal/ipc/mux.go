@@ -34,7 +34,7 @@ func OnlySelf(who Caller, _ Right) error {
 	if who.Self {
 		return nil
 	}
-	return Errorf(codeDenied, "Permission denied: only root may ask this")
+	return Errorf(codeDenied, "Permission denied: only root may do this")
 }
 
 // Route is one request that a socket answers.
@@ -57,7 +57,7 @@ func NewMux(gate Gate) *Mux { return &Mux{mux: http.NewServeMux(), gate: gate} }
 // Handle adds a route.
 func (m *Mux) Handle(needs Right, pattern string, h http.HandlerFunc) {
 	if needs == undeclared || needs > Administrator {
-		panic(fmt.Sprintf("route %s does not say what it needs", pattern))
+		panic(fmt.Sprintf("route %s declares no required permission", pattern))
 	}
 	m.routes = append(m.routes, Route{pattern, needs})
 	m.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -82,7 +82,7 @@ type gateKey struct{}
 func Require(ctx context.Context, needs Right) error {
 	gate, ok := ctx.Value(gateKey{}).(Gate)
 	if !ok {
-		return Errorf(codeDenied, "Permission denied: nobody can tell what the caller may do")
+		return Errorf(codeDenied, "Permission denied: cannot determine the caller's permissions")
 	}
 	return gate(Who(ctx), needs)
 }

@@ -29,7 +29,7 @@ func New(out *os.File, through io.Writer, level string) (log *slog.Logger, free 
 	if free = min; level != "" {
 		free = nil
 		if err := min.UnmarshalText([]byte(level)); err != nil {
-			return nil, nil, fmt.Errorf("log level %q: want debug, info, warn or error", level)
+			return nil, nil, fmt.Errorf("invalid log level %q: use debug, info, warn or error", level)
 		}
 	}
 	if isJournal(out, os.Getenv("JOURNAL_STREAM")) {

@@ -46,11 +46,12 @@ func NewDialer(self Credentials, resolve Resolve, links *Links) *Dialer {
 func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error) {
 	addrs := d.links.order(d.resolve(node))
 	if len(addrs) == 0 {
-		return nil, fmt.Errorf("connect to %s: its address is not known", node)
+		return nil, fmt.Errorf("cannot connect to %s: its address is not known", node)
 	}
 	id := d.self.Identity()
 	if id.Now().After(id.Ends()) { // the other node would close the connection without a word that helps
-		return nil, fmt.Errorf("connect to %s: the certificate of this node, %s, has ended on %s: renew it there with `hcs cluster renew`",
+		return nil, fmt.Errorf(
+			"cannot connect to %s: the certificate of this node, %s, expired on %s: renew it with `hcs cluster renew`",
 			node, id.Name, id.Ends().Format(time.DateOnly))
 	}
 	config := &tls.Config{
@@ -62,7 +63,7 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 		return c, Explain(err, node)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", node, err)
+		return nil, fmt.Errorf("cannot connect to %s: %w", node, err)
 	}
 	return c, nil
 }

@@ -47,7 +47,7 @@ type Listener struct {
 func Listen(addr string, self Credentials, links *Links, log *slog.Logger, protos ...string) (*Listener, error) {
 	tcp, err := (&net.ListenConfig{Control: limitSilence}).Listen(context.Background(), "tcp", addr)
 	if err != nil {
-		return nil, fmt.Errorf("listen for peers: %w", err)
+		return nil, fmt.Errorf("cannot listen for peers: %w", err)
 	}
 	links.addListener(tcp.(*net.TCPListener))
 	return NewListener(tcp, self, links, log, protos...), nil
@@ -78,7 +78,7 @@ func (l *Listener) config() *tls.Config {
 		ClientAuth: tls.VerifyClientCertIfGiven, NextProtos: l.names,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if s.NegotiatedProtocol != Join && len(s.VerifiedChains) == 0 {
-				return errors.New("client shows no certificate of this cluster")
+				return errors.New("the client presented no certificate of this cluster")
 			}
 			return nil
 		},
@@ -106,7 +106,7 @@ func (l *Listener) Run(ctx context.Context) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("accept peers: %w", err)
+			return fmt.Errorf("cannot accept peers: %w", err)
 		}
 		waiting.add(c)
 		wg.Go(func() {
@@ -123,7 +123,7 @@ func (l *Listener) accept(ctx context.Context) (net.Conn, error) {
 		if err == nil || errors.Is(err, net.ErrClosed) {
 			return c, err
 		}
-		l.log.Error("no connection of another node can be accepted", "err", err)
+		l.log.Error("cannot accept connections from other nodes", "err", err)
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():

@@ -279,7 +279,7 @@ func TestKeeper_GoesOnPastTheEndOfCertificates(t *testing.T) {
 			}
 		}
 	}
-	fresh("the certificate of this node, n2, has ended", "`hcs cluster renew`")
+	fresh("the certificate of this node, n2, expired", "`hcs cluster renew`")
 	renew(dir2, k2)
 	fresh("`hcs cluster renew` on n1")
 	renew(dir1, k1)

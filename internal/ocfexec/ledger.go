@@ -41,7 +41,7 @@ func newLedger(dir string) (*ledger, error) {
 		return &ledger{}, nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory for notes on running agents: %w", err)
+		return nil, fmt.Errorf("cannot create the directory that tracks running agents: %w", err)
 	}
 	self, err := proc.Read(os.Getpid())
 	if err != nil {
@@ -61,7 +61,7 @@ func (l *ledger) open(label, path string) (note, error) {
 	text := l.boot + "\n" + oneLine.Replace(label) + "\n" + oneLine.Replace(path) + "\n"
 	if err := os.WriteFile(n.path, []byte(text), 0o600); err != nil {
 		n.close() // it may exist, and be empty
-		return note{}, fmt.Errorf("note the start of %s: %w", label, err)
+		return note{}, fmt.Errorf("cannot record the start of %s: %w", label, err)
 	}
 	return n, nil
 }
@@ -108,7 +108,7 @@ func (r *Runner) KillLeftovers() []Leftover {
 	}
 	entries, err := os.ReadDir(r.ledger.dir)
 	if err != nil {
-		r.log.Error("cannot look for agents of an earlier run", "err", err)
+		r.log.Error("cannot look for agents left by an earlier run", "err", err)
 		return nil
 	}
 	var found []Leftover
@@ -119,7 +119,7 @@ func (r *Runner) KillLeftovers() []Leftover {
 			_ = os.Remove(path)
 			continue
 		}
-		r.log.Warn("ending an agent of an earlier run", "op", label, "process", p.String())
+		r.log.Warn("killing an agent left by an earlier run", "op", label, "process", p.String())
 		_ = syscall.Kill(-p.PID, syscall.SIGKILL)
 		found = append(found, Leftover{Label: label, Process: p, path: path})
 	}

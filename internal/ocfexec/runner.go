@@ -223,7 +223,7 @@ func (r *Runner) wait(ctx context.Context, c Command, ch *child, n note, x *Exit
 // watch continues to wait for a group that does not die, until it does or Run ends. The note is kept until then.
 func (r *Runner) watch(ch *child, c Command, n note) <-chan struct{} {
 	gone := make(chan struct{})
-	r.log.Error("killed agent does not die", "op", c.Label, "processes", fmt.Sprint(proc.Group(ch.pid, maxHang)))
+	r.log.Error("a killed agent has not exited", "op", c.Label, "processes", fmt.Sprint(proc.Group(ch.pid, maxHang)))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {

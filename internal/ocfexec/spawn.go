@@ -58,14 +58,14 @@ func (r *Runner) spawnLoop(ctx context.Context) {
 func ordinaryPriority() error {
 	attr, err := unix.SchedGetAttr(0, 0)
 	if err != nil {
-		return fmt.Errorf("read the scheduling class: %w", err)
+		return fmt.Errorf("cannot read the scheduling class: %w", err)
 	}
 	if attr.Policy == unix.SCHED_NORMAL && attr.Nice == 0 {
 		return nil
 	}
 	plain := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}
 	if err := unix.SchedSetAttr(0, &plain, 0); err != nil {
-		return fmt.Errorf("set SCHED_OTHER and nice 0: %w", err)
+		return fmt.Errorf("cannot set SCHED_OTHER and nice 0: %w", err)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (k *Keeper) Every(ctx context.Context, log *slog.Logger, then func()) {
 		switch {
 		case err != nil && err.Error() != said:
 			said = err.Error()
-			log.Error("this node's certificate has changed and cannot be read; the one of before stays in use", "err", err)
+			log.Error("cannot read this node's changed certificate; keeping the previous one", "err", err)
 		case changed:
 			said = ""
 			log.Info("new connections use this node's new certificate", "ends", k.Identity().Ends().Format(time.DateOnly))

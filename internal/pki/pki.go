@@ -40,13 +40,13 @@ type Authority struct {
 func NewAuthority(cluster string) (*Authority, error) {
 	key, keyPEM, err := newKey()
 	if err != nil {
-		return nil, fmt.Errorf("make the CA of cluster %s: %w", cluster, err)
+		return nil, fmt.Errorf("cannot create the CA of cluster %s: %w", cluster, err)
 	}
 	now := time.Now()
 	certPEM, err := certifySelf(key, &x509.Certificate{
 		Subject: pkix.Name{CommonName: "Holdfast CA", Organization: []string{cluster}}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(caValidity)})
 	if err != nil {
-		return nil, fmt.Errorf("make the CA of cluster %s: %w", cluster, err)
+		return nil, fmt.Errorf("cannot create the CA of cluster %s: %w", cluster, err)
 	}
 	return ParseAuthority(certPEM, keyPEM)
 }
@@ -101,7 +101,7 @@ func (a *Authority) Lasting(now time.Time) (*Authority, error) {
 	next, err := certifySelf(a.key, &x509.Certificate{RawSubject: a.Cert.RawSubject, SubjectKeyId: a.Cert.SubjectKeyId,
 		NotBefore: a.Cert.NotBefore, NotAfter: now.Add(caValidity)})
 	if err != nil {
-		return nil, fmt.Errorf("renew the certificate of the cluster's CA: %w", err)
+		return nil, fmt.Errorf("cannot renew the certificate of the cluster's CA: %w", err)
 	}
 	return ParseAuthority(append(encode("CERTIFICATE", a.Cert.Raw), next...), a.KeyPEM)
 }
@@ -151,7 +151,7 @@ func (a *Authority) SignAt(now time.Time, node string, csrPEM []byte) (certPEM [
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.Newest, csr.PublicKey, a.key)
 	if err != nil {
-		return nil, fmt.Errorf("sign the certificate of %s: %w", node, err)
+		return nil, fmt.Errorf("cannot sign the certificate of %s: %w", node, err)
 	}
 	return encode("CERTIFICATE", der), nil
 }

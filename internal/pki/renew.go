@@ -24,8 +24,8 @@ type Signed struct {
 type Signer func(ctx context.Context, csrPEM []byte) (Signed, error)
 
 // ErrNoKey means that a node cannot renew its certificate alone.
-var ErrNoKey = errors.New("this node has no key of the cluster's CA; a token of another node gives it a certificate too: " +
-	"`hcs cluster renew ADDRESS --token TOKEN --ca-hash HASH`, while this one is stopped")
+var ErrNoKey = errors.New("this node has no key of the cluster's CA; stop it, get a token on another node, and run: " +
+	"`hcs cluster renew ADDRESS --token TOKEN --ca-hash HASH`")
 
 // Certify signs a request of a node with the key of the CA that is in dir, whose own certificate it renews when that is due.
 func Certify(dir string, now time.Time, node string, csrPEM []byte) (Signed, error) {
@@ -59,10 +59,10 @@ func Renew(ctx context.Context, dir string, now time.Time, other Signer) error {
 		signed, err = other(ctx, csr)
 	}
 	if err != nil {
-		return fmt.Errorf("renew the certificate of %s: %w", old.Name, err)
+		return fmt.Errorf("cannot renew the certificate of %s: %w", old.Name, err)
 	}
 	if err := Adopt(dir, now, signed, key); err != nil {
-		return fmt.Errorf("renew the certificate of %s: %w", old.Name, err)
+		return fmt.Errorf("cannot renew the certificate of %s: %w", old.Name, err)
 	}
 	return nil
 }

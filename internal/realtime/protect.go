@@ -51,7 +51,8 @@ func Protect(want Scheduling) (p Protection, problems []error) {
 	runtime.GOMAXPROCS(min(runtime.GOMAXPROCS(0), maxThreads))
 	debug.SetMemoryLimit(memoryLimit)
 	if err := protectFromOOM(); err != nil {
-		problems = append(problems, fmt.Errorf("protect from the OOM killer: %w; raise OOMScoreAdjust in the unit or CAP_SYS_RESOURCE", err))
+		problems = append(problems, fmt.Errorf(
+			"cannot protect from the OOM killer: %w; raise OOMScoreAdjust in the unit or CAP_SYS_RESOURCE", err))
 	} else {
 		p.OOMProtected = true
 	}
@@ -59,7 +60,7 @@ func Protect(want Scheduling) (p Protection, problems []error) {
 		problems = append(problems, problem)
 	}
 	if err := unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT); err != nil {
-		problems = append(problems, fmt.Errorf("lock memory: %w; set LimitMEMLOCK=infinity in the unit", err))
+		problems = append(problems, fmt.Errorf("cannot lock memory: %w; set LimitMEMLOCK=infinity in the unit", err))
 	} else {
 		p.Locked = true
 	}
@@ -96,7 +97,7 @@ func schedule(want Scheduling, p *Protection) error {
 	}
 	// This is the second-best choice, and may be refused too. The first refusal is the one that is reported.
 	_ = become(unix.SCHED_NORMAL, mostUrgent, err.Error())
-	return fmt.Errorf("realtime priority: %w; allow it with LimitRTPRIO=99 in the unit", err)
+	return fmt.Errorf("cannot get realtime priority: %w; allow it with LimitRTPRIO=99 in the unit", err)
 }
 
 // become sets a policy. It returns nil only when every thread of the process already has it. why is passed to the new
@@ -113,7 +114,7 @@ func become(policy uint32, nice int, why string) error {
 	switch before := os.Getenv(marker); before {
 	case "":
 	case "1":
-		return errors.New("it was taken away again")
+		return errors.New("it was revoked")
 	default:
 		return errors.New(before)
 	}

@@ -63,7 +63,7 @@ func Serve(ctx context.Context, address func() string, collect func(ctx context.
 			case <-time.After(lookAgain):
 			case err := <-done:
 				if err != nil {
-					log.Warn("metrics cannot be read over the network", "address", addr, "err", err)
+					log.Warn("cannot serve metrics over the network", "address", addr, "err", err)
 					addr += " failed" // try again
 				}
 				done <- nil

@@ -34,7 +34,7 @@ func ReadFrom(f io.Reader, name string, max int64) (string, error) {
 	case err != nil:
 		return "", fmt.Errorf("read %s: %w", name, err)
 	case int64(len(raw)) > max:
-		return "", fmt.Errorf("%s is larger than %d MB, the most that is read", name, max>>20)
+		return "", fmt.Errorf("%s is larger than the limit of %d MB", name, max>>20)
 	}
 	return charset.Decode(string(raw)), nil
 }

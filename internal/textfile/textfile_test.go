@@ -59,7 +59,7 @@ func TestRead_UnpacksAndDecodes(t *testing.T) {
 
 func TestRead_BoundsWhatIsInAPackedFile(t *testing.T) {
 	for name, data := range packed(t, strings.Repeat("a", 3<<20)) {
-		if _, err := Read(write(t, data), 1<<20); err == nil || !strings.Contains(err.Error(), "is larger than 1 MB") {
+		if _, err := Read(write(t, data), 1<<20); err == nil || !strings.Contains(err.Error(), "is larger than the limit of 1 MB") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

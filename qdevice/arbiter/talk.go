@@ -12,7 +12,7 @@ import (
 // received takes a message.
 func (m *Machine) received(c *client, msg *wire.Message) {
 	if c.secure && m.cfg.ClientCert && !strings.EqualFold(c.name, c.cluster) {
-		m.note(true, "%s speaks for cluster %s with the certificate of %q", c.addr, c.cluster, c.name)
+		m.note(true, "%s claims to be in cluster %s, but has the certificate of %q", c.addr, c.cluster, c.name)
 		m.drop(c, "wrong certificate")
 		return
 	}
@@ -102,7 +102,7 @@ func (m *Machine) init(c *client, msg *wire.Message) {
 		m.clusters[c.cluster] = k
 	}
 	k.clients = append(k.clients, c)
-	m.note(false, "cluster %s: node %d (%s) is here, algorithm %s", c.cluster, c.node, c.addr, c.algorithm)
+	m.note(false, "cluster %s: node %d (%s) connected, algorithm %s", c.cluster, c.node, c.addr, c.algorithm)
 }
 
 // check says what is wrong with an init message.

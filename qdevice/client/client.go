@@ -218,7 +218,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 		m.reload(now, in.Config)
 	case Reconnect:
 		if m.phase != idle {
-			m.disconnect(now, "connecting anew", atOnce)
+			m.disconnect(now, "reconnecting", atOnce)
 		}
 		m.due.retry = now
 	case Wake:

@@ -186,7 +186,7 @@ func TestStep_RefusalsAreRetried(t *testing.T) {
 	if wait := r.m.Deadline().Sub(r.now); wait > time.Second {
 		t.Errorf("tries again after %v", wait)
 	}
-	if s := r.m.Status(); s.State != "Disconnected" || !strings.Contains(s.Problem, "connected already") {
+	if s := r.m.Status(); s.State != "Disconnected" || !strings.Contains(s.Problem, "already connected") {
 		t.Errorf("%+v", s)
 	}
 	r.now = r.m.Deadline()

@@ -94,7 +94,7 @@ func (m *Machine) dialed(now time.Time, in Dialed) {
 func (m *Machine) greeted(now time.Time, msg *wire.Message) {
 	switch {
 	case m.phase != greeting || !msg.Has(wire.OptTLS) || msg.Seq != m.seq:
-		m.disconnect(now, "the server greets at the wrong moment or without saying whether it supports TLS", soon)
+		m.disconnect(now, "the server's greeting is out of sequence, or does not say whether it supports TLS", soon)
 	case m.cfg.TLS == TLSOff && msg.TLS == wire.TLSRequired:
 		m.disconnect(now, "the server requires TLS, and quorum.device.net.tls is off", later)
 	case m.cfg.TLS == TLSRequired && msg.TLS == wire.TLSUnsupported:
@@ -132,7 +132,7 @@ func (m *Machine) enter() {
 // entered takes the server's answer to the init message.
 func (m *Machine) entered(now time.Time, msg *wire.Message) {
 	if m.phase != entering || msg.Seq != m.seq || !msg.Has(wire.OptError) {
-		m.disconnect(now, "the server answers to something that was not asked", soon)
+		m.disconnect(now, "the server sent an unsolicited reply", soon)
 		return
 	}
 	m.server = server{
@@ -151,7 +151,7 @@ func (m *Machine) entered(now time.Time, msg *wire.Message) {
 	case m.cfg.Heuristics.Mode != HeuristicsOff && !m.server.heuristics:
 		m.disconnect(now, "the server does not support heuristics", later)
 	case m.server.maxRequest < wire.MaxMessage:
-		m.disconnect(now, fmt.Sprintf("the server accepts messages of %d bytes only", m.server.maxRequest), later)
+		m.disconnect(now, fmt.Sprintf("the server accepts messages of at most %d bytes", m.server.maxRequest), later)
 	default:
 		m.phase = checking
 		m.attempt, m.problem = 0, ""

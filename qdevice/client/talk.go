@@ -24,7 +24,7 @@ func (m *Machine) received(now time.Time, msg *wire.Message) {
 		m.disconnect(now, "the server does not accept a message: "+msg.Error.String(), later)
 	case wire.EchoReply:
 		if msg.Seq != m.echo.seq {
-			m.disconnect(now, "the server answers an echo request that was not sent", soon)
+			m.disconnect(now, "the server replied to an echo request that was not sent", soon)
 			return
 		}
 		if m.echo.waiting {
@@ -40,7 +40,7 @@ func (m *Machine) received(now time.Time, msg *wire.Message) {
 		m.out = append(m.out, Send{(&wire.Message{Type: wire.VoteInfoReply, Seq: msg.Seq}).With(wire.OptSeq)})
 	case wire.SetOptionReply:
 	default:
-		m.disconnect(now, fmt.Sprintf("the server sends a %s, which only clients may", msg.Type), later)
+		m.disconnect(now, fmt.Sprintf("the server sent a %s, which only clients may send", msg.Type), later)
 	}
 }
 

@@ -138,7 +138,7 @@ func verify(certs []*x509.Certificate, ca *x509.Certificate, name string) (expir
 	leaf := certs[0]
 	// Subjects are compared as NSS compares host names.
 	if !strings.EqualFold(leaf.Subject.CommonName, name) {
-		return false, fmt.Errorf("its certificate is that of %q, not of %q", leaf.Subject.CommonName, name)
+		return false, fmt.Errorf("its certificate is for %q, not for %q", leaf.Subject.CommonName, name)
 	}
 	roots, between := x509.NewCertPool(), x509.NewCertPool()
 	roots.AddCert(ca)

@@ -59,7 +59,7 @@ func Complete(dir, cluster string, ca, cert []byte) (*Node, error) {
 			return n, n.Check(cluster)
 		}
 	}
-	return nil, fmt.Errorf("the certificate does not belong to a key in %s: it was made for another request", dir)
+	return nil, fmt.Errorf("the certificate does not match any key in %s: it was issued for another request", dir)
 }
 
 // Check says what is wrong with credentials.
@@ -115,7 +115,8 @@ func ReadNode(dir string) (*Node, error) {
 }
 
 // ErrNone means that there are no credentials.
-var ErrNone = errors.New("there are no certificates for the quorum device server yet; make them with hcs qdevice certs")
+var ErrNone = errors.New(
+	"there are no certificates for the quorum device server yet; create them with hcs qdevice certs")
 
 // ClientConfig returns the TLS configuration of a node. warn is called for problems that are no reason to refuse the
 // connection.
@@ -138,10 +139,10 @@ func ClientConfig(dir, serverName string, warn func(string)) (*tls.Config, error
 		VerifyConnection: func(s tls.ConnectionState) error {
 			expired, err := verify(s.PeerCertificates, ca, serverName)
 			if err != nil {
-				return fmt.Errorf("the server is not the one it should be: %w", err)
+				return fmt.Errorf("cannot verify the server's identity: %w", err)
 			}
 			if expired {
-				warn("the certificate of the quorum device server has expired; it is accepted all the same")
+				warn("the certificate of the quorum device server has expired; accepting it anyway")
 			}
 			return nil
 		},

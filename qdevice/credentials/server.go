@@ -12,7 +12,7 @@ import (
 )
 
 // ErrExists means that the server has its certificates already.
-var ErrExists = errors.New("there are certificates already")
+var ErrExists = errors.New("certificates already exist")
 
 // Setup makes a server's CA and its certificate.
 func Setup(dir string) error {
@@ -40,7 +40,7 @@ func Setup(dir string) error {
 func RenewServer(dir string) error {
 	key, keyPEM, err := newKey()
 	if err != nil {
-		return fmt.Errorf("make the server's certificate: %w", err)
+		return fmt.Errorf("cannot create the server's certificate: %w", err)
 	}
 	der, err := sign(dir, ServerName, &key.PublicKey)
 	if err != nil {
@@ -68,11 +68,11 @@ func Sign(dir, cluster string, request []byte) (certDER []byte, err error) {
 func sign(dir, name string, key any) ([]byte, error) {
 	ca, err := pair(dir, caFile, caKeyFile)
 	if err != nil {
-		return nil, fmt.Errorf("the server's CA: %w; hcs qdevice setup makes it", err)
+		return nil, fmt.Errorf("the server's CA: %w; hcs qdevice setup creates it", err)
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template(name), ca.Leaf, key, ca.PrivateKey)
 	if err != nil {
-		return nil, fmt.Errorf("sign the certificate of %s: %w", name, err)
+		return nil, fmt.Errorf("cannot sign the certificate of %s: %w", name, err)
 	}
 	return der, nil
 }
@@ -88,7 +88,7 @@ func ServerConfig(dir string, clientCert bool) (*tls.Config, error) {
 		_, err = pair(dir, serverFile, serverKey)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the server's certificates: %w; hcs qdevice setup makes them", err)
+		return nil, fmt.Errorf("the server's certificates: %w; hcs qdevice setup creates them", err)
 	}
 	c := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		own, err := pair(dir, serverFile, serverKey)

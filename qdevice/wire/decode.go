@@ -72,7 +72,7 @@ func (m *Message) Decode(body []byte) error {
 	for len(body) > 0 {
 		o, v, rest, ok := cut(body)
 		if !ok {
-			return fail("an option runs over the end")
+			return fail("an option extends past the end of the message")
 		}
 		body = rest
 		if o >= options {

@@ -114,7 +114,8 @@ var errorTexts = [errorCodes]string{
 	"the message is too long", "preinit is required first", "a required option is missing", "the message was not expected", "it cannot decode the message",
 	"internal error", "init is required first", "it does not support the algorithm", "it does not accept the heartbeat interval",
 	"the algorithm does not support the message", "the tie-breaker differs from that of other nodes", "the algorithm differs from that of other nodes",
-	"a node with this id is connected already", "the list of configured nodes is not valid", "the list of members is not valid",
+	"a node with this id is already connected",
+	"the list of configured nodes is not valid", "the list of members is not valid",
 }
 
 func (e ErrorCode) String() string {

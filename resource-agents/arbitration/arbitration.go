@@ -157,7 +157,7 @@ func (m *Machine) primaries(in Input) (out []Output, right *Member) {
 		switch {
 		case !x.Primary || x.Dead:
 		case !in.Quorate:
-			out = append(out, Output{Do: Demote, Node: x.Node, Why: "its side of the cluster has no quorum"})
+			out = append(out, Output{Do: Demote, Node: x.Node, Why: "its partition has no quorum"})
 		case x.Node != in.Record.Primary:
 			out = append(out, Output{Do: Demote, Node: x.Node, Why: in.Record.Primary + " was promoted after it"})
 		default:
@@ -169,7 +169,8 @@ func (m *Machine) primaries(in Input) (out []Output, right *Member) {
 	}
 	for _, x := range in.Members {
 		if x.Node != right.Node && !m.rules.over(x.Locked, in.Record) {
-			return append(out, Output{Do: Demote, Node: right.Node, Why: x.Node + " is locked, so that a new primary has to be chosen"}), nil
+			return append(out, Output{Do: Demote, Node: right.Node, Why: x.Node + " has stopped replicating for an " +
+				"election, so a new primary has to be chosen"}), nil
 		}
 	}
 	return out, right
@@ -209,7 +210,7 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 		return append(out, Output{Do: Wait, Why: why})
 	}
 	if old := in.Record.Primary; old != "" && !slices.Contains(names, old) && !harmless(in, old) && now.Before(m.missed.Add(m.Patience)) {
-		waiting = old + " may still take writes, and has to see that it has lost its quorum"
+		waiting = old + " may still accept writes, until it notices that it has lost quorum"
 	}
 	if waiting != "" {
 		return append(out, Output{Do: Wait, Why: waiting})
@@ -221,7 +222,8 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 func enough(in Input, locked []string) string {
 	r := in.Record.Rule
 	if !r.Covers(locked) && !(slices.Contains(locked, in.Record.Primary) && intact(in)) {
-		return "too few members are locked to be sure of every acknowledged write: " + list(locked) + " of " + list(r.Members)
+		return "too few members have stopped replicating to guarantee every acknowledged write: " + list(locked) +
+			" of " + list(r.Members)
 	}
 	certain := 0
 	for _, name := range r.Members {
@@ -230,7 +232,7 @@ func enough(in Input, locked []string) string {
 		}
 	}
 	if 2*certain <= len(r.Members) {
-		return "no majority of " + list(r.Members) + " is locked, without data or proven dead"
+		return "no majority of " + list(r.Members) + " has stopped replicating, has no data, or is confirmed down"
 	}
 	return ""
 }
@@ -265,7 +267,7 @@ func harmless(in Input, node string) bool {
 func (m *Machine) choose(in Input, locked []Member) Output {
 	locked = slices.DeleteFunc(locked, func(x Member) bool { return x.Term == 0 || !slices.Contains(in.Record.Members, x.Node) })
 	if len(locked) == 0 {
-		return Output{Do: Wait, Why: "no locked member has data"}
+		return Output{Do: Wait, Why: "no member in the election has data"}
 	}
 	slices.SortFunc(locked, func(a, b Member) int {
 		return cmp.Or(m.rules.less(a, b), -cmp.Compare(Standing(in.Record, a), Standing(in.Record, b)), cmp.Compare(a.Node, b.Node))
@@ -277,7 +279,7 @@ func (m *Machine) choose(in Input, locked []Member) Output {
 	i := slices.IndexFunc(locked, func(x Member) bool { return x.Node == in.Choice })
 	switch {
 	case i < 0:
-		return Output{Do: Wait, Why: in.Choice + " is not synchronous and locked"}
+		return Output{Do: Wait, Why: in.Choice + " is not a synchronous replica that takes part in the election"}
 	case m.rules.less(best, locked[i]) < 0:
 		return Output{Do: Fetch, Node: in.Choice, From: best.Node, Why: best.Node + " has writes that it lacks"}
 	}

@@ -68,7 +68,7 @@ func (r Readiness) Candidates() (nodes []string, why string) {
 	case len(obstacles) > 0:
 		return nil, strings.Join(obstacles, ", ")
 	}
-	return nil, "without fencing, the replicas are no majority of the servers"
+	return nil, "without fencing, the replicas are not a majority of the servers"
 }
 
 // WithoutForeignTerms corrects the members that were promoted by hand. Such a member has a term that the record never

@@ -25,7 +25,7 @@ func TestCandidates(t *testing.T) {
 		"no replica is synchronous, so n1 acknowledges commits alone": func(r *Readiness) {
 			r.Record.Rule = Rule{1, []string{"n1"}}
 		},
-		"without fencing, the replicas are no majority of the servers": func(r *Readiness) {
+		"without fencing, the replicas are not a majority of the servers": func(r *Readiness) {
 			r.Fencing, r.Record.Members = false, []string{"n1", "n2"}
 		},
 	} {

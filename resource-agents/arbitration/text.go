@@ -40,7 +40,7 @@ func (r Record) Text(data string) string {
 func ParseRecord(text string) (r Record, data string, err error) {
 	f := strings.Fields(text)
 	if len(f) != 7 {
-		return r, "", fmt.Errorf("%q is no record of a set", text)
+		return r, "", fmt.Errorf("%q is not a valid replica set record", text)
 	}
 	var err1, err2, err3 error
 	r.Generation, err1 = strconv.Atoi(f[0])

@@ -125,7 +125,7 @@ func (a *Agent) act(ctx context.Context, c *Call) error {
 	}
 	if !insists(c.Action) {
 		if why := c.impossible(); why != "" {
-			c.Logf("nothing can be running: %s", why)
+			c.Logf("treating the resource as stopped: %s", why)
 			if c.Action == "monitor" || c.Action == "status" {
 				return ErrNotRunning
 			}

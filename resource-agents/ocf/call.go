@@ -180,7 +180,7 @@ func (p *Param) check(v string) error {
 	case Integer:
 		n, err := strconv.ParseInt(v, 10, 64)
 		if err != nil || n < p.Min {
-			return fmt.Errorf("a number of at least %d is needed", p.Min)
+			return fmt.Errorf("use a number of at least %d", p.Min)
 		}
 	case Duration:
 		d, err := parseDuration(v)
@@ -188,7 +188,7 @@ func (p *Param) check(v string) error {
 			return err
 		}
 		if d == 0 && p.Min > 0 {
-			return errors.New("a time above 0 is needed")
+			return errors.New("use a positive duration")
 		}
 	case Select:
 		for _, x := range p.Values {
@@ -196,7 +196,7 @@ func (p *Param) check(v string) error {
 				return nil
 			}
 		}
-		return fmt.Errorf("one of %s is needed", strings.Join(p.Values, ", "))
+		return fmt.Errorf("use one of %s", strings.Join(p.Values, ", "))
 	}
 	if p.Check != nil {
 		return p.Check(v)
@@ -211,7 +211,7 @@ func parseBool(s string) (bool, error) {
 	case "0", "false", "no", "n", "off":
 		return false, nil
 	}
-	return false, fmt.Errorf("yes or no is needed")
+	return false, fmt.Errorf("use yes or no")
 }
 
 // parseDuration reads times in the form that the cluster's configuration uses: 20, 20s, 500ms, 2min, 1h. A number without a
@@ -220,13 +220,13 @@ func parseDuration(s string) (time.Duration, error) {
 	number := strings.TrimRight(s, "abcdefghijklmnopqrstuvwxyz")
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n < 0 || n > 1e9 {
-		return 0, fmt.Errorf("a time such as 10s or 500ms is needed")
+		return 0, fmt.Errorf("use a duration such as 10s or 500ms")
 	}
 	units := map[string]time.Duration{"": time.Second, "s": time.Second, "sec": time.Second, "ms": time.Millisecond,
 		"msec": time.Millisecond, "m": time.Minute, "min": time.Minute, "h": time.Hour, "hr": time.Hour}
 	unit, ok := units[s[len(number):]]
 	if !ok {
-		return 0, fmt.Errorf("the unit of a time is ms, s, min or h")
+		return 0, fmt.Errorf("use the unit ms, s, min or h")
 	}
 	return time.Duration(n) * unit, nil
 }

@@ -73,13 +73,13 @@ func TestMain_CodesAndReasons(t *testing.T) {
 		{"crash", "stop", map[string]string{"OCF_RESKEY_answer": "1"}, 1, "ocf-exit-reason:the agent has crashed: bug"},
 		{"required", "start", nil, 6, "the parameter answer is not set"},
 		{"all that is wrong", "validate-all", map[string]string{"OCF_RESKEY_answer": "x", "OCF_RESKEY_wait": "5 apples", "OCF_RESKEY_mode": "odd",
-			"OCF_RESKEY_quiet": "maybe"}, 6, `the parameter answer is "x": a number of at least 0 is needed; the parameter wait is "5 apples"`},
+			"OCF_RESKEY_quiet": "maybe"}, 6, `the parameter answer is "x": use a number of at least 0; the parameter wait is "5 apples"`},
 		{"validate-all", "validate-all", map[string]string{"OCF_RESKEY_answer": "1", "OCF_RESKEY_wait": ""}, 0, ""},
-		{"monitor of what cannot run", "monitor", map[string]string{"OCF_RESKEY_answer": "x", "OCF_RESKEY_CRM_meta_interval": "10000"}, 7, "nothing can be running: the parameter answer is \"x\""},
-		{"stop of what cannot run", "stop", nil, 0, "nothing can be running: the parameter answer is not set"},
+		{"monitor of what cannot run", "monitor", map[string]string{"OCF_RESKEY_answer": "x", "OCF_RESKEY_CRM_meta_interval": "10000"}, 7, "treating the resource as stopped: the parameter answer is \"x\""},
+		{"stop of what cannot run", "stop", nil, 0, "treating the resource as stopped: the parameter answer is not set"},
 		{"malformed counts as not set", "monitor", map[string]string{"OCF_RESKEY_answer": "190", "OCF_RESKEY_CRM_meta_interval": "10000", "OCF_RESKEY_wait": "5 apples",
 			"OCF_RESKEY_mode": "odd", "OCF_RESKEY_quiet": "maybe"}, 190, "wait 20s mode fast"},
-		{"excluding", "validate-all", map[string]string{"OCF_RESKEY_answer": "1", "OCF_RESKEY_mode": "slow", "OCF_RESKEY_quiet": "1"}, 6, "exclude"},
+		{"excluding", "validate-all", map[string]string{"OCF_RESKEY_answer": "1", "OCF_RESKEY_mode": "slow", "OCF_RESKEY_quiet": "1"}, 6, "mutually exclusive"},
 	}
 	for _, c := range cases {
 		code, _, stderr := call(t, c.action, c.env)

@@ -37,8 +37,10 @@ func (x *instance) startServer(ctx context.Context) error {
 		if err := x.missing(); err != nil {
 			return err
 		}
-		if x.call.Logf("there is no database in %s yet; the primary's will be copied", x.data); exists(x.copying()) {
-			x.call.Logf("what is in there counts as an unfinished copy. If it is a backup, delete %s", x.copying())
+		if x.call.Logf("there is no database in %s yet; a base backup will be taken from the primary",
+			x.data); exists(x.copying()) {
+			x.call.Logf("its contents are treated as an unfinished base backup. If it is a restored backup, delete %s",
+				x.copying())
 		}
 		if err := x.await(); err != nil {
 			return err
@@ -110,9 +112,10 @@ func (x *instance) surrender(ctx context.Context, m arbitration.Member) error {
 		return err
 	}
 	if c.record.Generation == 0 || c.record.Primary == x.node {
-		return ocf.Errorf(ocf.ErrGeneric, "%v; put back a backup with all of its log, or empty %s on this node if another one has the database", errIncomplete, x.data)
+		return ocf.Errorf(ocf.ErrGeneric, "%v; restore a backup with all of its WAL, or empty %s on this node if "+
+			"another node has the database", errIncomplete, x.data)
 	}
-	x.call.Logf("%v; they are taken from the primary", errIncomplete)
+	x.call.Logf("%v; fetching them from the primary", errIncomplete)
 	if err := x.halt(ctx, 10*time.Second); err != nil {
 		return err
 	}
@@ -131,17 +134,17 @@ func stop(ctx context.Context, x *instance) error {
 	}
 	if pg, ok := x.postgres(); ok && !x.empty() {
 		if err := pg.releaseIfRemoved(ctx); err != nil {
-			x.call.Logf("cannot make the server a standalone one: %v", err)
+			x.call.Logf("cannot make the server standalone: %v", err)
 		}
 	}
 	if x.call.Int("disk_limit") != 0 { // a server that does not run keeps nobody from writing
 		if err := x.stack.publish(ctx, x.node, arbitration.DiskAttribute(x.rsc), "", true); err != nil {
-			x.call.Logf("the other nodes are not told that the disk does not matter: %v", err)
+			x.call.Logf("cannot clear this node's disk usage for the other nodes: %v", err)
 		}
 	}
 	// Whoever is promoted next may rely on it. Without this he has to find more members that are locked.
 	if err := x.publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
-		x.call.Logf("the other nodes are not told that the server has stopped: %v", err)
+		x.call.Logf("cannot notify the other nodes that the server has stopped: %v", err)
 	}
 	return nil
 }
@@ -243,7 +246,7 @@ func (x *instance) flush(ctx context.Context) {
 		err = x.stack.publish(ctx, x.node, name, "", true)
 	}
 	if err != nil {
-		x.call.Logf("writing everything to the disk before a switchover: %v", err)
+		x.call.Logf("checkpoint before the switchover failed: %v", err)
 	}
 }
 

@@ -35,10 +35,10 @@ func (x *instance) attend(ctx context.Context) error {
 		if x.engine.standby() {
 			code = ocf.Degraded
 		}
-		return ocf.Errorf(code, "no connection is free for the agent, which cannot look after the server: %v", silent)
+		return ocf.Errorf(code, "no connection is free for the agent, so it cannot manage the server: %v", silent)
 	}
 	if silent != nil {
-		return ocf.Errorf(ocf.ErrGeneric, "%s runs and does not answer: %v", x.name(), silent)
+		return ocf.Errorf(ocf.ErrGeneric, "%s is running but does not answer: %v", x.name(), silent)
 	}
 	healthy := error(nil)
 	if f.primary {
@@ -86,7 +86,7 @@ func (x *instance) attend(ctx context.Context) error {
 		told.Term, told.Position = 0, 0
 	}
 	if err := x.publish(ctx, told); err != nil {
-		x.call.Logf("the other nodes are not told of this one: %v", err)
+		x.call.Logf("cannot publish this node's state to the other nodes: %v", err)
 	}
 	if f.primary {
 		return x.attendPrimary(ctx, c, f, withMember(all, m), worst)
@@ -157,13 +157,13 @@ func (x *instance) tend(ctx context.Context, f facts, m arbitration.Member, all 
 		return nil
 	}
 	if own := at(all, x.node); own >= 0 && all[own].Renew {
-		return x.renew(ctx, m, f.source, "an administrator wants that")
+		return x.renew(ctx, m, f.source, "an administrator requested it")
 	}
 	if x.engine.strayed(ctx, f, m, f.source) {
 		return x.rewound(ctx, m, f.source)
 	}
 	if x.engine.forsaken(ctx, f, f.source) {
-		return x.renew(ctx, m, f.source, "the primary has no longer got the log that this replica needs")
+		return x.renew(ctx, m, f.source, "the primary has removed WAL that this replica needs")
 	}
 	return nil
 }

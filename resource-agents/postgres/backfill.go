@@ -174,6 +174,6 @@ func (x postgreSQL) isDuplicate(ctx context.Context, b *backfill, name string, f
 	if b.Refusals < duplicateRefusals {
 		return false
 	}
-	x.call.Logf("skipped %s: the archive takes other files and refuses this one, so it has it already", b.Error)
+	x.call.Logf("skipped %s: the archive accepts other files but rejects this one, so it already has it", b.Error)
 	return true
 }

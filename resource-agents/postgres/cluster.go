@@ -30,12 +30,12 @@ type configuration struct {
 func (x *instance) configured(ctx context.Context) (configuration, error) {
 	out, err := x.stack.query(ctx, "/cib/configuration/crm_config")
 	if err != nil {
-		return configuration{}, fmt.Errorf("read the cluster's configuration: %w", err)
+		return configuration{}, fmt.Errorf("cannot read the cluster's configuration: %w", err)
 	}
 	c := configuration{fencing: true}
 	section, err := cibxml.Parse(out)
 	if err != nil {
-		return configuration{}, fmt.Errorf("read the cluster's configuration: %w", err)
+		return configuration{}, fmt.Errorf("cannot read the cluster's configuration: %w", err)
 	}
 	for set := range section.Tags("cluster_property_set") {
 		for nv := range set.Tags("nvpair") {
@@ -124,7 +124,7 @@ func (x *instance) property(ctx context.Context, name, condition string, isNew b
 		op, at = "create", `//cluster_property_set[@id="cib-bootstrap-options"]`
 	}
 	if err := x.stack.change(ctx, op, at, cibxml.New("nvpair", "id", id, "name", name, "value", value)); err != nil {
-		return fmt.Errorf("write %s to the cluster's configuration: %w", name, err)
+		return fmt.Errorf("cannot write %s to the cluster's configuration: %w", name, err)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (x *instance) publish(ctx context.Context, m arbitration.Member) error {
 func (x *instance) members(ctx context.Context) ([]arbitration.Member, error) {
 	list, err := x.stack.attributes(ctx, arbitration.Property(x.rsc))
 	if err != nil {
-		return nil, fmt.Errorf("ask for the other members: %w", err)
+		return nil, fmt.Errorf("cannot query the other members: %w", err)
 	}
 	return asMembers(list), nil
 }

@@ -62,7 +62,7 @@ func (x postgreSQL) copy(ctx context.Context, from string) error {
 		args = append(args, "--waldir", dir)
 	}
 	if _, err := x.run(ctx, "pg_basebackup", args...); err != nil {
-		return fmt.Errorf("copy the database of %s: %w", from, err)
+		return fmt.Errorf("cannot copy the database of %s: %w", from, err)
 	}
 	return nil
 }
@@ -79,11 +79,11 @@ func (x postgreSQL) fits(ctx context.Context, from string) error {
  from pg_database where has_database_privilege(oid, 'connect')`)
 	}
 	if err != nil {
-		return fmt.Errorf("ask %s for the size of its database: %w", from, err)
+		return fmt.Errorf("cannot get the database size from %s: %w", from, err)
 	}
 	need, err := strconv.ParseInt(out, 10, 64)
 	if err != nil {
-		return fmt.Errorf("%s says that its database has a size of %q", from, out)
+		return fmt.Errorf("%s reported an invalid database size: %q", from, out)
 	}
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(x.data, &s); err != nil {
@@ -139,7 +139,7 @@ func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []stri
 	out, err := x.remote(ctx, from, "dbname=postgres", `select pg_tablespace_location(oid) || '/PG_' || current_setting('server_version_num')::int / 10000 || '_*'
  from pg_tablespace where pg_tablespace_location(oid) like '/%'`)
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for its tablespaces: %w", from, err)
+		return nil, fmt.Errorf("cannot get the tablespaces of %s: %w", from, err)
 	}
 	for pattern := range strings.Lines(out) {
 		pattern = strings.TrimSpace(pattern)

@@ -60,7 +60,7 @@ func (x *instance) disks(ctx context.Context) disk {
 	worst, published := fullest(list, own)
 	if published != own.used {
 		if err := x.stack.publish(ctx, x.node, name, strconv.Itoa(own.used), true); err != nil {
-			x.call.Logf("the other nodes are not told how full the disk is: %v", err)
+			x.call.Logf("cannot publish the disk usage to the other nodes: %v", err)
 		}
 	}
 	return worst
@@ -88,18 +88,21 @@ func (x *instance) guard(ctx context.Context, f facts, worst disk) error {
 	closed := limit > 0 && (worst.used >= limit || f.readOnly && worst.used > limit-slack)
 	if closed != f.readOnly {
 		if err := x.engine.refuseWrites(ctx, closed); err != nil {
-			x.call.Logf("the database does not become read-only, or writable again: %v", err)
+			x.call.Logf("cannot switch the database to or from read-only: %v", err)
 			return nil
 		}
 		x.call.Logf("read-only: %v; the disk of %s is %d %% full, and the limit is %d %%", closed, worst.node, worst.used, limit)
 	}
 	switch {
 	case closed:
-		return ocf.Errorf(ocf.DegradedPromoted, "the database is read-only, because the disk of %s is %d %% full; it is writable again from %d %% on", worst.node, worst.used, limit-slack)
+		return ocf.Errorf(ocf.DegradedPromoted, "the database is read-only, because the disk of %s is %d %% full; "+
+			"it becomes writable again at %d %%", worst.node, worst.used, limit-slack)
 	case limit > 0 && worst.used*100 >= limit*arbitration.Early:
-		return ocf.Errorf(ocf.DegradedPromoted, "the disk of %s is %d %% full; from %d %% on the database is read-only", worst.node, worst.used, limit)
+		return ocf.Errorf(ocf.DegradedPromoted, "the disk of %s is %d %% full; the database becomes read-only at %d %%",
+			worst.node, worst.used, limit)
 	case x.exhausted():
-		return ocf.Errorf(ocf.DegradedPromoted, "the disk of %s is full, so that writes fail and the server may end. Make room; disk_limit prevents this", x.data)
+		return ocf.Errorf(ocf.DegradedPromoted, "the disk of %s is full, so writes fail and the server may crash. "+
+			"Free some space; disk_limit prevents this", x.data)
 	}
 	return nil
 }
@@ -130,7 +133,7 @@ func (x *instance) missing() error {
 	}
 	for _, path := range paths {
 		if at := unmounted(path, string(fstab), string(mounts)); at != "" {
-			return ocf.Errorf(ocf.ErrGeneric, "%s is not mounted, so the database is not there", at)
+			return ocf.Errorf(ocf.ErrGeneric, "%s is not mounted, so the database is missing", at)
 		}
 	}
 	return nil

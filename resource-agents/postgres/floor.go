@@ -50,7 +50,7 @@ func (x postgreSQL) configuredFloor(ctx context.Context, args []string) (more []
 		more = append(more, "-c", setting)
 	}
 	if list != nil {
-		x.call.Logf("the log that is here needs settings that are larger than those in the configuration file: %s", strings.Join(list, " "))
+		x.call.Logf("the local WAL needs larger settings than the configuration file has: %s", strings.Join(list, " "))
 	}
 	return more
 }

@@ -92,7 +92,7 @@ func (x *instance) suspectDisks() {
 		return
 	}
 	if err := x.tryWriting(); err != nil {
-		x.call.Logf("whether the disk answers is not known: %v", err)
+		x.call.Logf("cannot tell whether the disk responds: %v", err)
 	}
 }
 

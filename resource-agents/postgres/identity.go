@@ -95,8 +95,8 @@ func (x *instance) evictImpostors(ctx context.Context, rule arbitration.Rule, al
 			if m.Node == x.node || !stopped && !x.isImpostor(r, m.Node) {
 				continue
 			}
-			alarms = append(alarms, fmt.Sprintf("a standby at %s uses the name of %s, and is not the cluster's: "+
-				"stop it, or change its primary_conninfo", cmp.Or(r.address, "a unix socket"), m.Node))
+			alarms = append(alarms, fmt.Sprintf("a standby at %s uses the name of %s, but is not managed by the "+
+				"cluster: stop it, or change its primary_conninfo", cmp.Or(r.address, "a unix socket"), m.Node))
 			if r.slot == slot(m.Node) || slices.Contains(rule.Members, m.Node) {
 				if _, err := x.engine.sql(ctx, "select pg_terminate_backend("+strconv.Itoa(r.pid)+")"); err != nil {
 					x.call.Logf("cannot terminate the WAL sender %d: %v", r.pid, err)

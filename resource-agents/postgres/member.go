@@ -167,7 +167,7 @@ func (x *instance) follow(ctx context.Context, f facts, m arbitration.Member, pr
 
 // rewound has this replica take back what the primary has not got.
 func (x *instance) rewound(ctx context.Context, m arbitration.Member, primary string) error {
-	x.call.Logf("this node has writes that %s does not have; it is rewound", primary)
+	x.call.Logf("this node has writes that %s does not have; rewinding it", primary)
 	m.Source = primary
 	if err := x.hollow(ctx, m); err != nil {
 		return err
@@ -177,7 +177,7 @@ func (x *instance) rewound(ctx context.Context, m arbitration.Member, primary st
 
 // renew has this replica's database copied from the primary, whatever is here.
 func (x *instance) renew(ctx context.Context, m arbitration.Member, primary, why string) error {
-	x.call.Logf("the database of %s is copied: %s", primary, why)
+	x.call.Logf("taking a base backup of %s: %s", primary, why)
 	m.Source = primary
 	if err := x.hollow(ctx, m); err != nil {
 		return err

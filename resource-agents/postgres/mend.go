@@ -75,11 +75,11 @@ func (m *mending) state(ctx context.Context, x *instance) error {
 		return nil
 	case !proc.Alive(m.PID, m.Start):
 		_ = os.Remove(x.mendingFile())
-		return ocf.Errorf(ocf.ErrGeneric, "the copy of the primary's database was interrupted")
+		return ocf.Errorf(ocf.ErrGeneric, "the base backup from the primary was interrupted")
 	}
 	x.disks(ctx)
 	if c, err := x.configured(ctx); err == nil && m.From != "" && c.record.Generation > 0 && c.record.Primary != m.From {
-		x.call.Logf("%s is the primary now, and no longer %s; its database is taken", c.record.Primary, m.From)
+		x.call.Logf("%s is now the primary instead of %s; resyncing from the new primary", c.record.Primary, m.From)
 		x.stopMending()
 		if err := x.halt(ctx, x.call.Timeout()/2); err != nil {
 			return err
@@ -117,7 +117,7 @@ const uncountedName = "holdfast_copy"
 
 // mend starts the process that makes this node's database a copy of another node's.
 func (x *instance) mend(from, how string) error {
-	x.call.Logf("taking the database of %s; what that says is in %s", from, x.logFile())
+	x.call.Logf("resyncing from %s; the output is in %s", from, x.logFile())
 	return x.background(from, how, func(pid int) bool { m := x.mending(); return m != nil && m.PID == pid })
 }
 
@@ -171,7 +171,7 @@ func (x *instance) stopMending() {
 // Mend is the work of that process.
 func Mend(ctx context.Context, p ocf.Process) int {
 	if len(p.Args) != 2 {
-		fmt.Fprintf(p.Stderr, "%s: the name of a node is needed, and how to take its database\n", MendFlag)
+		fmt.Fprintf(p.Stderr, "%s: expected a node name and a resync method\n", MendFlag)
 		return int(ocf.ErrArgs)
 	}
 	from, how := p.Args[0], p.Args[1]

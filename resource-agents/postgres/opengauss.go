@@ -100,7 +100,7 @@ func (x openGauss) reload(ctx context.Context, name, value string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("openGauss does not take %s = %s from %s", name, quote(value), x.file(gaussConfig))
+	return fmt.Errorf("openGauss does not accept %s = %s from %s", name, quote(value), x.file(gaussConfig))
 }
 
 // start also sets the name by which the rule for commits knows this server. With most_available_sync a primary would not wait for a lost replica.
@@ -151,7 +151,7 @@ func (openGauss) accepts(context.Context) bool { return true }
 func (openGauss) checkpoint() uint64 { return 0 }
 
 func (openGauss) park() (uint64, error) {
-	return 0, errors.New("openGauss tells its term only while it runs")
+	return 0, errors.New("openGauss reports its term only while it is running")
 }
 
 // repair leaves it to gs_ctl to find the primary, and to copy what cannot be rewound.
@@ -230,7 +230,7 @@ type gaussFacts struct {
 func parseGaussFacts(line string) (gaussFacts, error) {
 	c := strings.Split(line, "|")
 	if len(c) != 10 {
-		return gaussFacts{}, fmt.Errorf("openGauss describes itself with %q", line)
+		return gaussFacts{}, fmt.Errorf("unexpected status from openGauss: %q", line)
 	}
 	g := gaussFacts{role: c[0], receiving: c[4] != "0"}
 	g.primary, g.names = g.role == gaussPrimary || g.role == gaussSingle, c[8]

@@ -48,7 +48,8 @@ func (x openGauss) detach(ctx context.Context) (facts, error) {
 			err = x.direct(ctx, toNobody, "", "0") // it refuses as long as it replays
 		}
 		if late := pause(ctx, 50*time.Millisecond); late != nil {
-			return facts{}, fmt.Errorf("the standby has not stopped to receive, or to replay what it has: %w", cmp.Or(err, late))
+			return facts{}, fmt.Errorf("the standby has not finished receiving and replaying WAL: %w",
+				cmp.Or(err, late))
 		}
 	}
 }
@@ -62,7 +63,7 @@ func (x openGauss) final(ctx context.Context) (facts, error) {
 		}
 		before = g.position
 		if err := pause(ctx, 100*time.Millisecond); err != nil {
-			return facts{}, fmt.Errorf("the standby has not replayed what it has: %w", err)
+			return facts{}, fmt.Errorf("the standby has not replayed all of its WAL: %w", err)
 		}
 	}
 }
@@ -92,7 +93,7 @@ func (x openGauss) receive(ctx context.Context, from string) error {
 	}
 	colon := strings.LastIndex(address, ":")
 	if _, err := strconv.ParseUint(address[colon+1:], 10, 16); err != nil || colon <= 0 {
-		return fmt.Errorf("%s has not told the address of its server; look at replconninfo1 in its %s", from, gaussConfig)
+		return fmt.Errorf("%s has not published its server's address; check replconninfo1 in its %s", from, gaussConfig)
 	}
 	if err := x.refuseUnsupported(ctx); err != nil {
 		return err
@@ -121,7 +122,7 @@ func (x openGauss) fetch(ctx context.Context, best arbitration.Member) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%s has more: %w", best.Node, errApart)
+	return fmt.Errorf("%s is ahead: %w", best.Node, errApart)
 }
 
 // apart leaves it to the servers: they compare their logs when a standby connects, and one that does not fit confirms nothing.
@@ -138,7 +139,7 @@ func (openGauss) stalled(context.Context, facts) error { return nil }
 
 func (x openGauss) retire(ctx context.Context) {
 	if err := errors.Join(x.refuseWrites(ctx, false), x.dropAbandonedSlots(ctx, false)); err != nil {
-		x.call.Logf("what belongs to a primary stays: %v", err)
+		x.call.Logf("cannot remove the settings and slots left from the primary role: %v", err)
 	}
 }
 

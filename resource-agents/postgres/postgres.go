@@ -15,17 +15,20 @@ import (
 func Agent() *ocf.Agent {
 	return &ocf.Agent{
 		Name: "postgres", Version: "1.0",
-		Short: "Manages a PostgreSQL server that replicates",
-		Long: `This agent runs PostgreSQL 13 to 18 as a promotable clone: one instance takes the writes, the others are its replicas. No acknowledged
-write is lost: a commit is acknowledged when enough replicas have it, and a replica is promoted only when it is certain that it has every
-acknowledged commit and that the old primary cannot acknowledge another one.
+		Short: "Manages a replicated PostgreSQL server",
+		Long: `This agent runs PostgreSQL 13 to 18 as a promotable clone: one instance is the primary, and the
+others are its replicas. No acknowledged commit is lost: a commit is acknowledged when enough replicas have it, and
+a replica is promoted only when it is certain to have every acknowledged commit and the old primary cannot
+acknowledge any more.
 
-One node needs a data directory with the database. Where the directory is empty, the agent copies the primary. An old primary is rewound; without
-data checksums or wal_log_hints = on it is copied as a whole. Each node has to reach the others by their node names, and pg_hba.conf has
-to let replication_user in, for replication and for the database postgres. The agent changes neither pg_hba.conf nor passwords. It sets
+One node needs a data directory with the database. Where the directory is empty, the agent takes a base backup of
+the primary. An old primary is rewound with pg_rewind; without data checksums or wal_log_hints = on it gets a base
+backup instead. Each node must reach the others by their node names, and pg_hba.conf must admit replication_user,
+for replication and for the database postgres. The agent changes neither pg_hba.conf nor passwords. It sets
 primary_conninfo, primary_slot_name and synchronous_standby_names itself.
 
-With gaussdb in bindir it runs openGauss instead. Its servers have to be set up with its own tools, and know each other by replconninfo.
+If bindir contains gaussdb, it runs openGauss instead. Those servers must be set up with openGauss's own tools, and
+list each other in replconninfo.
 
 The clone needs the meta attributes promotable=true and notify=true.`,
 		Params: parameters(),
@@ -49,52 +52,60 @@ func parameters() []ocf.Param {
 			Long: "The data directory, such as /var/lib/postgresql/15/main. It has the same path on every node."},
 		{Name: "port", Type: ocf.Integer, Default: "5432", Min: 1, Short: "TCP port",
 			Long: "The port on which the server listens, the same on every node."},
-		{Name: "user", Type: ocf.Text, Default: "postgres", Short: "User of the operating system",
+		{Name: "user", Type: ocf.Text, Default: "postgres", Short: "Operating system user",
 			Long: "The user as whom the server runs. The agent connects as the database user of the same name, through the server's unix socket."},
 		{Name: "replication_user", Type: ocf.Text, Default: "postgres", Check: checkWord, Reloadable: true,
 			Short: "Database user for replication",
 			Long: "The database user with which replicas connect to the primary. It needs the attribute REPLICATION, " +
 				"and for a rewind the right to run the functions that pg_rewind uses."},
 		{Name: "conninfo", Type: ocf.Text, Reloadable: true,
-			Short: "More settings for connections between the servers",
-			Long:  "More settings for connections between the servers, as libpq takes them, such as passfile=/var/lib/postgresql/.pgpass sslmode=require."},
+			Short: "Extra connection settings for replication",
+			Long: "Extra libpq settings for connections between the servers, such as " +
+				"passfile=/var/lib/postgresql/.pgpass sslmode=require."},
 		{Name: "bindir", Type: ocf.Text, Check: checkPath, Short: "Directory of the programs",
-			Long: "The directory with postgres and pg_basebackup, or with gaussdb and gs_ctl. If it is not set, it is that of the packages for the version of the data directory."},
+			Long: "The directory with postgres and pg_basebackup, or with gaussdb and gs_ctl. The default is the " +
+				"packaged directory for the data directory's version."},
 		{Name: "min_standbys", Type: ocf.Integer, Default: "0", Reloadable: true,
 			Short: "Replicas that must have each commit",
-			Long: `How many replicas must have a commit before it is acknowledged, even if commits have to wait until as many are there. With 0, a primary
-whose replicas are all lost goes on alone; then no other node is promoted until it has caught up.`},
+			Long: `How many replicas must have a commit before it is acknowledged, even if commits must wait until
+that many are available. With 0, a primary that has lost all its replicas continues alone; no other node is then
+promoted until it has caught up.`},
 		{Name: "disk_limit", Type: ocf.Integer, Default: "0", Reloadable: true,
-			Short: "How full a disk may be, in percent",
-			Long: `From this use of a disk on, on any node, the database is read-only, so that no server ends because of a full disk. From 80 % of this
-number on monitors warn. 0 means that there is no limit. The file systems of pgdata, pg_wal and the tablespaces count.`},
+			Short: "Disk usage limit, in percent",
+			Long: `When a disk on any node reaches this usage, the database becomes read-only, so that no server
+crashes on a full disk. Monitors warn at 80 % of this value. 0 disables the limit. It covers the file systems of
+pgdata, pg_wal and the tablespaces.`},
 		{Name: "disk_timeout", Type: ocf.Duration, Default: "20s", Reloadable: true,
-			Short: "How long a disk may not answer",
-			Long: `A server whose disk has not answered a write for so long gives up its role, if another one can take over. It cannot be ended then, so its
-node is fenced. A path of a multipath device may need longer to fail over. 0 means that the server waits for the disk as long as it takes.`},
+			Short: "Disk timeout",
+			Long: `A server whose disk has not completed a write for this long gives up its role, if another server
+can take over. It cannot be killed in that state, so its node is fenced. Allow for the time that a multipath
+failover needs. 0 means that the server waits for the disk indefinitely.`},
 		{Name: "sites", Type: ocf.Text, Reloadable: true,
 			Short: "Order of the sites",
-			Long: `The sites in the order in which they are preferred, such as "north south". The site of a node is its attribute site. A replica at the
-site of the old primary comes first.`},
+			Long: `The sites in the order in which they are preferred, such as "north south". A node's site is its
+node attribute "site". A replica at the site of the old primary comes first.`},
 		{Name: "site_wait", Type: ocf.Duration, Default: "0s", Reloadable: true,
 			Short: "How long to prefer the site of a lost primary",
-			Long: `For so long after the primary was lost, no replica at another site takes over, because the old primary or another replica at its site may come
-back. A replica there that is ready takes over at once. Nobody waits after a planned stop.`},
+			Long: `For this long after the primary is lost, no replica at another site takes over, because the old
+primary or another replica at its site may come back. A ready replica at the same site takes over at once. There is
+no wait after a planned stop.`},
 		{Name: "config_file", Type: ocf.Text, Check: checkPath, Short: "Path of postgresql.conf",
 			Long: `The configuration file, if it is neither in the data directory nor in Debian's /etc/postgresql.`},
 		{Name: "environment_file", Type: ocf.Text, Check: checkPath, Reloadable: true,
 			Short: "File with variables for the server",
 			Long: `A file with lines of the form NAME=VALUE, for the server and its archive_command. Debian's file
 "environment" beside postgresql.conf is read anyway. A change takes effect at the next start of the server.`},
-		{Name: "wal_directory", Type: ocf.Text, Check: checkPath, Reloadable: true, Short: "Directory for the WAL of a copy",
-			Long: `Where a replica that is copied puts pg_wal. Without it, a pg_wal that is a link stays one.`},
+		{Name: "wal_directory", Type: ocf.Text, Check: checkPath, Reloadable: true, Short: "WAL directory of a new " +
+			"replica",
+			Long: "Where a base backup puts pg_wal. If it is not set, a pg_wal that is a symbolic link stays one."},
 		{Name: "settings", Type: ocf.Text, Check: checkSettings, Reloadable: true, Short: "Settings of all servers",
 			Long: `PostgreSQL settings for all servers, such as work_mem='8MB' max_connections='200'. They override
 postgresql.conf, and ALTER SYSTEM overrides them. hcs database config changes this parameter.`},
 		{Name: "never_promote", Type: ocf.Text, Reloadable: true, Short: "Nodes that are never promoted",
 			Long: `Nodes whose replicas confirm commits, but are never promoted automatically.`},
 		{Name: "async_nodes", Type: ocf.Text, Reloadable: true, Short: "Nodes with asynchronous replicas",
-			Long: `Nodes for whose replicas no commit waits. They are never promoted automatically.`},
+			Long: "Nodes whose replicas are asynchronous: commits do not wait for them. They are never promoted " +
+				"automatically."},
 		{Name: "delayed_nodes", Type: ocf.Text, Reloadable: true, Short: "Nodes with delayed replicas",
 			Long: `Nodes whose replicas are asynchronous, and replay each commit only after apply_delay.`},
 		{Name: "apply_delay", Type: ocf.Duration, Default: "1h", Min: 1, Reloadable: true, Short: "Delay of delayed_nodes",
@@ -116,7 +127,7 @@ func checkSettings(s string) error {
 
 func checkWord(s string) error {
 	if strings.ContainsAny(s, " '\\\"\n") {
-		return errors.New("blanks, quotes and backslashes are not possible here")
+		return errors.New("spaces, quotes and backslashes are not allowed here")
 	}
 	return nil
 }

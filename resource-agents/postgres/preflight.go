@@ -53,7 +53,7 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 	var major string
 	var senders int
 	if _, err := fmt.Sscan(strings.ReplaceAll(lines[0], "|", " "), &major, &senders); err != nil {
-		return fmt.Errorf("%s describes itself with %q", from, lines[0])
+		return fmt.Errorf("unexpected status from %s: %q", from, lines[0])
 	}
 	if senders < 2 {
 		return fmt.Errorf("a base backup needs two free WAL senders; raise max_wal_senders on %s", from)

@@ -45,11 +45,11 @@ func (x *instance) isCrowded() bool { return x.full() >= cmp.Or(x.call.Int("disk
 func (x postgreSQL) prune(ctx context.Context, here []string) error {
 	section, err := x.stack.query(ctx, "/cib/configuration/nodes")
 	if err != nil {
-		return fmt.Errorf("ask for the cluster's nodes: %w", err)
+		return fmt.Errorf("cannot get the cluster's nodes: %w", err)
 	}
 	nodes, err := cibxml.Parse(section)
 	if err != nil {
-		return fmt.Errorf("ask for the cluster's nodes: %w", err)
+		return fmt.Errorf("cannot get the cluster's nodes: %w", err)
 	}
 	names := func(nodes []string) string {
 		list := make([]string, len(nodes))
@@ -72,7 +72,8 @@ func (x postgreSQL) prune(ctx context.Context, here []string) error {
 	if err != nil || out == "" {
 		return err
 	}
-	x.call.Logf("the log is no longer kept for nodes that are gone: %s", strings.Join(strings.Fields(strings.ReplaceAll(out, "|", " ")), " "))
+	x.call.Logf("dropped the replication slots of absent nodes: %s",
+		strings.Join(strings.Fields(strings.ReplaceAll(out, "|", " ")), " "))
 	_, err = x.sql(ctx, "checkpoint") // which deletes it
 	return err
 }
@@ -93,7 +94,7 @@ func (x postgreSQL) admit(ctx context.Context, others []string) error {
 		"select pg_create_physical_replication_slot(n, true) from unnest(array["+strings.Join(names, ",")+
 			"]) n where not exists (select from pg_replication_slots where slot_name = n)")
 	if err != nil {
-		return fmt.Errorf("make replication slots: %w", err)
+		return fmt.Errorf("cannot create replication slots: %w", err)
 	}
 	return nil
 }

@@ -47,7 +47,8 @@ func promote(ctx context.Context, x *instance) error {
 			in.Members = arbitration.WithoutForeignTerms(c.record, x.withoutOtherSystems(in.Members), x.reports)
 		}
 		if err == nil && c.record.Generation > 0 && !slices.Contains(c.record.Members, x.node) {
-			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is no synchronous replica, so it may lack commits", x.node)
+			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is not a synchronous replica, so it may lack commits",
+				x.node)
 		}
 		if err == nil {
 			for _, o := range arbiter.Step(time.Now(), in) {
@@ -154,7 +155,7 @@ func (x *instance) expected() []string {
 }
 
 // errApart is the error of a replica that cannot get what another one has.
-var errApart = errors.New("this node cannot get that")
+var errApart = errors.New("this node cannot fetch them")
 
 // lead records the next generation, and then takes writes. Before the first one is acknowledged, the rule for that is in force.
 func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.Member) error {
@@ -180,13 +181,13 @@ func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.
 	x.call.Logf("promoting generation %d, term %d", next.Generation, next.Term)
 	f, err := x.engine.promote(ctx, next.Term)
 	if err == nil && !f.primary {
-		err = errors.New("it still replays its log")
+		err = errors.New("it is still replaying its WAL")
 	}
 	if err != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "%s is not promoted: %v", x.name(), err)
 	}
 	if err := leave(x.turnFile(), old); err != nil {
-		x.call.Logf("the history lacks this promotion: %v", err)
+		x.call.Logf("cannot record this promotion in the history: %v", err)
 	}
 	m.Primary, m.Locked, m.Source, m.Position, m.Term = true, 0, "", f.position, next.Term
 	// It is the primary now. What fails from here on, the next monitor does.
@@ -223,7 +224,7 @@ func (x *instance) remember(ctx context.Context, c configuration, all []arbitrat
 		err = os.Remove(x.turnFile())
 	}
 	if err != nil {
-		x.call.Logf("the history lacks a promotion: %v", err) // the next monitor tries again
+		x.call.Logf("cannot record a promotion in the history: %v", err) // the next monitor tries again
 	}
 }
 

@@ -14,10 +14,10 @@ import (
 )
 
 // errIncomplete is the error of a server that would wait for ever: it needs a part of the log that it does not have and cannot get.
-var errIncomplete = errors.New("the database needs writes that are neither in its pg_wal nor sent to it")
+var errIncomplete = errors.New("the database needs WAL that is neither in its pg_wal nor being streamed to it")
 
 // errReplays is the error of a server that has started, and has to replay so much that the others do not wait for it.
-var errReplays = errors.New("the server still replays its log")
+var errReplays = errors.New("the server is still replaying its WAL")
 
 // brief is how long a start waits for that. Until it has ended the cluster promotes nobody. Tests shorten it.
 var brief = 20 * time.Second
@@ -75,7 +75,7 @@ func (x *instance) startWait() time.Duration {
 
 // replay has the server go on to replay its log after the start. Meanwhile the instance counts as a running replica without data.
 func (x *instance) replay(ctx context.Context, m arbitration.Member) error {
-	x.call.Logf("the server replays its log, which takes longer")
+	x.call.Logf("the server is still replaying its WAL; continuing in the background")
 	if err := x.write(mending{Replays: true}); err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (m *mending) replayed(ctx context.Context, x *instance) error {
 // silence is the error of a server that does nothing and does not answer.
 func (x *instance) silence(ctx context.Context, said error) error {
 	if x.engine.accepts(ctx) {
-		return ocf.Errorf(ocf.ErrGeneric, "%s runs, and does not let the agent in: %v", x.name(), said)
+		return ocf.Errorf(ocf.ErrGeneric, "%s is running, but refuses the agent's connection: %v", x.name(), said)
 	}
 	return errIncomplete
 }

@@ -254,7 +254,7 @@ func TestRepair_OfWhatLacksItsLog(t *testing.T) {
 			}
 			return x.repair(ctx, otherNode, "")
 		})
-		if strings.Contains(said, "the database is copied, because") != c.copied {
+		if strings.Contains(said, "taking a base backup, because") != c.copied {
 			t.Errorf("%s: %s", c.name, said)
 		}
 		p.replicates()

@@ -31,7 +31,7 @@ func (x postgreSQL) repair(ctx context.Context, from, how string) error {
 		if cannot == nil {
 			return nil
 		}
-		x.call.Logf("the database is copied, because it cannot be rewound: %v", cannot)
+		x.call.Logf("taking a base backup, because the database cannot be rewound: %v", cannot)
 	}
 	if err := x.copy(ctx, from); err != nil {
 		return err
@@ -65,11 +65,11 @@ func (x postgreSQL) complete(ctx context.Context, from string) error {
 func (x postgreSQL) primary(ctx context.Context, node string) (system string, err error) {
 	out, err := x.remote(ctx, node, "dbname=postgres", "select pg_is_in_recovery(), system_identifier from pg_control_system()")
 	if err != nil {
-		return "", fmt.Errorf("take the database of %s: %w", node, err)
+		return "", fmt.Errorf("cannot resync from %s: %w", node, err)
 	}
 	standby, system, _ := strings.Cut(out, "|")
 	if standby != "f" {
-		return "", fmt.Errorf("take the database of %s: it is not the primary", node)
+		return "", fmt.Errorf("cannot resync from %s: it is not the primary", node)
 	}
 	return system, nil
 }
@@ -83,7 +83,7 @@ func (x postgreSQL) rewind(ctx context.Context, from string) (cannot, err error)
 		return nil, x.anotherDatabase(from, other)
 	}
 	if err := x.checkpointPrimary(ctx, from); err != nil { // else its control file names the old timeline
-		return nil, fmt.Errorf("rewind to %s: %w", from, err)
+		return nil, fmt.Errorf("cannot rewind to %s: %w", from, err)
 	}
 	if err := x.halt(ctx, time.Minute); err != nil {
 		return nil, err

@@ -97,7 +97,7 @@ func (x *instance) date(ctx context.Context, m arbitration.Member, all []arbitra
 		err = x.stack.publish(ctx, x.node, arbitration.CommitAttribute(x.rsc), at, true)
 	}
 	if err != nil {
-		x.call.Logf("the time of the newest commit is not published: %v", err)
+		x.call.Logf("cannot publish the time of the newest commit: %v", err)
 	}
 }
 

@@ -132,7 +132,8 @@ func (x *instance) halt(ctx context.Context, within time.Duration) error {
 		want, hangs := syscall.SIGINT, x.unending(ctx)
 		switch spent := time.Since(began); {
 		case hangs && spent > unkillable:
-			return ocf.Errorf(ocf.ErrGeneric, "%s cannot be ended, because the disk of %s does not answer", x.name(), x.data)
+			return ocf.Errorf(ocf.ErrGeneric, "%s cannot be killed, because the disk of %s does not answer",
+				x.name(), x.data)
 		case hangs || spent > within*3/4:
 			want = syscall.SIGKILL
 		case spent > min(within/2, 20*time.Second) || pid == 0:

@@ -80,7 +80,7 @@ func (x postgreSQL) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	}
 	conn, err := login(ctx, dir, port, x.call.Text("user"), who, x.clientSettings())
 	if err != nil {
-		return nil, fmt.Errorf("connect to PostgreSQL: %w", err)
+		return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
 	}
 	return conn, nil
 }

@@ -98,7 +98,7 @@ func (x postgreSQL) set(ctx context.Context, pairs ...string) error {
 		list = append(list, "alter system set "+pairs[i]+" = "+quote(pairs[i+1]))
 	}
 	if _, err := x.sql(ctx, append(list, "select pg_reload_conf()")...); err != nil {
-		return fmt.Errorf("change settings: %w", err)
+		return fmt.Errorf("cannot change settings: %w", err)
 	}
 	for i := 0; i < len(pairs); i += 2 {
 		if err := x.awaitSetting(ctx, pairs[i], pairs[i+1]); err != nil {

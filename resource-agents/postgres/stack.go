@@ -173,7 +173,7 @@ func (c commands) members(ctx context.Context) (nodes []string, quorate bool, er
 	}
 	quorum, err := c.run(ctx, "crm_node", "--quorum")
 	if err != nil {
-		return nil, false, fmt.Errorf("ask for the quorum: %w", err)
+		return nil, false, fmt.Errorf("cannot get the quorum state: %w", err)
 	}
 	return strings.Fields(here), quorum == "1", nil
 }

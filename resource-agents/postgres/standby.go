@@ -42,7 +42,7 @@ func (x postgreSQL) facts(ctx context.Context) (facts, error) {
 func parseFacts(line string) (f facts, err error) {
 	c := strings.SplitN(line, "|", 11)
 	if len(c) != 11 {
-		return f, fmt.Errorf("PostgreSQL describes itself with %q", line)
+		return f, fmt.Errorf("unexpected status from PostgreSQL: %q", line)
 	}
 	f.primary, f.waitEvent, f.streaming, f.names = c[0] == "f", c[5], c[6] == "t", c[7]
 	f.slots, f.paused, f.conninfo = c[8] == "t", c[9] == "t", c[10]
@@ -85,7 +85,7 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 			}
 		}
 		if err := pause(ctx, 10*time.Millisecond); err != nil {
-			return f, fmt.Errorf("the replica has not stopped to receive, or to replay what it has: %w", err)
+			return f, fmt.Errorf("the replica has not finished receiving and replaying WAL: %w", err)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func (x postgreSQL) retire(ctx context.Context) {
 	_, err := x.sql(ctx, `select pg_drop_replication_slot(slot_name) from pg_replication_slots
  where slot_name like 'holdfast\_%' and not active`)
 	if err = errors.Join(err, x.refuseWrites(ctx, false)); err != nil {
-		x.call.Logf("what belongs to a primary stays: %v", err)
+		x.call.Logf("cannot remove the settings and slots left from the primary role: %v", err)
 	}
 }
 
@@ -109,7 +109,7 @@ var stall = 5 * time.Second
 
 // fetch takes from a better replica what this one lacks. Both stay cut off from the old primary.
 func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
-	x.call.Logf("%s has more than this node; receiving it", from.Node)
+	x.call.Logf("%s is ahead of this node; streaming from it", from.Node)
 	f, err := x.facts(ctx)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 		return err
 	}
 	if apart {
-		return fmt.Errorf("%s has more, and this node has other writes, which have to be rewound: %w", from.Node, errApart)
+		return fmt.Errorf("%s is ahead and this node has diverged; it must be rewound: %w", from.Node, errApart)
 	}
 	if err := x.disownHorizon(f.position); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%s does not send what this node lacks", from.Node)
+	return fmt.Errorf("%s is not sending the WAL that this node lacks", from.Node)
 }
 
 func (x postgreSQL) stalled(ctx context.Context, f facts) error {
@@ -149,7 +149,8 @@ func (x postgreSQL) stalled(ctx context.Context, f facts) error {
 	if more == nil {
 		return nil
 	}
-	return ocf.Errorf(ocf.ErrGeneric, "the replica does not go on, because the primary has larger settings; it is started again with %s", strings.Join(more, " "))
+	return ocf.Errorf(ocf.ErrGeneric, "the replica cannot continue, because the primary has larger settings; "+
+		"restarting it with %s", strings.Join(more, " "))
 }
 
 func (x postgreSQL) promote(ctx context.Context, _ uint64) (facts, error) {

@@ -125,11 +125,11 @@ func (x postgreSQL) apart(ctx context.Context, f facts, term uint64, primary str
 func (x postgreSQL) timelines(ctx context.Context, node string) (now uint64, history string, err error) {
 	out, err := x.remote(ctx, node, "replication=true", "IDENTIFY_SYSTEM")
 	if err != nil {
-		return 0, "", fmt.Errorf("ask %s for its history: %w", node, err)
+		return 0, "", fmt.Errorf("cannot get the timeline history from %s: %w", node, err)
 	}
 	c := strings.Split(out, "|")
 	if len(c) < 2 {
-		return 0, "", fmt.Errorf("%s describes itself with %q", node, out)
+		return 0, "", fmt.Errorf("unexpected status from %s: %q", node, out)
 	}
 	if c[0] != x.system() {
 		return 0, "", x.anotherDatabase(node, c[0])
@@ -138,7 +138,7 @@ func (x postgreSQL) timelines(ctx context.Context, node string) (now uint64, his
 		return now, "", nil
 	}
 	if history, err = x.remote(ctx, node, "replication=true", fmt.Sprintf("TIMELINE_HISTORY %d", now)); err != nil {
-		return 0, "", fmt.Errorf("ask %s for its history: %w", node, err)
+		return 0, "", fmt.Errorf("cannot get the timeline history from %s: %w", node, err)
 	}
 	_, history, _ = strings.Cut(history, "|")
 	return now, strings.ReplaceAll(history, `\x0a`, "\n"), nil

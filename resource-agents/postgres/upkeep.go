@@ -73,7 +73,8 @@ func (x *instance) correctRecord(ctx context.Context, c configuration, f facts) 
 	next := c.record
 	next.Term = max(next.Term, x.engine.term(f)) // a restore by hand begins a timeline
 	if next.Copies > 1 && !parseNames(f.names, x.node).Implies(next.Rule) {
-		x.call.Logf("synchronous_standby_names was changed to %s; no replica counts until it has caught up", quote(f.names))
+		x.call.Logf("synchronous_standby_names was changed to %s; no replica counts as synchronous until it has "+
+			"caught up", quote(f.names))
 		next.Rule = arbitration.Rule{Copies: 1, Members: []string{x.node}}
 	}
 	if next.Term == c.record.Term && next.Equal(c.record.Rule) {

@@ -18,7 +18,7 @@ import (
 // A promotion asks the server a dozen times, and clients wait for it. To start psql for each question would take most of that time.
 
 // errPassword is the error of a server that wants a password. Where that is, psql knows.
-var errPassword = errors.New("the server wants a password")
+var errPassword = errors.New("the server requires a password")
 
 // These are codes with which PostgreSQL refuses a connection.
 const (
@@ -45,7 +45,7 @@ func dial(ctx context.Context, path string, who *syscall.Credential) (c net.Conn
 		defer close(done)
 		runtime.LockOSThread() // Only this thread changes its user. It is never unlocked, so it ends with the goroutine.
 		if _, _, e := syscall.RawSyscall(syscall.SYS_SETRESUID, uintptr(who.Uid), uintptr(who.Uid), uintptr(who.Uid)); e != 0 {
-			err = fmt.Errorf("become the server's user: %w", e)
+			err = fmt.Errorf("cannot switch to the server's user: %w", e)
 			return
 		}
 		c, err = (&net.Dialer{}).DialContext(ctx, "unix", path)

@@ -25,7 +25,8 @@ func withoutTools(dir, group string) ([]device, error) {
 		uuid, _ := os.ReadFile(filepath.Join(filepath.Dir(path), "uuid"))
 		rest, ours := strings.CutPrefix(strings.TrimSpace(string(name)), prefix)
 		if ours && !strings.HasPrefix(rest, "-") && strings.HasPrefix(string(uuid), "LVM-") {
-			return nil, ocf.Errorf(ocf.ErrInstalled, "%s is active, but the commands of LVM are not installed any more (package lvm2)", group)
+			return nil, ocf.Errorf(ocf.ErrInstalled,
+				"%s is active, but the LVM commands are no longer installed (package lvm2)", group)
 		}
 	}
 	return nil, nil

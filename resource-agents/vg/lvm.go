@@ -80,7 +80,7 @@ func (l lvm) inspect(ctx context.Context, name string) (*group, error) {
 	}
 	f := strings.Split(strings.TrimSpace(out), "|")
 	if len(f) < 6 || f[0] != name {
-		return nil, fmt.Errorf("vgs describes %s with %q", name, out)
+		return nil, fmt.Errorf("unexpected output of vgs for %s: %q", name, out)
 	}
 	g := &group{name: f[0], systemID: f[1], exported: f[5] != ""}
 	if len(f) > 6 && len(f[6]) > 5 {
@@ -98,7 +98,7 @@ func (l lvm) inspect(ctx context.Context, name string) (*group, error) {
 	g.missing, err1 = strconv.Atoi(f[3])
 	g.volumes, err2 = strconv.Atoi(f[4])
 	if err1 != nil || err2 != nil {
-		return nil, fmt.Errorf("vgs describes %s with %q", name, out)
+		return nil, fmt.Errorf("unexpected output of vgs for %s: %q", name, out)
 	}
 	return g, nil
 }
@@ -145,12 +145,12 @@ func (l lvm) active(ctx context.Context, name string) ([]device, error) {
 		}
 		f := strings.Split(line, "|")
 		if len(f) != 5 {
-			return nil, fmt.Errorf("dmsetup describes a device of %s with %q", name, line)
+			return nil, fmt.Errorf("unexpected output of dmsetup for a device of %s: %q", name, line)
 		}
 		d := device{name: f[0], volume: f[4]}
 		for i, dst := range []*int{&d.open, &d.major, &d.minor} {
 			if *dst, err = strconv.Atoi(f[1+i]); err != nil {
-				return nil, fmt.Errorf("dmsetup describes a device of %s with %q", name, line)
+				return nil, fmt.Errorf("unexpected output of dmsetup for a device of %s: %q", name, line)
 			}
 		}
 		devices = append(devices, d)

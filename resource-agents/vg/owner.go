@@ -64,11 +64,11 @@ func (l lvm) claimSystemID(ctx context.Context, g *group) ([]string, error) {
 	}
 	_, err = l.run(ctx, "vgchange", args...)
 	if err == nil {
-		l.call.Logf("the volume group %s belongs to system ID %s now, before to %q", g.name, own, g.systemID)
+		l.call.Logf("the volume group %s now belongs to system ID %s; it was %q", g.name, own, g.systemID)
 		return nil, nil
 	}
 	if g.missing == 0 || g.systemID == "" {
-		return nil, fmt.Errorf("make %s the system ID of %s: %w", own, g.name, err)
+		return nil, fmt.Errorf("cannot make %s the system ID of %s: %w", own, g.name, err)
 	}
 	// LVM does not change the owner while physical volumes are missing. So the volume group is activated in the name of
 	// its present owner. The cluster has already made sure that this owner is dead.
@@ -112,7 +112,7 @@ func (l lvm) claimTag(ctx context.Context, g *group) ([]string, error) {
 	tag := l.call.Text("tag")
 	if !g.hasTag(tag) {
 		if _, err := l.run(ctx, "vgchange", "--addtag", tag, g.name); err != nil {
-			return nil, fmt.Errorf("tag %s with %s: %w", g.name, tag, err)
+			return nil, fmt.Errorf("cannot tag %s with %s: %w", g.name, tag, err)
 		}
 	}
 	return []string{"--config", "activation{volume_list=[" + quote("@"+tag) + "]}"}, nil

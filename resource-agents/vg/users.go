@@ -51,7 +51,7 @@ func describeUsersFrom(devices []device, mountinfo, swaps string) string {
 		case strings.Contains(swaps, fmt.Sprintf("/dev/dm-%d ", d.minor)):
 			said = append(said, d.volume+" is used for swapping")
 		default:
-			said = append(said, d.volume+" is open; fuser -v /dev/mapper/"+d.name+" may tell by whom")
+			said = append(said, d.volume+" is open; fuser -v /dev/mapper/"+d.name+" may show by whom")
 		}
 	}
 	return strings.Join(said, ", ")

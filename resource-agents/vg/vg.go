@@ -34,13 +34,15 @@ The resource cannot be cloned. Neither mode protects against a node that only se
 		Params: []ocf.Param{
 			{Name: "vgname", Type: ocf.Text, Required: true, UniqueGroup: "vgname", Check: checkName, Short: "Name of the volume group",
 				Long: "The name of the volume group."},
-			{Name: "vg_access_mode", Type: ocf.Select, Values: []string{systemID, tagging}, Default: systemID, Short: "How other nodes are kept away",
+			{Name: "vg_access_mode", Type: ocf.Select, Values: []string{systemID, tagging}, Default: systemID, Short: "Access mode",
 				Long: "How the other nodes are kept from activating the volume group: system_id or tagging."},
 			{Name: "tag", Type: ocf.Text, Default: "pacemaker", Check: checkTag, Short: "Tag of the active volume group",
-				Long: "The tag that the volume group carries while it is active. It has a meaning with vg_access_mode=tagging only."},
+				Long: "The tag that the volume group carries while it is active. It is used only with " +
+					"vg_access_mode=tagging."},
 			{Name: "partial_activation", Type: ocf.Boolean, Default: "false", Short: "Activate although physical volumes are missing",
-				Long: `Whether the volume group is activated although some of its physical volumes are missing. What lies on them cannot be read; logical volumes
-with copies elsewhere go on. Without it a start fails when physical volumes are missing.`},
+				Long: `Whether to activate the volume group although some of its physical volumes are missing. Data
+on them cannot be read; mirrored logical volumes keep working. Without this setting, a start fails if physical
+volumes are missing.`},
 		},
 		Actions: []ocf.Action{
 			{Name: "start", Timeout: "90s", Run: start},
@@ -61,14 +63,14 @@ const (
 // checkName accepts the names that LVM accepts.
 func checkName(s string) error {
 	if strings.Trim(s, nameBytes) != "" || strings.HasPrefix(s, "-") || s == "." || s == ".." || len(s) > 127 {
-		return errors.New("that cannot be the name of a volume group")
+		return errors.New("invalid volume group name")
 	}
 	return nil
 }
 
 func checkTag(s string) error {
 	if strings.Trim(s, nameBytes+"/=!:&#") != "" || strings.HasPrefix(s, "-") || len(s) > 1024 {
-		return errors.New("that cannot be a tag")
+		return errors.New("invalid tag")
 	}
 	return nil
 }
@@ -190,7 +192,7 @@ func (l lvm) untag(ctx context.Context, name string) error {
 	}
 	tag := l.call.Text("tag")
 	if _, err := l.run(ctx, "vgchange", "--deltag", tag, name); err != nil {
-		l.call.Logf("%s keeps the tag %s: %v", name, tag, err)
+		l.call.Logf("%s still has the tag %s: %v", name, tag, err)
 	}
 	return nil
 }

@@ -262,8 +262,8 @@ func TestVG_WithoutLVM(t *testing.T) {
 	n.want(7, "", "monitor")
 	n.want(7, "", "monitor", "probe=")
 	n.want(0, "", "stop")
-	n.want(6, "cannot be the name", "validate-all", "vgname=a b")
-	n.want(6, "cannot be a tag", "validate-all", "tag=-x")
+	n.want(6, "invalid volume group name", "validate-all", "vgname=a b")
+	n.want(6, "invalid tag", "validate-all", "tag=-x")
 }
 
 // If somebody removes the package while a volume group is active, the volume group must not be activated on another node

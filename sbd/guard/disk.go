@@ -26,7 +26,7 @@ func (g *guard) watchDisk(ctx context.Context, i int, path string) {
 			err = g.readSlot(ctx, i, d, &first)
 		}
 		if ctx.Err() == nil {
-			g.Log.Warn("a disk cannot be used", "disk", path, "err", err)
+			g.Log.Warn("cannot use a disk", "disk", path, "err", err)
 			g.state.update(func(w *api.SBDWatcher) { w.Disks[i].Error = err.Error() })
 			g.give(ctx, petting.Silent{Watcher: petting.Watcher(i), Why: err.Error()})
 		}
@@ -50,7 +50,8 @@ func (g *guard) readSlot(ctx context.Context, i int, d *sbddisk.Disk, first *boo
 		return err
 	}
 	if h.Timeouts != g.timeouts {
-		return fmt.Errorf("%s has other timeouts than the first disk: %+v and not %+v", path, h.Timeouts, g.timeouts)
+		return fmt.Errorf("%s has different timeouts from the first disk: %+v instead of %+v",
+			path, h.Timeouts, g.timeouts)
 	}
 	n, err := d.Allocate(ctx, g.Node, nil)
 	if err != nil {
@@ -117,7 +118,8 @@ func (g *guard) greet(ctx context.Context, d *sbddisk.Disk, n int) error {
 	if err := d.Clear(ctx, n); err != nil || !late {
 		return err
 	}
-	g.Log.Warn("a disk that came late has a message for this node; it counts after msgwait", "disk", d.Path(), "message", box.Message.String(), "from", box.From)
+	g.Log.Warn("a disk that appeared late has a message for this node; it takes effect after msgwait",
+		"disk", d.Path(), "message", box.Message.String(), "from", box.From)
 	select {
 	case <-time.After(g.timeouts.Msgwait):
 		return nil
@@ -162,9 +164,9 @@ func (g *guard) look(ctx context.Context, d *sbddisk.Disk, n int, header, slot [
 
 // obey ends the node as a message demands.
 func (g *guard) obey(disk string, box sbdformat.Mailbox) {
-	g.Log.Error("this node is fenced by a message", "disk", disk, "message", box.Message.String(), "from", box.From)
+	g.Log.Error("received a fence message", "disk", disk, "message", box.Message.String(), "from", box.From)
 	g.end(map[sbdformat.Message]sbdconf.Kind{sbdformat.Reset: sbdconf.Reboot, sbdformat.Off: sbdconf.Off, sbdformat.Crashdump: sbdconf.Crashdump}[box.Message], true)
 }
 
 // errRehearsed ends a guard that only rehearses.
-var errRehearsed = errors.New("the node would have been ended now; this guard only rehearses (-ZZ)")
+var errRehearsed = errors.New("the node would have been reset now, but this watcher is in test mode (-ZZ)")

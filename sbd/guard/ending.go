@@ -26,7 +26,7 @@ func (g *guard) end(kind sbdconf.Kind, flush bool) {
 			g.quit(errRehearsed)
 			return
 		case g.Rehearse >= 3:
-			g.Log.Warn("the node ends in ten seconds", "action", kind)
+			g.Log.Warn("the node will be reset in ten seconds", "action", kind)
 			time.Sleep(rehearsal)
 		case g.Rehearse == 1:
 			kind = sbdconf.Crashdump

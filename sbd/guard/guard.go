@@ -101,7 +101,8 @@ type Config struct {
 }
 
 // ErrFenced ends a start that must not be tried again without a person.
-var ErrFenced = errors.New("a fencing message waits for this node: it was fenced. Find out why, then clear it with `sbd message`")
+var ErrFenced = errors.New(
+	"a fence message is pending for this node: it was fenced. Find out why, then clear it with `sbd message`")
 
 // guard is a running one.
 type guard struct {
@@ -183,11 +184,12 @@ func (g *guard) armKernel(path string, s watchdog.Settings) (Dog, error) {
 	}
 	g.Log.Info("the watchdog is armed", "device", path, "identity", w.Identity(), "timeout", w.Settings().Timeout, "pretimeout", w.Settings().Pretimeout)
 	if w.Settings().Timeout > s.Timeout {
-		g.Log.Warn("the watchdog keeps its own timeout, which is longer than the other nodes assume: if this process hangs, they consider this node dead too early",
+		g.Log.Warn("the watchdog keeps its own timeout, which is longer than the other nodes assume: if this "+
+			"process hangs, they will consider this node dead too early",
 			"device", path, "timeout", w.Settings().Timeout, "believed", s.Timeout)
 	}
 	if w.ResetBefore {
-		g.Log.Warn("this watchdog has reset the machine before its last start", "device", path)
+		g.Log.Warn("this watchdog caused the machine's last reset", "device", path)
 	}
 	return w, nil
 }
@@ -201,7 +203,8 @@ func (g *guard) begin(ctx context.Context) error {
 		}
 		g.timeouts = h.Timeouts
 		if err := h.Check(); err != nil {
-			g.Log.Warn("the timeouts on the disk contradict each other; create it anew while the cluster is down", "err", err)
+			g.Log.Warn("the timeouts on the disk contradict each other; re-create its header while the cluster is down",
+				"err", err)
 		}
 	}
 	wanted := cmp.Or(g.Disk.Timeout, sbddisk.DefaultTimeout)
@@ -268,7 +271,7 @@ func (g *guard) loop(ctx context.Context) error {
 		case err := <-g.stop:
 			return err
 		case <-ctx.Done():
-			g.Log.Info("an orderly stop was asked for")
+			g.Log.Info("received a request to stop cleanly")
 			return nil
 		}
 		now := time.Now()
@@ -290,10 +293,10 @@ func (g *guard) perform(o petting.Output) error {
 			return nil
 		}
 		if err := g.withDog(Dog.Pet); err != nil {
-			g.Log.Error("the watchdog cannot be petted", "err", err)
+			g.Log.Error("cannot feed the watchdog", "err", err)
 		}
 	case petting.Act:
-		g.Log.Error("this node has to end itself", "why", o.Why, "action", g.Action.Kind)
+		g.Log.Error("this node must self-fence", "why", o.Why, "action", g.Action.Kind)
 		g.end(g.Action.Kind, g.Action.Flush)
 	case petting.Abort:
 		return errors.New(o.Why)
@@ -310,7 +313,7 @@ func (g *guard) perform(o petting.Output) error {
 func (g *guard) arm() error {
 	timeout := g.timeouts.Watchdog
 	if g.WatchdogDevice == "" {
-		g.Log.Warn("there is no watchdog: if this process dies, the node goes on without a guard")
+		g.Log.Warn("there is no watchdog: if this process dies, the node keeps running unprotected")
 	} else {
 		dog, err := g.Arm(g.WatchdogDevice, watchdog.Settings{Timeout: g.timeouts.Watchdog, Pretimeout: pretimeout, KeepTimeout: g.KeepTimeout})
 		if err != nil {

@@ -70,14 +70,15 @@ func (s *Stack) Members(ctx context.Context) Verdict {
 	case !v.Has(v.Local) || v.Local == 0:
 		return Verdict{Unhealthy, "corosyncd has no view with this node in it yet"}
 	case v.Stale:
-		return Verdict{Unhealthy, "this node stood still for longer than the token; the others may have lost it"}
+		return Verdict{Unhealthy,
+			"this node stalled for longer than the token timeout; the others may have declared it lost"}
 	}
 	s.togetherOnce = s.togetherOnce || len(v.Members) > 1
 	if v.TwoNode && s.togetherOnce && len(v.Members) == 1 && s.peerIsDown(ctx, v) {
 		s.togetherOnce = false
 	}
 	if v.TwoNode && s.togetherOnce && len(v.Members) == 1 {
-		return Verdict{Unhealthy, "the other node of two is gone, and this one is quorate without it"}
+		return Verdict{Unhealthy, "the peer of this two-node cluster is gone, and this node is quorate without it"}
 	}
 	return Verdict{State: Healthy}
 }
@@ -107,7 +108,7 @@ func (s *Stack) Manager(ctx context.Context) Verdict {
 	var c api.CRMStatus
 	if err := s.manager.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, &c); err != nil {
 		if _, missing := os.Stat(s.left); missing == nil {
-			return Verdict{Gone, "this node has left the cluster in order"}
+			return Verdict{Gone, "this node has left the cluster cleanly"}
 		}
 		return Verdict{Unknown, err.Error()}
 	}
@@ -116,7 +117,7 @@ func (s *Stack) Manager(ctx context.Context) Verdict {
 	}
 	switch {
 	case c.DC == "":
-		return Verdict{Unknown, "no node leads the cluster"}
+		return Verdict{Unknown, "the cluster has no DC"}
 	case c.View.Quorum.Quorate:
 		s.quorateOnce = true
 		return Verdict{State: Healthy}

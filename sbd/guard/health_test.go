@@ -146,11 +146,11 @@ func TestStack_MembersVerdicts(t *testing.T) {
 	s.corosync.View = view(1, 2)
 	is("member", Healthy, "")
 	s.corosync.View.Stale = true
-	is("stood still", Unhealthy, "stood still")
+	is("stalled", Unhealthy, "stalled")
 	s.corosync.View = view(1)
 	is("alone of three", Healthy, "")
 	s.corosync.View.TwoNode = true
-	is("alone of two that were together", Unhealthy, "other node of two is gone")
+	is("alone of two that were together", Unhealthy, "peer of this two-node cluster is gone")
 	if got := NewStack(paths.Dirs{Run: t.TempDir()}).Members(t.Context()); got.State != Unknown || !strings.Contains(got.Why, "not running") {
 		t.Errorf("no corosyncd: %+v", got)
 	}
@@ -203,7 +203,7 @@ func TestStack_ManagerVerdicts(t *testing.T) {
 		want   State
 		word   string
 	}{
-		{"no DC", false, true, api.CRMStatus{State: "S_PENDING"}, "", Unknown, "no node leads"},
+		{"no DC", false, true, api.CRMStatus{State: "S_PENDING"}, "", Unknown, "has no DC"},
 		{"quorate", false, false, api.CRMStatus{DC: "n1", State: "S_IDLE", View: good}, "", Healthy, ""},
 		{"no quorum with disks", true, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, "", Unhealthy, "1 of 3 votes"},
 		{"never had quorum", false, false, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, "", Healthy, ""},

@@ -166,13 +166,16 @@ func (m *Machine) judge(now time.Time) []Output {
 	if since > m.config.Watchdog {
 		m.ended = true
 		if !m.armed {
-			return append(out, Abort{fmt.Sprintf("not enough of what this node relies on has reported within %v: %s", m.config.Watchdog, m.missing(now))})
+			return append(out, Abort{fmt.Sprintf("too few of this node's disks and daemons have reported healthy "+
+				"within %v: %s", m.config.Watchdog, m.missing(now))})
 		}
-		return append(out, Act{fmt.Sprintf("the watchdog was not petted for %v, its timeout is %v: %s", since.Round(time.Millisecond), m.config.Watchdog, m.missing(now))})
+		return append(out, Act{fmt.Sprintf("the watchdog was not fed for %v, its timeout is %v: %s",
+			since.Round(time.Millisecond), m.config.Watchdog, m.missing(now))})
 	}
 	if m.config.Warn > 0 && since > m.config.Warn && !m.warned.Equal(m.petted) {
 		m.warned = m.petted
-		out = append(out, Note{true, fmt.Sprintf("the watchdog was not petted for %v and resets this node after %v: %s", since.Round(time.Millisecond), m.config.Watchdog, m.missing(now))})
+		out = append(out, Note{true, fmt.Sprintf("the watchdog was not fed for %v and resets this node after %v: %s",
+			since.Round(time.Millisecond), m.config.Watchdog, m.missing(now))})
 	}
 	if v.live && !m.armed {
 		m.armed = true
@@ -187,7 +190,8 @@ func (m *Machine) judge(now time.Time) []Output {
 	if v.limp != m.limp {
 		m.limp = v.limp
 		if v.limp {
-			out = append(out, Note{true, "the majority of the disks is lost; this node goes on because the cluster is quorate and calls it healthy. It cannot be fenced by the disks now: repair them"})
+			out = append(out, Note{true, "the majority of the disks is lost; this node keeps running because the " +
+				"cluster is quorate and considers it healthy. It cannot be fenced through the disks now: repair them"})
 		} else {
 			out = append(out, Note{false, "the majority of the disks is back"})
 		}
@@ -298,7 +302,7 @@ func (m *Machine) missing(now time.Time) string {
 		}
 	}
 	if text == "" {
-		return "this process was not run in time"
+		return "this process was not scheduled in time"
 	}
 	return text
 }

@@ -96,7 +96,7 @@ func (w *world) dies(what string, lost, within time.Duration) {
 	if w.acted < 0 || w.last() > lost+within || w.acted > w.last()+w.m.config.Watchdog+2*w.m.config.Loop {
 		w.t.Errorf("%s: lost at %v, last petted at %v, acted %v", what, lost, w.last(), w.acted)
 	}
-	if !strings.Contains(strings.Join(w.notes, "\n"), "was not petted for") {
+	if !strings.Contains(strings.Join(w.notes, "\n"), "was not fed for") {
 		w.t.Errorf("%s: no warning before the end: %q", what, w.notes)
 	}
 }
@@ -212,7 +212,7 @@ func TestOwnLoop_LateBeyondTheTimeoutEndsTheNode(t *testing.T) {
 	w := newWorld(t, Config{Disks: 1}).run(10 * time.Second)
 	w.now = w.now.Add(6 * time.Second) // stood still; the hardware was not there to end it
 	w.give(Alive{Watcher: 0})
-	if w.acted != 16*time.Second || !strings.Contains(w.why, "not petted for 6s") {
+	if w.acted != 16*time.Second || !strings.Contains(w.why, "not fed for 6s") {
 		t.Errorf("acted %v: %s", w.acted, w.why)
 	}
 	w = newWorld(t, Config{Disks: 1}).run(10 * time.Second)
@@ -220,7 +220,7 @@ func TestOwnLoop_LateBeyondTheTimeoutEndsTheNode(t *testing.T) {
 	w.give(Alive{Watcher: 0})
 	w.give(Tick{})
 	w.run(10 * time.Second)
-	if w.acted >= 0 || len(w.notes) != 2 || !strings.Contains(w.notes[1], "was not petted for 3.5s") || !strings.Contains(w.notes[1], "not run in time") {
+	if w.acted >= 0 || len(w.notes) != 2 || !strings.Contains(w.notes[1], "was not fed for 3.5s") || !strings.Contains(w.notes[1], "not scheduled in time") {
 		t.Errorf("late by 3.5 s: acted %v, notes %q", w.acted, w.notes)
 	}
 }

@@ -93,7 +93,8 @@ func (q *queue) reserve(ctx context.Context, limit time.Duration) error {
 		return nil
 	}
 	if _, err := q.wait(ctx, time.Now().Add(limit)); !q.pending.IsZero() {
-		return fmt.Errorf("%w: %s that began %v ago has not ended", err, q.what, time.Since(q.pending).Round(time.Millisecond))
+		return fmt.Errorf("%w: %s that started %v ago has not completed",
+			err, q.what, time.Since(q.pending).Round(time.Millisecond))
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func sectorSize(fd int, allowFile bool) (int, error) {
 	case allowFile && errors.Is(err, unix.ENOTTY):
 		return 512, nil
 	case errors.Is(err, unix.ENOTTY):
-		return 0, errors.New("it is not a block device, and nothing else is shared between nodes")
+		return 0, errors.New("it is not a block device; sbd needs a shared disk")
 	}
 	return 0, os.NewSyscallError("BLKSSZGET", err)
 }
@@ -148,7 +148,7 @@ func (d *Disk) read(ctx context.Context, first, count int) ([]byte, error) {
 	}
 	n := count * d.sector
 	if err := d.queue.do(ctx, d.fd, opRead, n, int64(first)*int64(d.sector), d.limit); err != nil {
-		return nil, fmt.Errorf("read %s, sector %d: %w", d.path, first, err)
+		return nil, fmt.Errorf("cannot read %s, sector %d: %w", d.path, first, err)
 	}
 	return bytes.Clone(d.queue.buffer(n)), nil
 }
@@ -161,11 +161,11 @@ func (d *Disk) write(ctx context.Context, first int, data []byte) error {
 		return fmt.Errorf("write %s: %w", d.path, errClosed)
 	}
 	if err := d.queue.reserve(ctx, d.limit); err != nil {
-		return fmt.Errorf("write %s, sector %d: %w", d.path, first, err)
+		return fmt.Errorf("cannot write %s, sector %d: %w", d.path, first, err)
 	}
 	copy(d.queue.buffer(len(data)), data)
 	if err := d.queue.do(ctx, d.fd, opWrite, len(data), int64(first)*int64(d.sector), d.limit); err != nil {
-		return fmt.Errorf("write %s, sector %d: %w", d.path, first, err)
+		return fmt.Errorf("cannot write %s, sector %d: %w", d.path, first, err)
 	}
 	return nil
 }
@@ -247,7 +247,7 @@ func (d *Disk) Put(ctx context.Context, n int, m sbdformat.Mailbox) error {
 		}
 		got, err := d.read(ctx, sbdformat.MailboxSector(n), 1)
 		if err != nil {
-			return fmt.Errorf("read back message %s: %w", m.Message, err)
+			return fmt.Errorf("cannot read back message %s: %w", m.Message, err)
 		}
 		now = sbdformat.ReadMailbox(got)
 		if now.Message == m.Message {

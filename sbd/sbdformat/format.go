@@ -64,7 +64,8 @@ func (t Timeouts) Check() error {
 	case t.Watchdog <= 0 || t.Loop <= 0 || t.Msgwait <= 0 || t.Allocate < 0:
 		return fmt.Errorf("timeouts must be positive: watchdog %v, allocate %v, loop %v, msgwait %v", t.Watchdog, t.Allocate, t.Loop, t.Msgwait)
 	case t.Msgwait < 2*t.Watchdog:
-		return fmt.Errorf("msgwait %v < 2 x watchdog %v: a message would count as obeyed before the watchdog of a node that cannot read it has fired", t.Msgwait, t.Watchdog)
+		return fmt.Errorf("msgwait %v < 2 x watchdog %v: a message would count as delivered before the watchdog of "+
+			"a node that cannot read it has fired", t.Msgwait, t.Watchdog)
 	case t.Loop >= t.Watchdog:
 		return fmt.Errorf("loop %v >= watchdog %v: the watchdog would fire between two reads", t.Loop, t.Watchdog)
 	}
@@ -114,7 +115,7 @@ func ReadHeader(b []byte) (Header, error) {
 	case !bytes.HasPrefix(b, []byte(magic)):
 		return Header{}, ErrNoHeader
 	case b[8] != version:
-		return Header{}, fmt.Errorf("version %d of its header is not %d", b[8], version)
+		return Header{}, fmt.Errorf("its header has version %d instead of %d", b[8], version)
 	case b[9] != Slots:
 		return Header{}, fmt.Errorf("its header has %d slots, not %d", b[9], Slots)
 	}

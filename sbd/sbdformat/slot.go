@@ -35,7 +35,7 @@ func ParseMessage(s string) (Message, error) {
 			return Message(i), nil
 		}
 	}
-	return 0, fmt.Errorf("there is no message %q; known are %s", s, strings.Join(messages, ", "))
+	return 0, fmt.Errorf("unknown message %q; use one of %s", s, strings.Join(messages, ", "))
 }
 
 // Ends reports whether the message ends the incarnation of the node that reads it.

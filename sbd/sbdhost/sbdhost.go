@@ -129,7 +129,8 @@ func (h Host) check(ctx context.Context, c api.GuardChange, vars map[string]stri
 	for name, v := range c.Settings {
 		switch {
 		case !slices.Contains(Settings, name):
-			problems = append(problems, fmt.Errorf("there is no setting %s; there are %s", name, strings.Join(Settings, ", ")))
+			problems = append(problems, fmt.Errorf("unknown setting %s; use one of %s",
+				name, strings.Join(Settings, ", ")))
 		case strings.ContainsAny(v, "\"\\$`\n"):
 			problems = append(problems, fmt.Errorf("%s may not contain quotes, \\ or $", name))
 		}
@@ -164,9 +165,10 @@ func (h Host) checkWatchdog(path string) error {
 		there = append(there, f.Path)
 	}
 	if len(there) == 0 {
-		return fmt.Errorf("there is no watchdog %s, nor any other: load the driver of the machine's own, or as a last resort softdog", path)
+		return fmt.Errorf("there is no watchdog %s, nor any other: load the hardware watchdog's driver, or softdog "+
+			"as a last resort", path)
 	}
-	return fmt.Errorf("there is no watchdog %s; there is %s", path, strings.Join(there, ", "))
+	return fmt.Errorf("there is no watchdog %s; available: %s", path, strings.Join(there, ", "))
 }
 
 // diskTime bounds the reading of a header.

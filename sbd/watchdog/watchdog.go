@@ -78,9 +78,10 @@ func arm(path string, port Port, want Settings) (*Watchdog, error) {
 	seconds, err := port.Timeout()
 	switch actual := time.Duration(seconds) * time.Second; {
 	case err != nil:
-		return nil, fmt.Errorf("read the timeout of %s back: %w", path, err)
+		return nil, fmt.Errorf("cannot read back the timeout of %s: %w", path, err)
 	case !want.KeepTimeout && actual > want.Timeout:
-		return nil, fmt.Errorf("%s is set to %v and reads %v: choose a timeout that it can keep, or another device", path, want.Timeout, actual)
+		return nil, fmt.Errorf("%s is set to %v and reads %v: choose a timeout that it supports, or another device",
+			path, want.Timeout, actual)
 	case actual <= 0:
 		return nil, fmt.Errorf("%s has no timeout", path)
 	default:
@@ -92,10 +93,11 @@ func arm(path string, port Port, want Settings) (*Watchdog, error) {
 
 func (w *Watchdog) setTimeout(d time.Duration) error {
 	if d < time.Second || d%time.Second != 0 {
-		return fmt.Errorf("%s: a watchdog timeout is whole seconds, not %v", w.path, d)
+		return fmt.Errorf("%s: a watchdog timeout must be whole seconds, not %v", w.path, d)
 	}
 	if _, err := w.port.SetTimeout(int(d / time.Second)); err != nil {
-		return fmt.Errorf("set the timeout of %s (%s) to %v: %w; the device may have a range, see its driver's documentation", w.path, w.Identity(), d, err)
+		return fmt.Errorf("cannot set the timeout of %s (%s) to %v: %w; the device may support only a limited "+
+			"range, see its driver's documentation", w.path, w.Identity(), d, err)
 	}
 	return nil
 }
@@ -151,7 +153,8 @@ func (w *Watchdog) Disarm() error {
 	}
 	err := w.port.Close()
 	if magic != nil && disable != nil {
-		return fmt.Errorf("stop %s: %w; it goes on counting and will reset this machine", w.path, errors.Join(disable, magic))
+		return fmt.Errorf("cannot stop %s: %w; it keeps counting and will reset this machine",
+			w.path, errors.Join(disable, magic))
 	}
 	if err != nil {
 		return fmt.Errorf("close %s: %w", w.path, err)
@@ -168,11 +171,13 @@ func open(path string) (Port, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("open watchdog: %w; load a driver, softdog where the machine has no hardware for it", err)
+		return nil, fmt.Errorf(
+			"cannot open the watchdog: %w; load its driver, or softdog if the machine has no hardware watchdog", err)
 	case errors.Is(err, unix.EBUSY):
-		return nil, fmt.Errorf("open watchdog: %w; only one program can use it: look for another with `sbd query-watchdog`", err)
+		return nil, fmt.Errorf("cannot open the watchdog: %w; only one program can use it: look for another with "+
+			"`sbd query-watchdog`", err)
 	case err != nil:
-		return nil, fmt.Errorf("open watchdog: %w", err)
+		return nil, fmt.Errorf("cannot open the watchdog: %w", err)
 	}
 	return kernelPort{f}, nil
 }

@@ -114,7 +114,7 @@ func TestArm_WhatADeviceCannotDo(t *testing.T) {
 	}{
 		{"longer than asked", func(p *fakePort) { p.shortest = 10 }, Settings{Timeout: 5 * time.Second}, Settings{}, "set to 5s and reads 10s"},
 		{"shorter than asked", func(p *fakePort) { p.longest = 4 }, Settings{Timeout: 5 * time.Second}, Settings{Timeout: 4 * time.Second}, ""},
-		{"cannot be set", func(p *fakePort) { p.broken = unix.EINVAL }, Settings{Timeout: 5 * time.Second}, Settings{}, "invalid argument; the device may have a range"},
+		{"cannot be set", func(p *fakePort) { p.broken = unix.EINVAL }, Settings{Timeout: 5 * time.Second}, Settings{}, "invalid argument; the device may support only a limited range"},
 		{"is left as it is", func(p *fakePort) { p.broken = unix.EOPNOTSUPP }, Settings{KeepTimeout: true}, Settings{Timeout: time.Minute, KeepTimeout: true}, ""},
 		{"no pretimeout", func(p *fakePort) { p.options = 0 }, Settings{Timeout: 5 * time.Second, Pretimeout: time.Second}, Settings{Timeout: 5 * time.Second}, ""},
 		{"pretimeout beyond the timeout", func(*fakePort) {}, Settings{Timeout: 5 * time.Second, Pretimeout: 5 * time.Second}, Settings{Timeout: 5 * time.Second}, ""},

@@ -66,7 +66,7 @@ var verbs = map[string]string{"Start": "starts", "Stop": "stops", "Move": "moves
 func change(c compile.Change) string {
 	var b strings.Builder
 	if c.Blocked {
-		b.WriteString("cannot do now what it should: ")
+		b.WriteString("is blocked from its next action: ")
 	}
 	b.WriteString(cmp.Or(verbs[c.Verb], strings.ToLower(c.Verb)))
 	switch {

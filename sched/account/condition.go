@@ -147,7 +147,7 @@ func (j *judge) condition(p *model.Resource) Condition {
 		c.Cause, c.Why, c.NeverRan = Blocked, j.blocked(p), neverRan(j.Model, p)
 		c.Stuck = slices.Clone(c.On)
 	case p.Orphan:
-		c.Cause, c.Why = Removed, "it is not in the configuration any more"
+		c.Cause, c.Why = Removed, "it is no longer in the configuration"
 	case hold == model.HoldMaintenance:
 		c.Cause = Maintenance
 		c.Why = "the whole cluster is in maintenance"
@@ -240,11 +240,11 @@ func (j *judge) down(p *model.Resource, c *Condition) {
 		c.Cause, c.Source = Waiting, with.XMLID
 		switch {
 		case j.placed(with):
-			c.Why = "it has to be where " + c.Source + " is promoted, and that is nowhere"
+			c.Why = "it must run where " + c.Source + " is promoted, but that is not promoted anywhere"
 		case j.runs(c.Source):
-			c.Why = "it has to be with " + c.Source + ", which may not stay where it is"
+			c.Why = "it must run with " + c.Source + ", which cannot stay where it is"
 		default:
-			c.Why = "it has to be with " + c.Source + ", which does not run"
+			c.Why = "it must run with " + c.Source + ", which does not run"
 		}
 	default:
 		c.Cause, c.Obstacles = Forbidden, obstacles(j.Result, p)
@@ -327,7 +327,7 @@ func (j *judge) blocked(p *model.Resource) string {
 	if len(nodes) > 1 {
 		return "it is active on " + strings.Join(nodes, " and ")
 	}
-	return "something that belongs to it is blocked"
+	return "one of its members is blocked"
 }
 
 // failure is the last recorded failure of a resource on a node, or on any for nil; "" when there is none.

@@ -52,9 +52,9 @@ func unwanted(r *sched.Result, p *model.Resource) string {
 	case r.Model.Options.StopAll:
 		return "is to be stopped: stop-all-resources"
 	case p.Orphan:
-		return "is to be stopped: it is not in the configuration any more"
+		return "is to be stopped: it is no longer in the configuration"
 	case !r.Model.Quorum && r.Model.Options.NoQuorum == model.QuorumStop:
-		return "is to be stopped: this part of the cluster has no quorum (no-quorum-policy)"
+		return "is to be stopped: this partition has no quorum (no-quorum-policy)"
 	case halt(r, p) != nil:
 		return "stays stopped: " + halted(r, p)
 	}
@@ -231,7 +231,7 @@ func chosen(r *sched.Result, p *model.Resource) string {
 
 func busier(nodes []string) string {
 	if len(nodes) == 1 {
-		return "has more to do, has less room or comes later by name"
+		return "has more resources, has less capacity or sorts later by name"
 	}
-	return "have more to do, have less room or come later by name"
+	return "have more resources, have less capacity or sort later by name"
 }

@@ -74,7 +74,7 @@ func (j *judge) unpromoted(clone *model.Resource) Condition {
 		c.Why = strings.Join(each, "; ")
 		if with := j.leader(clone); with != nil {
 			c.Cause, c.Source = Waiting, with.XMLID
-			c.Why = "it has to be with " + c.Source + ", which does not run"
+			c.Why = "it must run with " + c.Source + ", which does not run"
 		}
 		if t := j.ticket(clone); t != nil {
 			c.Cause, c.Source = Forbidden, ""
@@ -136,11 +136,11 @@ func (j *judge) unpromotable(clone *model.Resource, n *model.Node) Obstacle {
 	score, ok := j.promotionScore(here, n)
 	switch {
 	case !ok:
-		o.Why = "its agent has not said that it may be promoted (it has no promotion score)"
+		o.Why = "its agent has set no promotion score"
 	case strings.HasPrefix(score, "-"):
-		o.Why = "its agent does not want it promoted (promotion score " + score + ")"
+		o.Why = "its agent forbids promotion (promotion score " + score + ")"
 	default:
-		o.Why = "excluded by a resource that it has to be with"
+		o.Why = "excluded by a resource that it is colocated with"
 	}
 	return o
 }

@@ -17,7 +17,7 @@ var plainTasks = map[string]string{
 func PlainReason(reason string) string {
 	switch reason {
 	case "node availability":
-		return "it may not run there any more"
+		return "it may no longer run there"
 	case "being multiply active":
 		return "it is active on more than one node"
 	case "resource definition change":

@@ -75,10 +75,10 @@ func found(r *sched.Result, p *model.Resource) []string {
 		is   bool
 		text string
 	}{
-		{p.Orphan, "is not in the configuration any more"},
+		{p.Orphan, "is no longer in the configuration"},
 		{st.Maintenance, "is in maintenance"},
 		{!st.Managed && !st.Maintenance && !st.Blocked, "is not managed"},
-		{st.Blocked, "is blocked after a failure: an administrator has to look at it, then clean it up"},
+		{st.Blocked, "is blocked after a failure: it needs manual recovery, then a cleanup"},
 		{len(st.Running) > 1, "runs on more than one node"},
 	} {
 		if x.is {

@@ -87,7 +87,8 @@ type Withheld struct {
 
 // Why says it to the administrator.
 func (w Withheld) Why() string {
-	why := fmt.Sprintf("%s has to be stopped on %s first: both are the same, and the cluster leaves it alone there", w.By.Rsc.ID, w.By.Node.Name)
+	why := fmt.Sprintf("%s has to be stopped on %s first: it is the same service, and the cluster does not manage "+
+		"it there", w.By.Rsc.ID, w.By.Node.Name)
 	if w.Held {
 		why += " because it has failed. Stop it by hand, then clean it up"
 	}

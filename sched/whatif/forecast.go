@@ -49,7 +49,7 @@ func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
 		case n == nil:
 			return nil, fmt.Errorf("there is no node %q", name)
 		case n.Kind != model.Member:
-			return nil, fmt.Errorf("%s is not a full cluster node: only those are foreseen", name)
+			return nil, fmt.Errorf("%s is not a full cluster node: only their failure can be predicted", name)
 		case !f.Base.Model.State.Node(n).Online:
 			return nil, fmt.Errorf("%s is not online: there is nothing that could fail", name)
 		}

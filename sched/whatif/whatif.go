@@ -138,18 +138,19 @@ func (c *comparison) fence() {
 	switch {
 	case c.out.Fence != "":
 	case !m.Options.Fencing:
-		c.out.NotFenced = "fencing is off (stonith-enabled=false): what ran there is started elsewhere although it may still run"
+		c.out.NotFenced = "fencing is disabled (stonith-enabled=false): its resources are started elsewhere " +
+			"although they may still be running"
 	case !m.HasFenceDevice:
 		c.out.NotFenced = "there is no fence device"
 	case !m.Quorum:
-		c.out.NotFenced = "the rest has no quorum"
+		c.out.NotFenced = "the remaining nodes have no quorum"
 		if c.out.Quorum.Reason != "" {
 			c.out.NotFenced += " (" + c.out.Quorum.Reason + ")"
 		}
 	case m.Options.Maintenance:
 		c.out.NotFenced = "the cluster is in maintenance mode"
 	default:
-		c.out.NotFenced = "nothing asks for it"
+		c.out.NotFenced = "nothing requires it"
 	}
 }
 

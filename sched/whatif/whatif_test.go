@@ -98,7 +98,7 @@ func TestNodeFails_WithoutQuorumNothingGoesOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Fence != "" || got.NotFenced != "the rest has no quorum" {
+	if got.Fence != "" || got.NotFenced != "the remaining nodes have no quorum" {
 		t.Errorf("fence %q, %q", got.Fence, got.NotFenced)
 	}
 	if len(got.Moves) > 0 || len(got.Lost) < 4 {
@@ -126,7 +126,7 @@ func TestNodesFail_CountsVotesAndFenceDevices(t *testing.T) {
 	for _, c := range []struct {
 		needed        int
 		problem, want string
-	}{{3, "", "the rest has no quorum (2 of 4 votes remain, 3 needed)"}, {2, "no device", "no device"}} {
+	}{{3, "", "the remaining nodes have no quorum (2 of 4 votes remain, 3 needed)"}, {2, "no device", "no device"}} {
 		facts := &api.ReadinessFacts{View: api.View{Members: members, Quorum: api.Quorum{Quorate: true, Expected: 4, Needed: c.needed}}}
 		route := func(target string, _ []string, _ bool) api.FenceRoute {
 			return api.FenceRoute{Target: target, Problem: c.problem}

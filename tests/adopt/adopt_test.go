@@ -85,7 +85,7 @@ func TestAdopt_AfterAPowerCutOfEveryNode(t *testing.T) {
 			}
 			x.until("the command has an end", func(ctx context.Context) (bool, error) {
 				r, err := x.Node("n2").Run(ctx, w.command...)
-				return err == nil && (r.Code == 0 || strings.Contains(r.Stdout+r.Stderr, "change was taken back")), fmt.Errorf("%w %s%s", err, r.Stdout, r.Stderr)
+				return err == nil && (r.Code == 0 || strings.Contains(r.Stdout+r.Stderr, "switch was rolled back")), fmt.Errorf("%w %s%s", err, r.Stdout, r.Stderr)
 			})
 			x.until("the service answers again", func(ctx context.Context) (bool, error) { err := x.client.ask(ctx); return err == nil, err })
 			x.whole()

@@ -161,7 +161,7 @@ func strike(t *testing.T, w way, nodes int, stage course.Stage, f fault, victim 
 	x.until("the change is completed", func(ctx context.Context) (bool, error) {
 		r, err := x.Node(left).Run(ctx, w.command...)
 		defer func() { said = lastLines(r.Stdout + r.Stderr) }()
-		return err == nil && (r.Code == 0 || strings.Contains(r.Stdout+r.Stderr, "change was taken back")), fmt.Errorf("%w %s%s", err, r.Stdout, r.Stderr)
+		return err == nil && (r.Code == 0 || strings.Contains(r.Stdout+r.Stderr, "switch was rolled back")), fmt.Errorf("%w %s%s", err, r.Stdout, r.Stderr)
 	})
 	t.Logf("the command says then\n%s", said)
 	x.until("the service answers again", func(ctx context.Context) (bool, error) { err := x.client.ask(ctx); return err == nil, err })

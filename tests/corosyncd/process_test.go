@@ -272,7 +272,7 @@ func TestProcess_AnotherClusterIsRefusedOnBothSides(t *testing.T) {
 		n.start()
 	}
 	for end := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if nodes[0].logged(`it belongs to cluster \"shpo\", this is cluster \"shop\"`) && nodes[1].logged(`n1 of cluster \"shop\" does not let this node join`) {
+		if nodes[0].logged(`it belongs to cluster \"shpo\", this is cluster \"shop\"`) && nodes[1].logged(`n1 of cluster \"shop\" refuses to let this node join`) {
 			return
 		}
 		if time.Now().After(end) {

@@ -78,7 +78,7 @@ func TestCommands_WaitForAllExpectedVotesAndVotes(t *testing.T) {
 	shows(nodes, members3(3), "Total votes:      3", "Quorate:          Yes")
 	n3.must(0, "corosync-quorumtool", "-e", "4")
 	shows(nodes, "Expected votes:   4", "Quorum:           3  ")
-	if out := n1.must(1, "corosync-quorumtool", "-e", "2"); !strings.Contains(out, "Unable to set expected votes: CS_ERR_INVALID_PARAM") || !strings.Contains(out, "3 votes are here already") {
+	if out := n1.must(1, "corosync-quorumtool", "-e", "2"); !strings.Contains(out, "Unable to set expected votes: CS_ERR_INVALID_PARAM") || !strings.Contains(out, "3 votes are already present") {
 		t.Error(out)
 	}
 	n1.must(0, "corosync-quorumtool", "-n", "2", "-v", "3")
@@ -104,7 +104,7 @@ func TestCommands_UnblockEndsWaitForAll(t *testing.T) {
 	nodes[0].start()
 	nodes[1].start()
 	shows(nodes, members3(2), "Activity blocked")
-	if out := nodes[0].must(64, "hcs", "quorum", "unblock"); !strings.Contains(out, "Are n3 off for certain?") {
+	if out := nodes[0].must(64, "hcs", "quorum", "unblock"); !strings.Contains(out, "these nodes are off: n3?") {
 		t.Error(out)
 	}
 	nodes[0].must(0, "hcs", "quorum", "unblock", "--yes")

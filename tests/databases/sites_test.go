@@ -29,7 +29,7 @@ func TestSite_IsGivenUpAndComesBack(t *testing.T) {
 		return err == nil, err
 	})
 
-	w.refused(south, "n1 is a member of the cluster right now", "node", "give-up", "--site", "north", "--yes")
+	w.refused(south, "n1 is an active member of the cluster", "node", "give-up", "--site", "north", "--yes")
 	for _, n := range north {
 		w.Power.Behave(n.Name, power.Behaviour{Fail: "no route to the device"})
 		w.Must(n.PowerOff())
@@ -44,7 +44,7 @@ func TestSite_IsGivenUpAndComesBack(t *testing.T) {
 
 	out := w.hcs(south, "node", "give-up", "--site", "north", "--yes", "--wait="+patience.String())
 	t.Logf("\n%s", out)
-	if !strings.Contains(out, "n3 is the primary of db now") {
+	if !strings.Contains(out, "n3 is now the primary of db") {
 		t.Errorf("the command does not say who the primary is:\n%s", out)
 	}
 	w.settles("the address for writing takes a commit", func() (bool, error) {

@@ -73,7 +73,7 @@ func TestPause_OfTheOwnerLeadsToOneFence(t *testing.T) {
 		if got := w.switched(); len(got) != 1 || !strings.HasSuffix(got[0], " "+victim.Name) {
 			t.Errorf("the pause of %s led to %v", victim.Name, got)
 		}
-		if !strings.Contains(victim.Console(), "did not run for a while") {
+		if !strings.Contains(victim.Console(), "this process stalled") {
 			t.Errorf("%s did not notice its pause", victim.Name)
 		}
 		w.noStart(victim, boot, thawed)

@@ -87,7 +87,7 @@ var mistakes = map[string]mistake{
 		s.machines["n3"].Break(bmc.Faults{ReadOnly: true})
 		s.device("d", "fence_redfish", s.redfish("n3", nil, forN3)...)
 	}},
-	"Redfish: a reset type that the BMC lacks": {true, "knows no reset of type", func(s *site) {
+	"Redfish: a reset type that the BMC lacks": {true, "does not support the reset type", func(s *site) {
 		s.device("d", "fence_redfish", s.redfish("n3", nil, forN3, "off_type=PushPowerButton")...)
 	}},
 
@@ -202,7 +202,7 @@ func TestMistakes_ThatDoHarmAreRefused(t *testing.T) {
 			s.lun("/dev/sdb", 1, "n1", "n2")
 			s.device("d", "fence_scsi", "devices=/dev/sdb", forN3)
 		}},
-		"SCSI: a disk without reservations": {false, "does not know persistent reservations", func(s *site) {
+		"SCSI: a disk without reservations": {false, "does not support persistent reservations", func(s *site) {
 			s.lun("/dev/sdb", 1, siteNodes...).NoReservations = true
 			s.device("d", "fence_scsi", "devices=/dev/sdb", forN3)
 		}},

@@ -124,7 +124,7 @@ func TestReplay1_MemoryExhaustionIsKnownBeforeTheNodeIsLost(t *testing.T) {
 	if in.Cause.Name != "memory.exhaustion" || in.Cause.Confidence != api.Likely || in.State != api.IncidentRecovered {
 		t.Errorf("cause %+v, %s", in.Cause, in.State)
 	}
-	w.told("1-memory-exhausted", "Memory exhausted, node kicked out", in, "memory.exhaustion (likely)", "The last vitals of n1, which n2 holds", "MemoryMax=", "db is promoted on n2")
+	w.told("1-memory-exhausted", "Memory exhausted, node kicked out", in, "memory.exhaustion (likely)", "The last vitals of n1, as received by n2", "MemoryMax=", "db is promoted on n2")
 }
 
 func TestReplay2_ZoneAccountingIsNamedAndTheStallIsLocal(t *testing.T) {

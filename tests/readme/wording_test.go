@@ -58,3 +58,27 @@ func TestPages_AreFoundByTheirTopics(t *testing.T) {
 		}
 	}
 }
+
+// keyNames removes the keys of the cluster file that contain a retired word.
+var keyNames = strings.NewReplacer(`\fBstarved\fR`, "", "`starved`", "")
+
+// The man pages and references are generated from the help texts and the option tables, so they cover those too.
+func TestHelp_UsesStandardTerms(t *testing.T) {
+	for _, pattern := range []string{"conf/man/*", "docs/reference/*.md", "conf/*.toml", "conf/prometheus/*.yml"} {
+		paths, _ := filepath.Glob(root + pattern) // the patterns are valid
+		if len(paths) == 0 {
+			t.Errorf("no file matches %s", pattern)
+		}
+		for _, path := range paths {
+			name := strings.TrimPrefix(path, root)
+			text, err := read(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			unwrapped := strings.Join(strings.Fields(keyNames.Replace(text)), " ")
+			if found := retiredWords.FindAllString(unwrapped, -1); found != nil {
+				t.Errorf("%s has %q; CONTRIBUTING.md lists the standard terms", name, found)
+			}
+		}
+	}
+}

@@ -83,7 +83,7 @@ func TestDaemon_CanBeKeptFromLeaving(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		views := ds[1].watch(ctx, "?hold=1")
 		time.Sleep(time.Second)
-		if err := ds[1].call(http.MethodPost, api.PathLeave+"?veto=1", nil, nil); err == nil || !strings.Contains(err.Error(), "resources may run on this node") {
+		if err := ds[1].call(http.MethodPost, api.PathLeave+"?veto=1", nil, nil); err == nil || !strings.Contains(err.Error(), "resources may be running on this node") {
 			t.Errorf("got %v", err)
 		}
 		if err := ds[1].call(http.MethodPost, api.PathLeave, nil, nil); err != nil {

@@ -188,7 +188,7 @@ func TestDaemon_StreamsViewsInOrder(t *testing.T) {
 			}
 			last = v.Ring
 		}
-		want := []string{"[1 2 3] []", "[1 2] [n3 left: said goodbye]", "[1 2 3] []"}
+		want := []string{"[1 2 3] []", "[1 2] [n3 left: sent a leave message]", "[1 2 3] []"}
 		if !slices.Equal(text, want) {
 			t.Errorf("got %q", text)
 		}
@@ -245,7 +245,7 @@ func TestDaemon_ChangesVotesEverywhere(t *testing.T) {
 			}
 		}
 		err := ds[0].call("POST", api.PathVotes, api.VotesChange{Votes: 2}, nil)
-		if err == nil || !strings.Contains(err.Error(), "3 votes are here already") {
+		if err == nil || !strings.Contains(err.Error(), "3 votes are already present") {
 			t.Errorf("got %v", err)
 		}
 		if err := ds[0].call("POST", api.PathKill, api.KillNode{ID: 3}, nil); err != nil {

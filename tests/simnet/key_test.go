@@ -96,7 +96,7 @@ func TestKey_StaysWhenOneMemberCannotFollow(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := ds[0].call("POST", api.PathKey, api.KeyChange{}, nil)
-		if err == nil || !strings.Contains(err.Error(), "n3 did not follow") {
+		if err == nil || !strings.Contains(err.Error(), "n3 did not apply the key") {
 			t.Errorf("got %v", err)
 		}
 		time.Sleep(2 * time.Second)

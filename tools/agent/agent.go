@@ -37,13 +37,13 @@ func ocfRoot(env *cli.Env) string {
 func with(ctx context.Context, env *cli.Env, extra map[string]string, fn func(context.Context, *executor.Executor) error) error {
 	dir, err := os.MkdirTemp("", "crm_resource-")
 	if err != nil {
-		return fmt.Errorf("run an agent: %w", err)
+		return fmt.Errorf("cannot run the agent: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	e, err := executor.New(executor.Config{Dirs: paths.Dirs{Run: dir}, OCFRoot: ocfRoot(env), Env: extra,
 		RscTmp: rscTmp(dir), Report: func(executor.Result) {}})
 	if err != nil {
-		return fmt.Errorf("run an agent: %w", err)
+		return fmt.Errorf("cannot run the agent: %w", err)
 	}
 	defer interrupt.Hold(ctx)() // until the agent has ended
 	ctx, stop := context.WithCancel(ctx)

@@ -149,7 +149,7 @@ var waiting = cli.Option{Long: "wait", Short: 'W', Arg: cli.NeedArg, Meta: "UNTI
 		return program.Faultf(api.CodeUsage, "--wait= must be one of 'no', 'local', 'cluster'")
 	}
 	return nil
-}, Help: "no, local or cluster: the command always ends when this node has the change and the others are told"}
+}, Help: "no, local or cluster: the command always returns once this node has the change and has sent it to the others"}
 
 // query prints the value on every node that has one; inside an agent and without --all, that on its own node, as if it
 // had been asked for by name. Such a node is listed in any case when the attribute exists somewhere.

@@ -30,7 +30,7 @@ func TestDo_TellsAClosedSocketFromADeadDaemon(t *testing.T) {
 		}
 		want, begins := cib.CodeNotConnected, "Transport endpoint is not connected"
 		if closed {
-			want, begins = api.CodeNoInput, "Input file not available\nPermission denied: crmd does not answer this user"
+			want, begins = api.CodeNoInput, "Input file not available\nPermission denied: crmd refuses this user"
 		}
 		if code, why := Unread(err); code != want || !strings.HasPrefix(why, begins) {
 			t.Errorf("%v: a command that reads the CIB ends with %d: %s", errno, code, why)

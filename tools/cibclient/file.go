@@ -120,7 +120,7 @@ func withoutSecrets(err error, restricted bool) error {
 // temporary files.
 func (f *file) save(ctx context.Context, doc *cibxml.Element) error {
 	if f.readOnly {
-		return fmt.Errorf("a CIB that --xml-file names is not changed; to change %s, name it in CIB_file", f.path)
+		return fmt.Errorf("a CIB given with --xml-file is read-only; to change %s, set CIB_file to it", f.path)
 	}
 	if f.path == "-" {
 		return fmt.Errorf("the CIB comes from standard input and cannot be changed; name a file in CIB_file")
@@ -133,7 +133,7 @@ func (f *file) save(ctx context.Context, doc *cibxml.Element) error {
 		}
 	}
 	if err := overwrite(f.path, data); err != nil {
-		return fmt.Errorf("save the CIB: %w", err)
+		return fmt.Errorf("cannot save the CIB: %w", err)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (m *monitor) detach(env *cli.Env, out *output.Out) error {
 	cmd.Env = append(os.Environ(), backgroundVariable+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start crm_mon in the background: %w", err)
+		return fmt.Errorf("cannot start crm_mon in the background: %w", err)
 	}
 	if m.pidFile != "" {
 		if err := atomicfile.Write(m.pidFile, fmt.Appendf(nil, "%d\n", cmd.Process.Pid), 0o644); err != nil {

@@ -19,5 +19,5 @@ func handOver(env *cli.Env) error {
 	}
 	path := filepath.Join(filepath.Dir(self), "holdfast-tools")
 	err = syscall.Exec(path, append([]string{cmp.Or(env.Called, env.Name)}, env.Args...), os.Environ())
-	return fmt.Errorf("start %s, which has what %s needs here: %w", path, env.Name, err)
+	return fmt.Errorf("cannot start %s, which implements this mode of %s: %w", path, env.Name, err)
 }

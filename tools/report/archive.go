@@ -23,7 +23,7 @@ func (c *call) deliver(work, name string) error {
 		to += ".tar.bz2"
 	}
 	if _, err := os.Lstat(to); err == nil {
-		return fmt.Errorf("%s is there already; name another destination", to)
+		return fmt.Errorf("%s already exists; choose another destination", to)
 	}
 	if c.directory {
 		if err := os.CopyFS(to, os.DirFS(filepath.Join(work, name))); err != nil {

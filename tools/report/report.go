@@ -108,7 +108,7 @@ func collected(ctx context.Context, env *cli.Env) error {
 func (c *call) prepare(operands []string) (err error) {
 	switch {
 	case len(operands) > 1 || len(operands) == 1 && c.dest != "":
-		return fmt.Errorf("there can be one destination only, not also %q", operands[len(operands)-1])
+		return fmt.Errorf("only one destination is allowed; unexpected %q", operands[len(operands)-1])
 	case len(operands) == 1:
 		c.dest = operands[0]
 	}
@@ -155,7 +155,7 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, fmt.Errorf(`%q is no time like "2026-01-14 13:05:00" or 13:05`, text)
+	return time.Time{}, fmt.Errorf(`invalid time %q: use a form such as "2026-01-14 13:05:00" or 13:05`, text)
 }
 
 // collect makes the report of this node, and gets those of the others.
@@ -220,7 +220,7 @@ func (c *call) elsewhere(ctx context.Context, top, host string) {
 			err = errors.Join(unpackErr, cmd.Wait())
 		}
 		if err != nil {
-			fmt.Fprintf(c.env.Stderr, "%s: there is nothing, or not everything, of %s: %v\n", c.env.Name, node, err)
+			fmt.Fprintf(c.env.Stderr, "%s: the data of %s is missing or incomplete: %v\n", c.env.Name, node, err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (w *Waiter) Settle(ctx context.Context) error {
 		idle, err := w.idle(ctx, r.Model)
 		if err != nil || len(pending) == 0 && (idle || len(endless) > 0) {
 			for _, name := range endless {
-				w.Out.Errorf("%s is started and stopped again and again, which is not waited for", name)
+				w.Out.Errorf("%s keeps starting and stopping; not waiting for it", name)
 			}
 			return err
 		}

@@ -18,7 +18,8 @@ import (
 )
 
 // Command is the row of sbd.
-var Command = cli.Command{Name: "sbd", Help: "fence by messages on shared disks, and guard this node with a watchdog", Run: run}
+var Command = cli.Command{Name: "sbd", Help: "fence by messages on shared disks, and protect this node with a watchdog",
+	Run: run}
 
 // call is one run of the command.
 type call struct {

@@ -194,7 +194,8 @@ func (c *call) send(ctx context.Context, node string, m sbdformat.Message, after
 			return nil
 		}
 	}
-	return fmt.Errorf("message %s for %s was delivered on %d of %d devices, which is no majority: %s", m, node, good, len(c.devices), strings.Join(problems, "; "))
+	return fmt.Errorf("message %s for %s was delivered on %d of %d devices, which is not a majority: %s",
+		m, node, good, len(c.devices), strings.Join(problems, "; "))
 }
 
 func (c *call) sendOn(ctx context.Context, path, node string, m sbdformat.Message, after func(context.Context, *sbddisk.Disk, int, sbdformat.Header) error) error {

@@ -47,7 +47,7 @@ func (c *call) launch(ctx context.Context) error {
 	ready := make(chan error, 1)
 	go func() {
 		if n, _ := r.Read(make([]byte, 1)); n == 0 {
-			ready <- errors.New("the guard has ended before the node was guarded")
+			ready <- errors.New("the sbd watcher exited before it was ready")
 			return
 		}
 		ready <- nil
@@ -96,7 +96,7 @@ func takePidFile(path string) (pidFile, error) {
 	if raw, err := os.ReadFile(path); err == nil {
 		old, err := strconv.Atoi(strings.TrimSpace(string(raw)))
 		if err == nil && old != os.Getpid() && sameProgram(old) {
-			return p, fmt.Errorf("%s: sbd runs already as process %d", path, old)
+			return p, fmt.Errorf("%s: sbd is already running as process %d", path, old)
 		}
 		p.stale = err == nil && old != os.Getpid()
 	}

@@ -2,7 +2,7 @@ package sbd
 
 // usage is the help.
 func (c *call) usage() string {
-	return `sbd - fence by messages on shared disks, and guard this node with a watchdog
+	return `sbd - fence by messages on shared disks, and protect this node with a watchdog
 Usage: sbd [options] command [operands]
 
 Commands:
@@ -12,7 +12,7 @@ list                    show the slots and their messages
 allocate NODE           give a node a slot; a node that starts sbd does this itself
 message NODE MESSAGE    write test, reset, off, crashdump, clear or exit into a node's slot; NODE may be LOCAL
 ping NODE               write test, and wait until the node has read it
-watch                   guard this node
+watch                   run the sbd watcher
 query-watchdog          show the watchdog devices
 test-watchdog           start the watchdog and wait for the reset
 

@@ -119,7 +119,7 @@ func TestWatch_LauncherPidFileAndDebiansMessages(t *testing.T) {
 	if out := run(debian, "list"); out != "0\tn1\tclear\t\n" {
 		t.Errorf("slots %q", out)
 	}
-	if text, err := guard(t, sbd, loop.Path, pidFile); err == nil || !strings.Contains(text, "runs already as process "+strconv.Itoa(pid)) {
+	if text, err := guard(t, sbd, loop.Path, pidFile); err == nil || !strings.Contains(text, "is already running as process "+strconv.Itoa(pid)) {
 		t.Errorf("a second guard: %v: %s", err, text)
 	}
 	for _, s := range []syscall.Signal{syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2} {
@@ -162,7 +162,7 @@ func TestWatch_AGuardThatDiedDoesNotLoseItsMessage(t *testing.T) {
 	gone(t, pid)
 	sh("message", "n1", "reset")
 	text, err := guard(t, sbd, loop.Path, pidFile)
-	if err == nil || !strings.Contains(text, "fenced by a message") || !strings.Contains(text, "would have been ended") {
+	if err == nil || !strings.Contains(text, "received a fence message") || !strings.Contains(text, "would have been reset") {
 		t.Errorf("the guard took the message for one of an earlier life: %v: %s", err, text)
 	}
 	// SIGTERM is an orderly end.
@@ -197,7 +197,7 @@ func TestWatch_AGuardThatDiedDoesNotLoseItsMessage(t *testing.T) {
 	}
 	gone(t, pid)
 	sh("message", "n1", "reset")
-	if text, err := guard(t, sbd, loop.Path, pidFile, "-P"); err == nil || !strings.Contains(text, "fenced by a message") {
+	if text, err := guard(t, sbd, loop.Path, pidFile, "-P"); err == nil || !strings.Contains(text, "received a fence message") {
 		t.Errorf("a message that came while the guard was restarted is lost: %v: %s", err, text)
 	}
 }

@@ -179,7 +179,7 @@ func (c *call) stash(ctx context.Context, _ []string) error {
 	case v == "":
 		return ipc.Errorf(api.CodeNoSuchObject, "%s has no parameter %s", c.rsc, c.name)
 	case v == cibsecret.Mark:
-		return ipc.Errorf(api.CodeExists, "%s of %s is a secret already", c.name, c.rsc)
+		return ipc.Errorf(api.CodeExists, "%s of %s is already a secret", c.name, c.rsc)
 	default:
 		return c.keep(ctx, v)
 	}

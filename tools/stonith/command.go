@@ -98,7 +98,7 @@ func (c *call) options() []cli.Option {
 	}
 	return append(c.commands(command), []cli.Option{
 		{Heading: "Additional Options"},
-		{Long: "cleanup", Short: 'c', Do: cli.Flag(&c.cleanup), Help: "with --history: forget what is finished"},
+		{Long: "cleanup", Short: 'c', Do: cli.Flag(&c.cleanup), Help: "with --history: clear the finished entries"},
 		{Long: "broadcast", Short: 'b', Do: cli.Flag(&c.broadcast), Help: "with --history: from all nodes (they always share it)"},
 		{Long: "agent", Short: 'a', Arg: cli.NeedArg, Meta: "AGENT", Do: cli.Text(&c.agent), Help: "fence agent, such as fence_ipmilan"},
 		{Long: "option", Short: 'o', Arg: cli.NeedArg, Meta: "NAME=VALUE", Do: c.addParam, Help: "parameter of a device; may be repeated"},
@@ -109,7 +109,8 @@ func (c *call) options() []cli.Option {
 		{Long: "timeout", Short: 't', Arg: cli.NeedArg, Meta: "SECONDS", Do: number("--timeout", &c.timeout), Help: "time limit (120)"},
 		{Long: "delay", Short: 'y', Arg: cli.NeedArg, Meta: "SECONDS", Do: number("--delay", &c.delay), Help: "wait before the first device; -1 switches all delays off (0)"},
 		{Long: "as-node-id", Short: 'n', Do: cli.Flag(&c.nodeID), Help: "with --last: the node is given by its id"},
-		{Long: "tolerance", Arg: cli.NeedArg, Meta: "TIME", Do: c.setTolerance, Help: "the same, done with success no longer ago, is enough"},
+		{Long: "tolerance", Arg: cli.NeedArg, Meta: "TIME", Do: c.setTolerance, Help: "skip the action if it has " +
+			"succeeded within this time"},
 
 		{Heading: "Output Options"},
 		{Long: "output-as", Arg: cli.NeedArg, Meta: "FORMAT", Do: cli.Text(&c.format), Help: "text (default), xml or html"},
@@ -160,10 +161,10 @@ func (c *call) commands(command func(func(context.Context) int, string) func(str
 		arg("last", 'h', "NODE", "", c.last, "when the node was last fenced (--as-node-id)"),
 		cli.Option{Long: "validate", Short: 'K', Do: command(c.validate, ""), Help: "check an agent's parameters (--agent, --option)"},
 		cli.Option{Heading: "Fencing Commands"},
-		arg("fence", 'F', "HOST", "off", c.fence, "switch the host off"),
-		arg("unfence", 'U', "HOST", "on", c.fence, "switch the host on, or give it back its access"),
+		arg("fence", 'F', "HOST", "off", c.fence, "power the host off"),
+		arg("unfence", 'U', "HOST", "on", c.fence, "power the host on, or unfence it"),
 		arg("reboot", 'B', "HOST", "reboot", c.fence, "reboot the host"),
-		arg("confirm", 'C', "HOST", "", c.confirm, "vouch that the host is down, without fencing it"),
+		arg("confirm", 'C', "HOST", "", c.confirm, "confirm that the host is down, without fencing it"),
 	)
 }
 

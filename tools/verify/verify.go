@@ -168,7 +168,7 @@ func (c *call) read(ctx context.Context) (*cibxml.Element, error) {
 	case c.pipe:
 		raw, err := io.ReadAll(io.LimitReader(c.env.Stdin, cibxml.MaxSize+1))
 		if err != nil {
-			return nil, program.Faultf(api.CodeIO, "read standard input: %v", err)
+			return nil, program.Faultf(api.CodeIO, "cannot read standard input: %v", err)
 		}
 		c.raw, what = string(raw), "from STDIN."
 	default:

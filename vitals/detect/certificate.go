@@ -9,17 +9,18 @@ import (
 
 var certificateEnding = Rule{
 	Name:  "certificate.ending",
-	Title: "a certificate is not renewed and will end",
-	Doc: "The certificates by which the nodes know each other: this node's, and that of the cluster's CA. Both are renewed by themselves " +
-		"when a third of their time is left, years before the end. A node whose certificate has ended cannot talk to the others.",
+	Title: "a certificate has not been renewed and will expire",
+	Doc: "The certificates with which nodes authenticate each other: this node's, and the cluster CA's. Both are " +
+		"renewed automatically when a third of their lifetime is left, years before they expire. A node with an " +
+		"expired certificate cannot talk to the others.",
 	Raise: 5 * time.Minute, Clear: 0,
 	Thresholds: []Threshold{
-		{"left", "seconds", 180 * 86400, "warning when it ends within that time; also when a renewal has failed"},
-		{"left_critical", "seconds", 30 * 86400, "critical when it ends within that time"},
+		{"left", "seconds", 180 * 86400, "warning if it expires within this time, or if a renewal has failed"},
+		{"left_critical", "seconds", 30 * 86400, "critical if it expires within this time"},
 	},
 	Advice: []string{
-		"hcs cluster renew on that node tries it again at once, and says what is wrong.",
-		"Compare the clocks of the nodes: a clock that is years ahead ends every certificate.",
+		"Run hcs cluster renew on that node to retry now and see the error.",
+		"Compare the clocks of the nodes: a clock that is years ahead makes every certificate look expired.",
 	},
 	look: func(l *look) []Finding {
 		var out []Finding
@@ -33,9 +34,9 @@ var certificateEnding = Rule{
 			if c.Name == api.CertificateCA {
 				whose = "the certificate of the cluster's CA"
 			}
-			f.Summary = fmt.Sprintf("%s ends on %s", whose, end)
+			f.Summary = fmt.Sprintf("%s expires on %s", whose, end)
 			if left <= 0 {
-				f.Summary = fmt.Sprintf("%s has ended on %s", whose, end)
+				f.Summary = fmt.Sprintf("%s expired on %s", whose, end)
 			}
 			f.Evidence = []api.Evidence{fact("days left", count(int64(left/86400)), count(int64(l.limit("left")/86400)))}
 			if c.Problem != "" {

@@ -7,23 +7,24 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 )
 
-const adviceThrottle = "hcs throttle shows the inputs against their thresholds, and what waits; its numbers can be changed without a restart."
+const adviceThrottle = "hcs throttle shows each input against its thresholds, and which actions are waiting; the " +
+	"thresholds can be changed without a restart."
 
 var cpuOverload = Rule{
 	Name:  "cpu.overload",
-	Title: "far more runs than the processors can carry",
-	Doc: "The 1-minute load average per core together with PSI cpu (some, 10 s), or alone where the kernel has no PSI, and how late a " +
-		"normal process gets a CPU. Agents that are late because of this are not failed resources: no answer on such a host is " +
-		"confirmed before it counts.",
+	Title: "the CPUs are heavily overloaded",
+	Doc: "The 1-minute load average per core together with PSI cpu (some, 10 s), or alone if the kernel has no PSI, " +
+		"and the scheduling delay of a normal process. On such a host a monitor timeout is retried before it counts " +
+		"as a failure.",
 	Raise: 10 * time.Second, Clear: time.Minute,
 	Thresholds: []Threshold{
-		{"load", "count", 4, "warning from this load per core on"},
-		{"load_critical", "count", 10, "critical from this load per core on"},
-		{"pressure", "percent", 60, "PSI cpu some that has to be reached as well"},
+		{"load", "count", 4, "warning at this load per core"},
+		{"load_critical", "count", 10, "critical at this load per core"},
+		{"pressure", "percent", 60, "PSI cpu some that must also be reached"},
 		{"late", "ms", 2000, "critical when a normal process waits that long for a CPU"},
 	},
 	Advice: []string{
-		"Find what runs (top, systemd-cgtop) and limit it (CPUWeight=, CPUQuota=), or move it.",
+		"Find the busy processes (top, systemd-cgtop) and limit them (CPUWeight=, CPUQuota=), or move them.",
 		adviceThrottle,
 	},
 	look: func(l *look) []Finding {
@@ -39,9 +40,9 @@ var cpuOverload = Rule{
 		f.Summary = fmt.Sprintf("load %.1f on %g cores, a process waits %s for a CPU", l.now.CPU.Load[0], cores, ms(l.now.Late))
 		f.Evidence = []api.Evidence{
 			fact("load", fmt.Sprintf("%.1f, %.1f per core", l.now.CPU.Load[0], per), num(l.limit("load"))+" per core"),
-			fact("running or ready", count(int64(l.now.CPU.Running)), ""),
+			fact("runnable tasks", count(int64(l.now.CPU.Running)), ""),
 			fact("cpu pressure, some", l.psi(psi), pct(l.limit("pressure"))),
-			fact("own lateness", ms(l.now.Late), ms(int64(l.limit("late")))),
+			fact("scheduling delay", ms(l.now.Late), ms(int64(l.limit("late")))),
 			fact("busy", pct(l.now.CPU.Busy), ""), fact("stolen by the hypervisor", pct(l.now.CPU.Steal), ""),
 		}
 		return []Finding{f}
@@ -50,29 +51,32 @@ var cpuOverload = Rule{
 
 var cpuSteal = Rule{
 	Name:  "cpu.steal",
-	Title: "the hypervisor gives the processors to others",
-	Doc:   "The share of time in which a virtual machine wanted to run but got no processor, mean of 30 s. Heartbeats and agents are late although the machine itself shows no load.",
+	Title: "the hypervisor is stealing CPU time",
+	Doc: "CPU steal: the share of time in which this virtual machine was runnable but got no CPU, averaged over " +
+		"30 s. Heartbeats and agents are delayed although the machine itself shows no load.",
 	Raise: 10 * time.Second, Clear: time.Minute,
-	Thresholds: []Threshold{{"steal", "percent", 20, "warning from this share on"}, {"steal_critical", "percent", 50, "critical from this share on"}},
-	Advice:     []string{"Move the virtual machine to a host with free processors, or reserve processors for it.", "Do not lower the token on such a machine."},
+	Thresholds: []Threshold{{"steal", "percent", 20, "warning at this share"}, {"steal_critical", "percent", 50,
+		"critical at this share"}},
+	Advice: []string{"Move the virtual machine to a host with free CPUs, or reserve CPUs for it.",
+		"Do not lower the token on such a machine."},
 	look: func(l *look) []Finding {
 		mean, ok := l.mean(30*time.Second, func(v *api.Vitals) float64 { return v.CPU.Steal })
 		if !ok {
 			return nil
 		}
 		f := Finding{Level: level(mean >= l.limit("steal_critical"), mean >= l.limit("steal"), mean >= 0.7*l.limit("steal"))}
-		f.Summary = fmt.Sprintf("the hypervisor withholds %s of the processors", pct(mean))
+		f.Summary = fmt.Sprintf("the hypervisor steals %s of the CPU time", pct(mean))
 		f.Evidence = []api.Evidence{fact("steal, mean of 30 s", pct(mean), pct(l.limit("steal"))), fact("steal now", pct(l.now.CPU.Steal), ""),
-			fact("own lateness", ms(l.now.Late), "")}
+			fact("scheduling delay", ms(l.now.Late), "")}
 		return []Finding{f}
 	},
 }
 
 var clockJump = Rule{
 	Name:  "clock.jump",
-	Title: "the clock was set",
-	Doc: "The wall clock against the monotonic clock, second by second. Holdfast's timeouts do not follow the wall clock; logs, " +
-		"rules with dates, failure-timeout and certificates do.",
+	Title: "the clock was stepped",
+	Doc: "Compares the wall clock with the monotonic clock every second. Holdfast's timeouts do not depend on the " +
+		"wall clock; logs, date rules, failure-timeout and certificates do.",
 	Clear:      10 * time.Minute,
 	Thresholds: []Threshold{{"jump", "ms", 500, "a step of this size, forwards or backwards"}},
 	Advice:     []string{"Let chrony or ntpd slew the clock, and step it only at boot.", "A virtual machine that was suspended or migrated jumps as well."},
@@ -81,7 +85,7 @@ var clockJump = Rule{
 		if float64(max(j, -j)) < l.limit("jump") {
 			return nil
 		}
-		return []Finding{{Level: Warning, Event: true, Summary: fmt.Sprintf("the clock was set by %+d ms", j),
+		return []Finding{{Level: Warning, Event: true, Summary: fmt.Sprintf("the clock was stepped by %+d ms", j),
 			Evidence: []api.Evidence{fact("step", fmt.Sprintf("%+d ms", j), ms(int64(l.limit("jump"))))}}}
 	},
 }
@@ -89,12 +93,13 @@ var clockJump = Rule{
 var throttleHigh = Rule{
 	Name:  "throttle.high",
 	Title: "the throttle lets only one job run at a time",
-	Doc: "The node's throttle mode is high or extreme: starts, stops and other jobs wait for one another. Recurring monitors go on by " +
-		"themselves, and exempt classes do not wait.",
+	Doc: "The node's throttle mode is high or extreme: starts, stops and other jobs wait for one another. Recurring " +
+		"monitors are not affected, and exempt classes do not wait.",
 	Raise: 0, Clear: 5 * time.Second,
 	Advice: []string{
 		adviceThrottle,
-		"If the host carries that load well, raise [throttle] factors or load_threshold, or choose PSI inputs, which fall again within seconds.",
+		"If the host handles that load well, raise [throttle] factors or load_threshold, or choose PSI inputs, " +
+			"which fall again within seconds.",
 	},
 	look: func(l *look) []Finding {
 		t := &l.now.Throttle

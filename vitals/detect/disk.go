@@ -10,8 +10,9 @@ import (
 var ioStall = Rule{
 	Name:  "io.stall",
 	Title: "a disk does not answer in time",
-	Doc: "A file is written, synced and read again on each watched file system; how long that takes, with a deadline. Besides, PSI io " +
-		"(full) and the kernel's messages about tasks that hang. Databases and agents that wait for a disk look hung themselves.",
+	Doc: "Times a write, sync and read of a file on each watched file system, with a deadline. Also uses PSI io " +
+		"(full) and the kernel's hung task messages. Databases and agents that wait for a disk appear hung " +
+		"themselves.",
 	Raise: 0, Clear: 30 * time.Second,
 	Thresholds: []Threshold{
 		{"slow", "ms", 2000, "warning when a probe takes that long"},
@@ -33,19 +34,21 @@ func lookIO(l *look) []Finding {
 			f.Summary = fmt.Sprintf("%s (%s) has not answered for %s", d.Path, d.Device, ms(d.Took))
 		}
 		f.Evidence = []api.Evidence{fact("write, fsync and read", ms(d.Took), ms(int64(l.limit("stall")))), fact("io pressure, full", l.psi(l.now.Pressure.IO.Full10), ""),
-			fact("tasks that wait for a disk", count(int64(l.now.CPU.Blocked)), "")}
+			fact("tasks blocked on I/O", count(int64(l.now.CPU.Blocked)), "")}
 		out = append(out, f)
 	}
 	if full, ok := l.mean(30*time.Second, func(v *api.Vitals) float64 { return v.Pressure.IO.Full10 }); ok {
 		f := Finding{Subject: "pressure", Level: level(false, full >= l.limit("pressure"), full >= 0.7*l.limit("pressure"))}
 		f.Summary = fmt.Sprintf("all tasks wait for disks %s of the time", pct(full))
-		f.Evidence = []api.Evidence{fact("io pressure, full, 30 s", pct(full), pct(l.limit("pressure"))), fact("tasks that wait for a disk", count(int64(l.now.CPU.Blocked)), "")}
+		f.Evidence = []api.Evidence{fact("io pressure, full, 30 s", pct(full), pct(l.limit("pressure"))), fact(
+			"tasks blocked on I/O", count(int64(l.now.CPU.Blocked)), "")}
 		out = append(out, f)
 	}
 	for _, k := range l.now.Kernel {
 		if k.Kind == api.KernelHungTask {
 			out = append(out, Finding{Subject: "task " + k.Subject, Level: Critical, Event: true,
-				Summary: "the kernel says that task " + k.Subject + " hangs", Evidence: []api.Evidence{fact("kernel", k.Text, "")}})
+				Summary:  "the kernel reports that task " + k.Subject + " is hung",
+				Evidence: []api.Evidence{fact("kernel", k.Text, "")}})
 		}
 	}
 	return out
@@ -53,8 +56,8 @@ func lookIO(l *look) []Finding {
 
 var diskDamaged = Rule{
 	Name:  "disk.damaged",
-	Title: "a disk loses or refuses data",
-	Doc: "The probe of a watched file system read something else than it had written, got an I/O error, or may not write any more; or " +
+	Title: "a disk corrupts data or fails I/O",
+	Doc: "The probe of a watched file system read back different data, got an I/O error, or can no longer write; or " +
 		"the kernel reported an I/O error or remounted a file system read-only.",
 	Clear:  10 * time.Minute,
 	Advice: []string{"Move the services away (hcs node standby NODE), check the disk (smartctl, the array's log), then the file system."},
@@ -70,7 +73,8 @@ var diskDamaged = Rule{
 		for _, k := range l.now.Kernel {
 			if k.Kind == api.KernelIOError || k.Kind == api.KernelReadOnly {
 				out = append(out, Finding{Subject: "device " + k.Subject, Level: Critical, Event: true,
-					Summary: "the kernel reports errors of " + k.Subject, Evidence: []api.Evidence{fact("kernel", k.Text, "")}})
+					Summary:  "the kernel reports errors on " + k.Subject,
+					Evidence: []api.Evidence{fact("kernel", k.Text, "")}})
 			}
 		}
 		return merge(out)
@@ -80,12 +84,13 @@ var diskDamaged = Rule{
 var diskNearlyFull = Rule{
 	Name:  "disk.nearly-full",
 	Title: "a file system is nearly full",
-	Doc: "Use of each watched file system, space and inodes. The early alarm comes at a share of the threshold. At the threshold the " +
-		"action is due: a hook can make databases read-only on every node before they stop with a full disk, and writable again afterwards.",
+	Doc: "Space and inode usage of each watched file system. An early alarm is raised at a share of the threshold. " +
+		"At the threshold the action runs: a hook can make databases read-only on every node before a full disk " +
+		"stops them, and writable again afterwards.",
 	Raise: 5 * time.Second, Clear: 10 * time.Second,
 	Thresholds: []Threshold{
-		{"used", "percent", 85, "critical from this use on"},
-		{"early", "percent", 80, "early alarm (info) at this share of used"},
+		{"used", "percent", 85, "critical at this usage"},
+		{"early", "percent", 80, "early alarm (info) at this share of the threshold \"used\""},
 	},
 	Advice: []string{"Delete or archive what is not needed, or grow the file system.", "[detector.\"disk.nearly-full\"] hook = \"/path\" runs a program with HOLDFAST_ALARM_STATE=raised or cleared, for example to make a database read-only."},
 	look: func(l *look) []Finding {

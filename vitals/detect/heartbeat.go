@@ -10,13 +10,13 @@ import (
 
 var heartbeatStall = Rule{
 	Name:  "heartbeat.stall",
-	Title: "heartbeats are late because this host did not let them run",
-	Doc: "corosyncd measures how late it runs against its own clock; it also counts when it does not answer at all. For another node: " +
-		"its heartbeats are missing on every link while its crmd still answers, so the network works and the host does not schedule. " +
-		"Raising the token hides it; the cause is on the host.",
+	Title: "heartbeats are late because this host stalled",
+	Doc: "corosyncd measures its own scheduling delay; not answering at all counts too. For another node, the alarm " +
+		"means that its heartbeats are missing on every link while its crmd still answers: the network works, but " +
+		"the host is stalling. Raising the token only hides this; the cause is on the host.",
 	Raise: 0, Clear: time.Minute,
 	Thresholds: []Threshold{
-		{"late", "percent", 50, "warning from this lateness on, in percent of the token"},
+		{"late", "percent", 50, "warning at this delay, in percent of the token"},
 		{"away", "seconds", 2, "critical when corosyncd has not answered for that long"},
 	},
 	Advice: []string{
@@ -41,22 +41,25 @@ func lookStall(l *look) []Finding {
 	case h.Known && h.Token > 0 && late >= l.limit("late"):
 		out = append(out, Finding{Level: level(late >= 100, true, false), Event: true,
 			Summary: fmt.Sprintf("corosyncd was not scheduled for %s, the token is %s", ms(h.Late), ms(h.Token)),
-			Evidence: append(facts{fact("lateness of corosyncd", ms(h.Late), fmt.Sprintf("%.0f ms", l.limit("late")*token/100)),
+			Evidence: append(facts{fact("scheduling delay of corosyncd",
+				ms(h.Late), fmt.Sprintf("%.0f ms", l.limit("late")*token/100)),
 				fact("realtime priority", yes(h.Realtime), "")}, l.starvation()...)})
 	}
 	for _, p := range quiet(l.now) {
 		if p.answers(h) {
 			out = append(out, Finding{Subject: p.node, Level: Critical, Event: true,
 				Summary: fmt.Sprintf("no heartbeat from %s for %s on any link, but its crmd answered %s ago: the host stalls, the network works", p.node, ms(p.silent), ms(p.digest)),
-				Evidence: []api.Evidence{fact("silent on every link", ms(p.silent), ms(h.Token)), fact("last word of its crmd", ms(p.digest), ""),
-					fact("lateness here", ms(l.now.Late), "")}})
+				Evidence: []api.Evidence{fact("silent on every link", ms(p.silent), ms(h.Token)), fact(
+					"last message from its crmd", ms(p.digest), ""),
+					fact("local scheduling delay", ms(l.now.Late), "")}})
 		}
 	}
 	for _, p := range l.now.Lost {
 		if p.Answered {
 			out = append(out, Finding{Subject: p.Node, Level: Critical, Event: true,
-				Summary:  fmt.Sprintf("%s was lost after %s without a heartbeat on any link, but its crmd answered at that moment: the host stalls, the network works", p.Node, ms(p.Silent)),
-				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd", "answered", ""), fact("lateness here", ms(l.now.Late), "")}})
+				Summary: fmt.Sprintf("%s was lost after %s without a heartbeat on any link, but its crmd answered at that moment: the host stalls, the network works", p.Node, ms(p.Silent)),
+				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd", "answered", ""), fact(
+					"local scheduling delay", ms(l.now.Late), "")}})
 		}
 	}
 	return merge(out)
@@ -82,7 +85,8 @@ func (l *look) awayFor() float64 {
 // starvation is what may keep a process of this host from running.
 func (l *look) starvation() facts {
 	v := l.now
-	return facts{fact("lateness of crmd", ms(v.Late), ""), fact("running or ready", count(int64(v.CPU.Running)), ""),
+	return facts{fact("scheduling delay of crmd",
+		ms(v.Late), ""), fact("runnable tasks", count(int64(v.CPU.Running)), ""),
 		fact("cpu pressure, some", l.psi(v.Pressure.CPU.Some10), ""), fact("memory pressure, full", l.psi(v.Pressure.Memory.Full10), ""),
 		fact("allocations that stalled in 10 s", count(l.total(10*time.Second, func(v *api.Vitals) int64 { return v.VM.AllocStall })), ""),
 		fact("steal", pct(v.CPU.Steal), "")}
@@ -178,9 +182,9 @@ func yes(b bool) string {
 
 var heartbeatNetwork = Rule{
 	Name:  "heartbeat.network",
-	Title: "heartbeats get lost on the network",
-	Doc: "Loss per link, links that are down, and nodes that are silent on every link together with their crmd while this host itself " +
-		"runs on time. That is the network (or the other machine as a whole), not a stall of this host.",
+	Title: "heartbeats are lost on the network",
+	Doc: "Packet loss per link, links that are down, and nodes whose heartbeats and crmd are both silent while this " +
+		"host is not stalling. The cause is the network, or the other machine as a whole.",
 	Raise: 0, Clear: 30 * time.Second,
 	Thresholds: []Threshold{{"loss", "percent", 20, "loss on a link in 10 s"}},
 	Advice: []string{
@@ -218,16 +222,20 @@ func lookNetwork(l *look) []Finding {
 	for _, p := range quiet(l.now) {
 		if p.vanished(h) {
 			out = append(out, Finding{Subject: p.node, Level: level(p.silent >= h.Token, true, true),
-				Summary: fmt.Sprintf("nothing from %s for %s, neither heartbeats nor its crmd; this host is on time", p.node, ms(p.silent)),
-				Evidence: []api.Evidence{fact("silent on every link", ms(p.silent), ms(h.Token)), fact("last word of its crmd", ms(p.digest), ""),
-					fact("lateness here", ms(max(h.Late, l.now.Late)), "")}})
+				Summary: fmt.Sprintf("nothing from %s for %s, neither heartbeats nor its crmd; this host is not "+
+					"stalling", p.node, ms(p.silent)),
+				Evidence: []api.Evidence{fact("silent on every link", ms(p.silent), ms(h.Token)), fact(
+					"last message from its crmd", ms(p.digest), ""),
+					fact("local scheduling delay", ms(max(h.Late, l.now.Late)), "")}})
 		}
 	}
 	for _, p := range l.now.Lost {
 		if !p.Answered {
 			out = append(out, Finding{Subject: p.Node, Level: Critical, Event: true,
-				Summary:  fmt.Sprintf("%s was lost after %s without a heartbeat, and its crmd does not answer; this host is on time", p.Node, ms(p.Silent)),
-				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd", "no answer", ""), fact("lateness here", ms(max(h.Late, l.now.Late)), "")}})
+				Summary: fmt.Sprintf("%s was lost after %s without a heartbeat, and its crmd does not answer; this "+
+					"host is not stalling", p.Node, ms(p.Silent)),
+				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd", "no answer", ""), fact(
+					"local scheduling delay", ms(max(h.Late, l.now.Late)), "")}})
 		}
 	}
 	silenced := l.silenced()
@@ -255,7 +263,8 @@ func lookNetwork(l *look) []Finding {
 			f.Summary = name + " is down"
 		}
 		f.Evidence = []api.Evidence{fact("loss in 10 s", fmt.Sprintf("%s, %d of %d", pct(loss), lost, lost+got), pct(l.limit("loss"))), fact("silent", ms(k.Silent), ""),
-			fact("round trip", fmt.Sprintf("%d us", k.RTT), ""), fact("lateness here", ms(max(h.Late, l.now.Late)), "")}
+			fact("round trip", fmt.Sprintf("%d us", k.RTT), ""), fact("local scheduling delay",
+				ms(max(h.Late, l.now.Late)), "")}
 		out = append(out, f)
 	}
 	return merge(out)
@@ -263,12 +272,13 @@ func lookNetwork(l *look) []Finding {
 
 var linkFlap = Rule{
 	Name:  "link.flap",
-	Title: "a link goes down and up again",
-	Doc:   "How often a heartbeat link was lost and found, and the kernel's messages that an interface lost its carrier, in one minute.",
+	Title: "a link is flapping",
+	Doc: "How often in one minute a heartbeat link went down and came back, or the kernel reported that an " +
+		"interface lost its carrier.",
 	Clear: 2 * time.Minute,
 	Thresholds: []Threshold{
 		{"flaps", "count", 3, "losses of a link in a minute"},
-		{"carrier", "count", 2, "messages of the kernel about one interface in a minute"},
+		{"carrier", "count", 2, "kernel messages about one interface in a minute"},
 	},
 	Advice: []string{"Replace the cable or the transceiver, look at the switch port; check the bond's miimon and updelay."},
 	look: func(l *look) []Finding {

@@ -9,23 +9,26 @@ import (
 
 var memoryExhaustion = Rule{
 	Name:  "memory.exhaustion",
-	Title: "memory will be, or is, used up",
-	Doc: "MemAvailable of the machine, or what is left below the limit of the cgroup that the node runs in, whichever is less. " +
-		"Its trend over five seconds gives the time until nothing is left. A node without memory answers neither heartbeats nor " +
-		"agents in time: it is fenced, and its services are started elsewhere.",
+	Title: "memory is exhausted, or soon will be",
+	Doc: "MemAvailable of the machine, or what is left below the limit of the cgroup that the node runs in, " +
+		"whichever is less. Its trend over five seconds gives the time until it is exhausted. A node without memory " +
+		"answers neither heartbeats nor agents in time: it is fenced, and its services are started elsewhere.",
 	Raise: 2 * time.Second, Clear: 30 * time.Second,
 	Thresholds: []Threshold{
 		{"available", "percent", 5, "critical below this share of the total"},
 		{"available_warning", "percent", 10, "warning below this share"},
-		{"time_left", "seconds", 12, "critical when nothing will be left that soon"},
-		{"low", "percent", 25, "below this share, time_left_low counts instead of time_left"},
-		{"time_left_low", "seconds", 60, "warning when nothing will be left that soon"},
-		{"pressure", "percent", 20, "critical when all tasks wait for memory that much (PSI memory full, 10 s) and available is below low"},
+		{"time_left", "seconds", 12, "critical if memory will be exhausted within this time"},
+		{"low", "percent", 25, "below this share, time_left_low applies instead of time_left"},
+		{"time_left_low", "seconds", 60, "warning if memory will be exhausted within this time"},
+		{"pressure", "percent", 20,
+			"critical at this PSI memory full (10 s), if available memory is also below \"low\""},
 	},
 	Advice: []string{
 		"Find the process that grows (ps aux --sort=-rss; after a reboot sar, atop or the monitoring has it) and limit or restart it.",
-		"Give memory-hungry services a limit of their own (systemd MemoryMax=), so that they cannot take the node with them.",
-		"Let resources leave in time: [detector.\"memory.exhaustion\"] attribute = \"#health-memory\" with node-health-strategy = only-green or migrate-on-red.",
+		"Give memory-hungry services a limit of their own (systemd MemoryMax=), so that they cannot take the node " +
+			"down.",
+		"Move resources away early: [detector.\"memory.exhaustion\"] attribute = \"#health-memory\" with " +
+			"node-health-strategy = only-green or migrate-on-red.",
 	},
 	look: lookMemory,
 }
@@ -84,14 +87,14 @@ func (l *look) dwindles() bool {
 
 func timeLeft(s float64) string {
 	if s < 0 {
-		return "it does not fall"
+		return "not falling"
 	}
 	return fmt.Sprintf("%.0f s", s)
 }
 
 var zoneAccounting = Rule{
 	Name:  "memory.zone-accounting",
-	Title: "the kernel books memory on the wrong zone",
+	Title: "the kernel accounts memory to the wrong zone",
 	Doc: "/proc/zoneinfo: in every zone spanned >= present >= managed, or all three are 0. Some kernels (openEuler before " +
 		"4.19.90-25.22 with parallel initialisation of struct page) count managed pages of one zone in another. The watermarks " +
 		"that are computed from managed are then wrong, reclaim starts too late, and the node stalls for seconds under memory " +
@@ -112,7 +115,9 @@ func lookZones(l *look) []Finding {
 		}
 		name := "node " + z.Node + " zone " + z.Name
 		out = append(out, Finding{Subject: name, Level: Critical,
-			Summary: fmt.Sprintf("the kernel books memory on the wrong zone: %[3]d pages of zone %[1]s of NUMA node %[2]s are managed, but only %[4]d present and %[5]d spanned", z.Name, z.Node, z.Managed, z.Present, z.Spanned),
+			Summary: fmt.Sprintf("the kernel accounts memory to the wrong zone: %[3]d pages of zone %[1]s of NUMA "+
+				"node %[2]s are managed, but only %[4]d present and %[5]d spanned",
+				z.Name, z.Node, z.Managed, z.Present, z.Spanned),
 			Evidence: []api.Evidence{
 				fact("spanned", count(z.Spanned), ""), fact("present", count(z.Present), "at most spanned"),
 				fact("managed", count(z.Managed), "at most present"),
@@ -126,15 +131,16 @@ func lookZones(l *look) []Finding {
 var swapOff = Rule{
 	Name:  "swap.off",
 	Title: "there is no swap",
-	Doc: "Without swap, a shortage of memory goes from nothing to the OOM killer within moments, because memory of idle " +
-		"programs cannot be given up. For a node that never had swap the alarm is only information, because many sites want it so; swap that was " +
-		"there and is gone, or less than is expected, is a warning.",
+	Doc: "Without swap, a memory shortage triggers the OOM killer within moments, because the memory of idle " +
+		"programs cannot be reclaimed. On a node that never had swap the alarm is only informational, because many " +
+		"sites run without it. Swap that has disappeared, or is smaller than expected, is a warning.",
 	Raise: time.Minute, Clear: 10 * time.Second,
 	Thresholds: []Threshold{
 		{"expected", "MiB", 0, "warning when there is less swap than that"},
 	},
-	Advice: []string{"Add a little swap (1-4 GiB) or zram, or limit the memory of the services, or switch this detector off.",
-		"Swap that was there before: look who ran swapoff, and at the device (swapon --show, /etc/fstab, dmesg)."},
+	Advice: []string{"Add a little swap (1-4 GiB) or zram, or limit the memory of the services, or disable this " +
+		"detector.",
+		"If swap has disappeared: find out who ran swapoff, and check the device (swapon --show, /etc/fstab, dmesg)."},
 	look: lookSwap,
 }
 
@@ -144,14 +150,16 @@ func lookSwap(l *look) []Finding {
 	if m.HostTotal == 0 || m.SwapTotal > 0 && m.SwapTotal >= expected {
 		return nil
 	}
-	f := Finding{Level: Info, Summary: "there is no swap: a shortage of memory ends in the OOM killer at once"}
+	f := Finding{Level: Info, Summary: "there is no swap: a memory shortage triggers the OOM killer at once"}
 	switch {
 	case m.SwapTotal > 0:
 		f.Level, f.Summary = Warning, fmt.Sprintf("there are only %s of swap, %s are expected", kib(m.SwapTotal), kib(expected))
 	case l.trend.swap > 0:
-		f.Level, f.Summary = Warning, fmt.Sprintf("swap was switched off, %s are gone: a shortage of memory ends in the OOM killer at once", kib(l.trend.swap))
+		f.Level, f.Summary = Warning, fmt.Sprintf(
+			"swap was switched off, %s are gone: a memory shortage triggers the OOM killer at once", kib(l.trend.swap))
 	case expected > 0:
-		f.Level, f.Summary = Warning, fmt.Sprintf("there is no swap, %s are expected: a shortage of memory ends in the OOM killer at once", kib(expected))
+		f.Level, f.Summary = Warning, fmt.Sprintf(
+			"there is no swap, %s are expected: a memory shortage triggers the OOM killer at once", kib(expected))
 	}
 	limit := ""
 	if wanted := max(expected, l.trend.swap); wanted > 0 {

@@ -10,10 +10,11 @@ import (
 
 var kmemLeak = Rule{
 	Name:  "memory.kmem-leak",
-	Title: "the kernel's own memory of cgroups leaks",
-	Doc: "SUnreclaim (slab that cannot be given back), the number of memory cgroups, and of those that were deleted but still hold " +
-		"memory. Kernels before 4.x with accounting of kernel memory keep the slab of deleted cgroups for ever; containers that are " +
-		"restarted again and again use up the node until cgroups run out of memory and the kernel kills their processes.",
+	Title: "cgroups are leaking kernel memory",
+	Doc: "SUnreclaim (unreclaimable slab), the number of memory cgroups, and of those that were deleted but still " +
+		"hold memory. Kernels before 4.x with accounting of kernel memory keep the slab of deleted cgroups forever; " +
+		"containers that are restarted repeatedly exhaust the node's memory until cgroups run out of memory and the " +
+		"kernel kills their processes.",
 	Raise: 5 * time.Second, Clear: 5 * time.Minute,
 	Thresholds: []Threshold{
 		{"slab", "percent", 10, "warning when SUnreclaim is above this share of the memory and grows, or cgroups are dying"},
@@ -23,8 +24,9 @@ var kmemLeak = Rule{
 	},
 	Advice: []string{
 		"Boot with cgroup.memory=nokmem, or use a kernel of 4.x or later.",
-		"Find what makes and deletes cgroups so fast: a container or an application that fails and is retried in a loop; fix that loop.",
-		"Until then empty the node in time and reboot it: hcs node standby NODE.",
+		"Find what creates and deletes cgroups so fast: a container or an application that fails and is retried in " +
+			"a loop; fix that loop.",
+		"Until then drain the node early and reboot it: hcs node standby NODE.",
 	},
 	look: lookKmem,
 }
@@ -43,7 +45,8 @@ func lookKmem(l *look) []Finding {
 	if f.Level < Info {
 		return []Finding{f}
 	}
-	f.Summary = fmt.Sprintf("%s of slab cannot be given back (%s of the memory), %d memory cgroups are deleted but not freed", kib(m.SUnreclaim), pct(share), c.Dying)
+	f.Summary = fmt.Sprintf("%s of slab is unreclaimable (%s of the memory), %d memory cgroups are deleted but not "+
+		"freed", kib(m.SUnreclaim), pct(share), c.Dying)
 	accounting := "on"
 	if l.host.NoKmem {
 		accounting = "off"
@@ -138,12 +141,12 @@ func merge(in []Finding) []Finding {
 var oomKill = Rule{
 	Name:  "oom.kill",
 	Title: "the kernel killed processes because the machine ran out of memory",
-	Doc: "The kernel's log (\"Out of memory: Killed process\"), or the counter oom_kill of /proc/vmstat where the log cannot be read. " +
-		"Whatever was killed may be what a resource consists of, or what the cluster needs.",
+	Doc: "The kernel's log (\"Out of memory: Killed process\"), or the counter oom_kill of /proc/vmstat where the " +
+		"log cannot be read. The killed process may belong to a resource or to the cluster stack.",
 	Clear: 10 * time.Minute,
 	Advice: []string{
 		"See memory.exhaustion: find what used the memory, and limit it.",
-		"Holdfast's daemons protect themselves (OOMScoreAdjust); protect what must not die the same way.",
+		"Holdfast's daemons protect themselves (OOMScoreAdjust); protect other critical processes the same way.",
 	},
 	look: lookOOM,
 }

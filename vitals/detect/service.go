@@ -10,19 +10,19 @@ import (
 
 var processHung = Rule{
 	Name:  "process.hung",
-	Title: "a service's process exists but does not work",
-	Doc: "The state of the processes of every resource that runs here: stopped by a signal (T), waiting in the kernel without end (D), " +
-		"a zombie (Z), or its probe fails again and again. A monitor that only looks whether the process exists sees nothing. What follows " +
-		"is said in [supervise].",
+	Title: "a service's process exists but is hung",
+	Doc: "The state of the processes of every local resource: stopped by a signal (T), in uninterruptible sleep " +
+		"(D), a zombie (Z), or repeatedly failing its probe. A monitor that only checks whether the process exists " +
+		"misses these. [supervise] configures the reaction.",
 	Raise: 0, Clear: 5 * time.Second,
 	Thresholds: []Threshold{
 		{"stopped", "seconds", 3, "in state T for that long; a process under a debugger (t) does not count"},
-		{"uninterruptible", "seconds", 20, "in state D without a break"},
+		{"uninterruptible", "seconds", 20, "continuously in state D"},
 		{"zombie", "seconds", 3, "in state Z"},
 		{"probes", "count", 5, "failed probes in a row"},
 	},
 	Advice: []string{"Find out what it waits for: its state, wchan and kernel stack are in the incident.",
-		"State T: somebody has stopped it (kill -STOP, a debugger, a snapshot script); kill -CONT lets it go on.",
+		"State T: it was stopped by a signal (kill -STOP, a debugger, a snapshot script); kill -CONT resumes it.",
 		"State D: it waits for a disk or a network file system; see io.stall.",
 		"hcs resource cleanup RESOURCE lets the resource come back to this node."},
 	look: func(l *look) []Finding {
@@ -64,7 +64,7 @@ func lookProcess(l *look, p *api.ProcessVitals) Finding {
 		f.Summary = HungText(p)
 	case l.limit("probes") > 0 && float64(p.Failures) >= l.limit("probes"):
 		f.Level = Critical
-		f.Summary = fmt.Sprintf("the probe of %s got no good answer %d times in a row (%s)", p.Resource, p.Failures, p.Probe)
+		f.Summary = fmt.Sprintf("the probe of %s failed %d times in a row (%s)", p.Resource, p.Failures, p.Probe)
 	case p.For > 0 && name != "" || p.Failures > 0:
 		f.Level = Between
 	}
@@ -96,10 +96,11 @@ var resourceDegraded = Rule{
 var fencePathBroken = Rule{
 	Name:  "fence-path.broken",
 	Title: "a fence device does not work",
-	Doc: "What fenced says of the devices that this node could use, and whether fenced itself answers. A fence path that is broken is " +
-		"found out either now or when it is needed.",
+	Doc: "fenced's status of the devices that this node could use, and whether fenced itself answers. This finds a " +
+		"broken fence path before it is needed.",
 	Raise: 15 * time.Second, Clear: 10 * time.Second,
-	Advice: []string{"Test it: hcs stonith test DEVICE; look at the address, the password and the BMC's session limit.", "Configure a second level (fencing topology) that does not share its parts with the first."},
+	Advice: []string{"Test it: hcs stonith test DEVICE; look at the address, the password and the BMC's session limit.",
+		"Configure a second level (fencing topology) that shares no hardware with the first."},
 	look: func(l *look) []Finding {
 		var out []Finding
 		for _, p := range l.now.Fencing {
@@ -108,7 +109,7 @@ var fencePathBroken = Rule{
 			}
 			f := Finding{Subject: p.ID, Level: Warning, Summary: fmt.Sprintf("fence device %s does not work from here: %s", p.ID, p.Error), Evidence: []api.Evidence{fact("error", p.Error, "")}}
 			if p.Since > 0 {
-				f.Evidence = append(f.Evidence, fact("does not work for", ms(l.now.At-p.Since), ""))
+				f.Evidence = append(f.Evidence, fact("failing for", ms(l.now.At-p.Since), ""))
 			}
 			if p.Checked > 0 {
 				f.Evidence = append(f.Evidence, fact("last probe", ms(l.now.At-p.Checked)+" ago", ""), fact("probes that failed", fmt.Sprintf("%d of %d", p.Failures, p.Probes), ""))
@@ -125,8 +126,8 @@ var fencePathBroken = Rule{
 var fenceIneffective = Rule{
 	Name:  "fence.ineffective",
 	Title: "a node kept running after it was fenced",
-	Doc: "A device reported that it had reset a node or cut its power, but the node's heartbeats went on, or the node " +
-		"rejoined without a restart. The device is not used for that node until it is changed.",
+	Doc: "A device reported that it had reset a node or cut its power, but the node's heartbeats continued, or the " +
+		"node rejoined without a restart. The device is not used for that node until it is changed.",
 	Advice: []string{"Find out which machine the device has reset, and correct its address or plug: hcs stonith health.",
 		"If the device only cuts access to storage or a network, declare that: hcs stonith meta DEVICE provides=unfencing.",
 		"If the node has rejoined, its resources may have run twice: check their data.",
@@ -144,9 +145,10 @@ var fenceIneffective = Rule{
 }
 
 var configTimeouts = Rule{
-	Name:   "config.timeouts",
-	Title:  "timeouts contradict each other",
-	Doc:    "The timeouts of the cluster file and of the CIB against each other: a shorter one that waits for a longer one ends every recovery in a failure.",
+	Name:  "config.timeouts",
+	Title: "timeouts contradict each other",
+	Doc: "Compares the timeouts of the cluster file and the CIB: if a shorter timeout covers a step with a " +
+		"longer one, every recovery fails.",
 	Raise:  0,
 	Clear:  0,
 	Advice: []string{"hcs plan shows the effect of a change before it is made."},

@@ -61,7 +61,7 @@ func Encode(d *api.Digest, known []string) []byte {
 	return b
 }
 
-var errDigest = errors.New("a vitals digest is not readable")
+var errDigest = errors.New("cannot decode a vitals digest")
 
 // Decode reads a digest of a node. An alarm that this version does not know is left out.
 func Decode(node string, b []byte, known []string) (api.Digest, error) {

@@ -251,7 +251,7 @@ func (c Config) Budget(t Timeouts) []Stage {
 	if c.Kill {
 		stages = append(stages, Stage{"the hung processes are killed", killing})
 	}
-	stages = append(stages, Stage{"plan and order", planning})
+	stages = append(stages, Stage{"plan and dispatch", planning})
 	limit := c.StopLimit(t.Promoted, t.Fencing)
 	stop := func(task string, timeout time.Duration) Stage {
 		if limit > 0 && limit < timeout {

@@ -104,16 +104,16 @@ func TestBudget_ShowsWhatLimitsEachStage(t *testing.T) {
 		change func(*Config, *Timeouts)
 		want   string
 	}{
-		{"a service", nil, "the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and order 500ms, stop (stop_within), else the node is fenced 5s, start elsewhere (its timeout) 20s"},
+		{"a service", nil, "the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and dispatch 500ms, stop (stop_within), else the node is fenced 5s, start elsewhere (its timeout) 20s"},
 		{"a promoted instance", func(_ *Config, t *Timeouts) { t.Promoted = true },
-			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and order 500ms, demote (stop_within), else the node is fenced 2.5s, stop (stop_within), else the node is fenced 2.5s, promote elsewhere (its timeout) 20s"},
+			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and dispatch 500ms, demote (stop_within), else the node is fenced 2.5s, stop (stop_within), else the node is fenced 2.5s, promote elsewhere (its timeout) 20s"},
 		{"a stop that is quicker by itself", func(_ *Config, t *Timeouts) { t.Stop = 3 * time.Second },
-			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and order 500ms, stop (its timeout) 3s, start elsewhere (its timeout) 20s"},
+			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and dispatch 500ms, stop (its timeout) 3s, start elsewhere (its timeout) 20s"},
 		{"without fencing a limit would only block it", func(_ *Config, t *Timeouts) { t.Fencing = false },
-			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and order 500ms, stop (its timeout) 20s, start elsewhere (its timeout) 20s"},
-		{"the agent kills", func(c *Config, _ *Timeouts) { c.Kill = false }, "the hang is noticed: stopped 4.2s, plan and order 500ms, stop (its timeout) 20s, start elsewhere (its timeout) 20s"},
+			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and dispatch 500ms, stop (its timeout) 20s, start elsewhere (its timeout) 20s"},
+		{"the agent kills", func(c *Config, _ *Timeouts) { c.Kill = false }, "the hang is noticed: stopped 4.2s, plan and dispatch 500ms, stop (its timeout) 20s, start elsewhere (its timeout) 20s"},
 		{"restart in place", func(c *Config, _ *Timeouts) { c.OnHang, c.StopWithin = Restart, 0 },
-			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and order 500ms, stop (its timeout) 20s, start again (its timeout) 20s"},
+			"the hang is noticed: stopped 4.2s, the hung processes are killed 100ms, plan and dispatch 500ms, stop (its timeout) 20s, start again (its timeout) 20s"},
 		{"an alarm", func(c *Config, _ *Timeouts) { c.OnHang = Alarm }, "the hang is noticed: stopped 4.2s"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

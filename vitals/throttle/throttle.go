@@ -163,10 +163,10 @@ func (c Config) Validate() error {
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if !slices.IsSorted(c.Factors[:]) || c.Factors[0] <= 0 {
-		bad("throttle.factors: must rise from low to high and be above 0, have %v", c.Factors)
+		bad("throttle.factors: must rise from low to high and be above 0, got %v", c.Factors)
 	}
 	if !slices.IsSorted(c.StoreFactors[:]) || c.StoreFactors[0] <= 0 {
-		bad("throttle.store_factors: must rise from low to extreme and be above 0, have %v", c.StoreFactors)
+		bad("throttle.store_factors: must rise from low to extreme and be above 0, got %v", c.StoreFactors)
 	}
 	for i, s := range c.Shares {
 		if s.Jobs < 0 || s.Fraction < 0 || s.Fraction > 1 {
@@ -174,25 +174,26 @@ func (c Config) Validate() error {
 		}
 	}
 	if c.SampleMs < 1000 || c.FastMs < 1000 {
-		bad("throttle.sample: must be at least 1s, have %dms, and fast_sample %dms", c.SampleMs, c.FastMs)
+		bad("throttle.sample: must be at least 1s, got %dms, and fast_sample %dms", c.SampleMs, c.FastMs)
 	}
 	for _, in := range c.Inputs {
 		if !slices.Contains(Inputs, in) {
-			bad("throttle.inputs: there is no input %q, only %v", in, Inputs)
+			bad("throttle.inputs: unknown input %q; use one of %v", in, Inputs)
 		}
 	}
 	for _, in := range Inputs {
 		last := 0.0
 		for _, t := range c.Thresholds[in] {
 			if t < 0 || t > 0 && t < last {
-				bad("throttle.thresholds.%s: must rise from low to extreme, 0 is never; have %v", in, c.Thresholds[in])
+				bad("throttle.thresholds.%s: must rise from low to extreme, where 0 means never; got %v",
+					in, c.Thresholds[in])
 				break
 			}
 			last = max(last, t)
 		}
 	}
 	if c.JobsPerCore < 1 {
-		bad("throttle.jobs_per_core: must be at least 1, have %d", c.JobsPerCore)
+		bad("throttle.jobs_per_core: must be at least 1, got %d", c.JobsPerCore)
 	}
 	return errors.Join(errs...)
 }

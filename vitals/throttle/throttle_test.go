@@ -93,7 +93,7 @@ func TestValidate_NamesTheSettings(t *testing.T) {
 	c.Factors, c.SampleMs, c.Shares[2].Fraction, c.Inputs = [3]float64{2, 1, 3}, 1, 7, []string{"lode"}
 	c.Thresholds[IO] = [4]float64{50, 40, 0, 0}
 	err := c.Validate()
-	for _, want := range []string{"throttle.factors", "throttle.sample", "throttle.shares.medium", `no input "lode"`, "throttle.thresholds.io"} {
+	for _, want := range []string{"throttle.factors", "throttle.sample", "throttle.shares.medium", `unknown input "lode"`, "throttle.thresholds.io"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not name %s", err, want)
 		}

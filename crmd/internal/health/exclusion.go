@@ -122,7 +122,7 @@ func (f *Facts) checkPartition(now time.Time, own state, arbitrated bool) string
 	if (f.View.TwoNode || !f.View.Quorum.Quorate) && (!arbitrated || f.Policy.Fencing) {
 		for _, n := range f.View.Nodes {
 			if !f.View.Has(n.ID) && nodeState(f.Doc, n.Name).Get("expected") != "down" {
-				return n.Name + " may be serving too: it is not confirmed to be down, and quorum does not decide"
+				return n.Name + " may be serving too: it is not confirmed to be down, and quorum cannot rule it out"
 			}
 		}
 	}

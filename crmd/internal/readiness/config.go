@@ -22,7 +22,7 @@ func (c *checker) checkMaintenance() {
 	for _, name := range c.online {
 		if c.model.State.Node(c.model.NodeNamed(name)).Maintenance {
 			c.warn("maintenance", name,
-				name+" is in maintenance: it takes nothing over, and its services are not recovered",
+				name+" is in maintenance: it cannot take over services, and its services are not recovered",
 				"hcs node unmaintenance "+name, "its attribute maintenance is true")
 		}
 	}
@@ -79,7 +79,7 @@ func (c *checker) checkFailCounts() {
 			if count, _ := c.model.RawFailCount(r, n); score.ThresholdReached(c.model, c.model.State, r, n) {
 				c.warn("fail-count", r.XMLID,
 					fmt.Sprintf("%s may not run on %s, because it has failed there", r.XMLID, name),
-					fmt.Sprintf("when the cause is gone: hcs resource cleanup %s --node %s", r.XMLID, name),
+					fmt.Sprintf("after fixing the cause: hcs resource cleanup %s --node %s", r.XMLID, name),
 					fmt.Sprintf("fail count %s, migration-threshold %s", count, r.Threshold))
 			}
 		}
@@ -138,7 +138,7 @@ func (c *checker) checkStopped() {
 	for _, x := range c.forecaster.Base.Conditions(nil) {
 		isService := slices.ContainsFunc(c.services, func(r *model.Resource) bool { return r.XMLID == x.Resource })
 		if x.Wanted && isService && slices.Contains(stuck, x.Cause) {
-			c.fail("service-down", x.Resource, x.Resource+" does not run as it should even now",
+			c.fail("service-down", x.Resource, x.Resource+" is already not running as configured",
 				"hcs explain "+x.Resource,
 				x.Why)
 		}

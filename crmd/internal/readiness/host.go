@@ -58,7 +58,8 @@ func (c *checker) checkMissing(node string, p api.Prerequisite) {
 		api.NeedsAgent: "install the agent " + p.Name, api.NeedsProgram: "install " + p.Name,
 		api.NeedsDevice: "attach " + p.Name + " (lsblk)", api.NeedsInterface: "create the interface " + p.Name,
 		api.NeedsNetwork:  "configure an address in the network of " + p.Name,
-		api.NeedsSoftware: "install what the agent names", api.NeedsSecret: "restore the secret (cibsecret sync)",
+		api.NeedsSoftware: "install the software that the agent reports as missing",
+		api.NeedsSecret:   "restore the secret (cibsecret sync)",
 	}[p.Kind]
 	c.warn("missing-"+string(p.Kind), node, fmt.Sprintf("%s could not start on %s", p.Owner, node),
 		fmt.Sprintf("on %s: %s; or: hcs constraint location %s avoids %[1]s", node, fix, c.constrainable(p.Owner)),

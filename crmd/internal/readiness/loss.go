@@ -234,7 +234,7 @@ func (c *checker) checkFencing() {
 	}
 	for _, x := range c.Budget.Conflicts {
 		if x.Fatal {
-			c.fail("fence-timeouts", x.Device, "the timeouts of fencing contradict each other",
+			c.fail("fence-timeouts", x.Device, "the fencing timeouts contradict each other",
 				"hcs doctor timeouts", x.Text)
 		}
 	}

@@ -46,7 +46,7 @@ func (c *checker) checkMembers() {
 			c.skip("%s: its version of Holdfast does not report its state", n.Node)
 		case n.Error != "":
 			c.fail("crmd-unreachable", n.Node, "crmd on "+n.Node+" does not answer, although its heartbeats arrive",
-				"on "+n.Node+": hcs cluster status; check that no firewall closes the port of crmd", n.Error)
+				"on "+n.Node+": hcs cluster status; check that no firewall blocks crmd's port", n.Error)
 		case n.FencerError != "":
 			c.fail("fenced-down", n.Node, "fenced on "+n.Node+" does not answer, so that node cannot fence",
 				"on "+n.Node+": systemctl restart holdfast-fenced", n.FencerError)

@@ -24,27 +24,36 @@ func IPMI() []*param.Agent {
 
 func ipmi(name string) *param.Agent {
 	return &param.Agent{
-		Name: name, Short: "Power by IPMI over LAN", Actions: param.Power(), Split: true, Proves: true, Notice: cardNotice,
-		Long: "Switches a machine off and on through its management card, by IPMI over LAN (RMCP+). Off is believed when the card has read off twice. A card shares its machine's power: add a second fencing level for the case that the machine has none.",
+		Name: name, Short: "Power fencing with IPMI over LAN",
+		Actions: param.Power(), Split: true, Proves: true, Notice: cardNotice,
+		Long: "Powers a machine off and on through its BMC, with IPMI over LAN (RMCP+). Off is confirmed when the " +
+			"BMC has reported it twice. A BMC shares its machine's power supply, so add a second fencing level for " +
+			"a total power loss.",
 		Params: append(param.Fencing(),
-			param.Spec{Name: "ip", Old: "ipaddr", Kind: param.String, Text: "Address or host name of the management card"},
-			param.Spec{Name: "ipport", Kind: param.Integer, Default: "623", Text: "UDP port of the management card"},
-			param.Spec{Name: "username", Old: "login", Kind: param.String, Text: "User of the management card"},
+			param.Spec{Name: "ip", Old: "ipaddr", Kind: param.String, Text: "Address or host name of the BMC"},
+			param.Spec{Name: "ipport", Kind: param.Integer, Default: "623", Text: "UDP port of the BMC"},
+			param.Spec{Name: "username", Old: "login", Kind: param.String, Text: "User of the BMC"},
 			param.Spec{Name: "password", Old: "passwd", Kind: param.String, Text: "Password"},
 			param.Spec{Name: "password_script", Old: "passwd_script", Kind: param.String, Text: "Program that prints the password"},
-			param.Spec{Name: "cipher", Kind: param.Integer, Text: "Cipher suite (default: 17, and 3 where the card refuses that)"},
+			param.Spec{Name: "cipher", Kind: param.Integer, Text: "Cipher suite (default: 17, or 3 if the BMC " +
+				"rejects that)"},
 			param.Spec{Name: "privlvl", Kind: param.Select, Default: "administrator", Options: []string{"callback", "user", "operator", "administrator"}, Text: "Privilege level of the session"},
-			param.Spec{Name: "lanplus", Kind: param.Boolean, Text: "No: IPMI 1.5, which sends the password in a form that is easily broken (default: yes)"},
-			param.Spec{Name: "auth", Kind: param.Select, Options: []string{"md5", "password", "none"}, Text: "Without effect: what the card offers is used"},
-			param.Spec{Name: "method", Kind: param.Select, Default: "onoff", Options: []string{"onoff", "cycle"}, Text: "Without effect: a power cycle cannot be proven, off can"},
-			param.Spec{Name: "hexadecimal_kg", Kind: param.String, Text: "The key of the card itself (Kg) in hexadecimal digits, where it has one"},
+			param.Spec{Name: "lanplus", Kind: param.Boolean, Text: "false selects IPMI 1.5, whose password " +
+				"protection is weak (default: true)"},
+			param.Spec{Name: "auth", Kind: param.Select, Options: []string{"md5", "password", "none"}, Text: "Ignored: " +
+				"the BMC's offer is used"},
+			param.Spec{Name: "method", Kind: param.Select, Default: "onoff", Options: []string{"onoff", "cycle"}, Text: "Ignored: " +
+				"a power cycle cannot be confirmed, so off and on are used"},
+			param.Spec{Name: "hexadecimal_kg", Kind: param.String, Text: "The BMC key (Kg) in hexadecimal, if it " +
+				"has one"},
 			param.Spec{Name: "target", Kind: param.String, Text: "Not supported: use the external agent (driver=legacy)"},
-			param.Plug(false, "Without effect, unless port_as_ip is set"),
-			param.Spec{Name: "port_as_ip", Kind: param.Boolean, Default: "0", Text: "The plug is the address"},
-			param.Spec{Name: "ipmitool_path", Kind: param.String, Text: "Without effect"},
-			param.Spec{Name: "ipmitool_timeout", Kind: param.String, Text: "Without effect"},
-			param.Spec{Name: "use_sudo", Old: "sudo", Kind: param.Boolean, Text: "Without effect"},
-			param.Spec{Name: "sudo_path", Kind: param.String, Text: "Without effect"},
+			param.Plug(false, "Ignored unless port_as_ip is set"),
+			param.Spec{Name: "port_as_ip", Kind: param.Boolean, Default: "0", Text: "Use the plug as the BMC's " +
+				"address"},
+			param.Spec{Name: "ipmitool_path", Kind: param.String, Text: "Ignored; accepted for compatibility"},
+			param.Spec{Name: "ipmitool_timeout", Kind: param.String, Text: "Ignored; accepted for compatibility"},
+			param.Spec{Name: "use_sudo", Old: "sudo", Kind: param.Boolean, Text: "Ignored; accepted for compatibility"},
+			param.Spec{Name: "sudo_path", Kind: param.String, Text: "Ignored; accepted for compatibility"},
 		),
 	}
 }

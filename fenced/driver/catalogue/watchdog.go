@@ -10,9 +10,10 @@ import (
 func Watchdog() *param.Agent {
 	return &param.Agent{
 		Name: "fence_watchdog", Short: "Nodes that reset themselves by their watchdogs",
-		Long:    "Says which nodes (pcmk_host_list) are taken for fenced when they have been lost for stonith-watchdog-timeout, because their watchdog has reset them. They have to run sbd.",
+		Long: "Lists the nodes (pcmk_host_list) that count as fenced once they have been lost for " +
+			"stonith-watchdog-timeout, because their watchdog has reset them. They must run sbd.",
 		Actions: []param.Action{{Name: device.On}, {Name: device.Off}, {Name: device.Reboot}, {Name: device.Monitor}, {Name: "metadata"}, {Name: "validate-all"}},
-		Params: append(param.Fencing(), param.Plug(false, "Without effect"),
-			param.Spec{Name: "nodename", Kind: param.String, Text: "Without effect"}),
+		Params: append(param.Fencing(), param.Plug(false, "Ignored; accepted for compatibility"),
+			param.Spec{Name: "nodename", Kind: param.String, Text: "Ignored; accepted for compatibility"}),
 	}
 }

@@ -31,7 +31,7 @@ const (
 )
 
 // errNonsense tells that what came was no answer.
-var errNonsense = errors.New("only datagrams that answer nothing came")
+var errNonsense = errors.New("only unrelated datagrams arrived")
 
 // reason sorts an error, of this driver or of the library that speaks IPMI 1.5.
 func reason(err error) cause {
@@ -101,28 +101,32 @@ func (c *card) problem(err error) error {
 	switch reason(err) {
 	case silent:
 		p.Silent = true
-		set("it does not answer", "check its network and that IPMI over LAN is enabled (one that knows only IPMI 1.5 needs lanplus=0); a card whose machine has no power cannot answer: add a second fencing level. Where it is only slow, raise login_timeout or shell_timeout")
+		set("it does not answer", "check its network and that IPMI over LAN is enabled (an IPMI 1.5 BMC needs "+
+			"lanplus=0); a BMC cannot answer if its machine has no power: add a second fencing level. If it is only "+
+			"slow, raise login_timeout or shell_timeout")
 	case unreachable:
 		set("it cannot be reached", "check address, route and firewall")
 	case refused:
-		set("nothing listens there", "check the port, and enable IPMI over LAN on the card")
+		set("nothing listens there", "check the port, and enable IPMI over LAN on the BMC")
 	case noSuite:
 		set("it refuses the cipher suite", "set the parameter cipher to one that it offers (`ipmitool channel getciphers ipmi`)")
 	case full:
-		set("it has no session free", "end sessions of other programs, or wait until they expire; restart the card if it has lost count")
+		set("it has no free session",
+			"close other programs' sessions, or wait until they expire; restart the BMC if it leaks sessions")
 	case badUser:
 		set(fmt.Sprintf("it does not know the user %q", c.User), "check the parameter username, and that the user is enabled for LAN access")
 	case badPassword:
-		set(fmt.Sprintf("it refuses the password of user %q", c.User), "check the parameter password, and hexadecimal_kg if the card has a key of its own")
+		set(fmt.Sprintf("it refuses the password of user %q", c.User),
+			"check the parameter password, and hexadecimal_kg if the BMC has a Kg key")
 	case noPrivilege:
 		set(fmt.Sprintf("user %q may not do this", c.User), "give the user the privilege level operator or administrator, or lower the parameter privlvl")
 	case garbled:
 		p.Silent = true
-		set("its answers make no sense", "it may be too slow: raise login_timeout; otherwise update its firmware")
+		set("its responses are invalid", "it may be too slow: raise login_timeout; otherwise update its firmware")
 	case busy:
-		set("it is busy", "try again; restart the card if it stays so")
+		set("it is busy", "try again; restart the BMC if this persists")
 	default:
-		set("a request failed", "look at the card's own log; driver=legacy runs the external agent instead")
+		set("a request failed", "check the BMC's log; driver=legacy runs the external agent instead")
 	}
 	return p
 }

@@ -56,7 +56,7 @@ var privileges = map[string]types.PrivilegeLevel{
 func check(v *param.Values) error {
 	switch {
 	case host(v) == "":
-		return errors.New("parameter ip is missing: the address of the management card")
+		return errors.New("parameter ip is missing: the address of the BMC")
 	case v.Given("target"):
 		return errors.New("parameter target (bridging) is not supported by this driver; run the external agent with driver=legacy")
 	case v.Int("ipport") < 1 || v.Int("ipport") > 65535:

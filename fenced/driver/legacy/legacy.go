@@ -48,12 +48,12 @@ func New(c Config) (*Driver, error) {
 	// either end of it. What it did is unknown and counts as failed.
 	r, err := ocfexec.New(ocfexec.Options{Log: c.Log})
 	if err != nil {
-		return nil, fmt.Errorf("run fence agents: %w", err)
+		return nil, fmt.Errorf("cannot run fence agents: %w", err)
 	}
 	c.Dirs = slices.Clone(c.Dirs)
 	for i, dir := range c.Dirs {
 		if c.Dirs[i], err = filepath.Abs(dir); err != nil {
-			return nil, fmt.Errorf("find fence agents in %s: %w", dir, err)
+			return nil, fmt.Errorf("cannot find fence agents in %s: %w", dir, err)
 		}
 	}
 	d := &Driver{cfg: c, runner: r}
@@ -122,13 +122,15 @@ func (d *Driver) Run(ctx context.Context, call device.Call) device.Result {
 		return failed(lrm.Error, lrm.RCError, err)
 	}
 	if len(x.Rest) > 0 {
-		d.cfg.Log.Warn("the fence agent left processes behind; they were ended", "agent", call.Agent, "device", call.Device, "processes", fmt.Sprint(x.Rest))
+		d.cfg.Log.Warn("killed processes that the fence agent left behind",
+			"agent", call.Agent, "device", call.Device, "processes", fmt.Sprint(x.Rest))
 	}
 	if x.Truncated {
-		d.cfg.Log.Warn("the fence agent wrote too much; the rest of its output is lost", "agent", call.Agent, "device", call.Device, "bytes", outputLimit)
+		d.cfg.Log.Warn("truncated the fence agent's output",
+			"agent", call.Agent, "device", call.Device, "bytes", outputLimit)
 	}
 	if x.Gone != nil {
-		d.cfg.Log.Warn("the fence agent was killed but has not ended", "agent", call.Agent, "device", call.Device)
+		d.cfg.Log.Warn("the fence agent was killed but has not exited", "agent", call.Agent, "device", call.Device)
 	}
 	r := result(call, x)
 	if isPlugin(call.Agent) && call.Action == device.Status {

@@ -70,8 +70,8 @@ func TestRun_JudgesHowAnAgentEnds(t *testing.T) {
 		want           string // status, rc, reason
 	}{
 		{"off", "exit 0", "complete 0 "},
-		{"off", "exit 1", "Error 1 Fence agent exited with status 1 and no word"},
-		{"off", "exit 2", "Error 1 Fence agent exited with status 2 and no word"},
+		{"off", "exit 1", "Error 1 Fence agent exited with status 1 and no output"},
+		{"off", "exit 2", "Error 1 Fence agent exited with status 2 and no output"},
 		{"off", "echo 2026-11-21 21:24:06,527 ERROR: Failed: You have to enter fence address >&2; echo >&2; echo 2026-11-21 21:24:06,527 ERROR: Please use >&2; exit 1",
 			"Error 1 You have to enter fence address"},
 		{"off", "echo noise >&2; echo the plug is pulled >&2; exit 1", "Error 1 the plug is pulled"},
@@ -82,7 +82,7 @@ func TestRun_JudgesHowAnAgentEnds(t *testing.T) {
 		{"status", "exit 0", "complete 0 "},
 		{"status", "exit 2", "complete 2 "},
 		{"status", "echo no route >&2; exit 1", "complete 1 no route"},
-		{"monitor", "exit 2", "Error 1 Fence agent exited with status 2 and no word"},
+		{"monitor", "exit 2", "Error 1 Fence agent exited with status 2 and no output"},
 	} {
 		d := start(t)
 		write(t, d, "fence_t", c.script)

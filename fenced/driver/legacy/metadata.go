@@ -47,7 +47,7 @@ func (c *cache) load(path string, log *slog.Logger) {
 	}
 	if err != nil {
 		c.agents = map[string]entry{}
-		log.Warn("the saved metadata of fence agents cannot be read; the agents are asked again", "err", err)
+		log.Warn("cannot read the cached metadata of fence agents; querying the agents again", "err", err)
 	}
 }
 
@@ -74,7 +74,7 @@ func (c *cache) put(agent string, e entry) {
 		err = atomicfile.Write(c.path, raw, 0o600)
 	}
 	if err != nil {
-		c.log.Warn("the metadata of fence agents cannot be saved", "err", err)
+		c.log.Warn("cannot cache the metadata of fence agents", "err", err)
 	}
 }
 
@@ -178,7 +178,7 @@ func parse(text string) (*device.Capabilities, error) {
 		}
 	}
 	if len(can.Actions) == 0 {
-		return nil, errors.New("it names no action")
+		return nil, errors.New("it lists no action")
 	}
 	return can, nil
 }

@@ -29,7 +29,7 @@ func TestLearn_ReadsWhatAnAgentCanDo(t *testing.T) {
 		{"nothing", "exit 0", "error: metadata of fence_t: "},
 		{"no XML", "echo usage: fence_t", "error: metadata of fence_t: "},
 		{"half a document", `echo '<resource-agent><actions><action name="on"/>'`, "error: metadata of fence_t: "},
-		{"no actions", `echo '<resource-agent><parameters/></resource-agent>'`, "error: metadata of fence_t: it names no action"},
+		{"no actions", `echo '<resource-agent><parameters/></resource-agent>'`, "error: metadata of fence_t: it lists no action"},
 		{"failure", "echo python is broken >&2; exit 3", "error: metadata of fence_t: the agent exited with status 3: python is broken"},
 		{"signal", "kill -TERM $$", "error: metadata of fence_t: the agent was interrupted by Terminated signal"},
 		{"flood", "yes '<a>' | head -c 3000000", "error: metadata of fence_t: longer than 1048576 bytes"},

@@ -19,7 +19,8 @@ func isPlugin(agent string) bool { return !strings.HasPrefix(agent, "fence_") }
 func (d *Driver) findPlugin(agent string) (string, fs.FileInfo, error) {
 	p, err := glue.Find(agent, d.cfg.Dirs...)
 	if err != nil {
-		return "", nil, fmt.Errorf("%q is not a fence agent: the name must begin with fence_, or a plugin of cluster-glue must have it: %w", agent, err)
+		return "", nil, fmt.Errorf("%q is not a fence agent: the name must begin with fence_, or be that of a "+
+			"cluster-glue plugin: %w", agent, err)
 	}
 	info, err := os.Stat(p.File)
 	return p.File, info, err
@@ -35,7 +36,7 @@ func ofDevice(r *device.Result) {
 	if r.RC != 0 {
 		r.RC = int(lrm.RCError)
 	} else if r.Status == lrm.Done {
-		r.Reason = "a plugin of cluster-glue cannot tell whether a node is on"
+		r.Reason = "a cluster-glue plugin cannot report a node's power state"
 	}
 }
 
@@ -53,7 +54,7 @@ func (d *Driver) plugin(cmd *ocfexec.Command, call device.Call, params []device.
 		case v.Name == "nodename":
 			node = v.Value
 		case governs(v.Name) || strings.ContainsAny(v.Name, "= ") || strings.Contains(v.Name+v.Value, "\x00"):
-			return fmt.Errorf("parameter %q cannot be given to a plugin of cluster-glue", v.Name)
+			return fmt.Errorf("parameter %q cannot be passed to a cluster-glue plugin", v.Name)
 		}
 		cmd.Env = append(cmd.Env, v.Name+"="+v.Value)
 	}

@@ -54,7 +54,7 @@ func TestRun_PluginsOfClusterGlue(t *testing.T) {
 	if r := d.Run(t.Context(), strip("off")); r.Status != lrm.Error || r.RC == 0 || r.Reason != "wrong password" {
 		t.Errorf("a plugin that fails: %+v", r)
 	}
-	if r := d.Run(t.Context(), strip("status", known...)); r.RC != 0 || !strings.Contains(r.Reason, "cannot tell") {
+	if r := d.Run(t.Context(), strip("status", known...)); r.RC != 0 || !strings.Contains(r.Reason, "cannot report") {
 		t.Errorf("the status of the device is taken for that of the node: %+v", r)
 	}
 	for _, name := range []string{"LD_PRELOAD", "PATH", "BASH_ENV", "a=b"} {

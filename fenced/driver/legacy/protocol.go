@@ -57,7 +57,7 @@ func result(call device.Call, x ocfexec.Exit) device.Result {
 	case x.TimedOut:
 		return failed(lrm.Timeout, "Fence agent did not complete within %v", call.Timeout)
 	case x.Cancelled:
-		return failed(lrm.Cancelled, "Fence agent was ended early")
+		return failed(lrm.Cancelled, "Fence agent was cancelled")
 	case x.Signal != 0:
 		return failed(lrm.Error, "Fence agent interrupted by %s signal", signalName(x.Signal.String()))
 	case x.Code == 0:
@@ -74,7 +74,7 @@ func result(call device.Call, x ocfexec.Exit) device.Result {
 		}
 		return r
 	case why == "":
-		return failed(lrm.Error, "Fence agent exited with status %d and no word", x.Code)
+		return failed(lrm.Error, "Fence agent exited with status %d and no output", x.Code)
 	}
 	return failed(lrm.Error, "%s", why)
 }

@@ -51,7 +51,7 @@ func (d *Driver) find(agent string) *param.Agent {
 func (d *Driver) Learn(_ context.Context, agent string) (*device.Capabilities, error) {
 	a := d.find(agent)
 	if a == nil {
-		return nil, fmt.Errorf("this driver does not serve %s", agent)
+		return nil, fmt.Errorf("this driver does not support %s", agent)
 	}
 	return a.Capabilities(), nil
 }
@@ -64,12 +64,12 @@ var fencers = []string{"nodename", "nodeid", "port", "plug", "provides", "stonit
 func (d *Driver) Serves(agent string, params map[string]string) error {
 	a := d.find(agent)
 	if a == nil {
-		return fmt.Errorf("this driver does not serve %s", agent)
+		return fmt.Errorf("this driver does not support %s", agent)
 	}
 	list := []device.Param{{Name: "plug", Value: "node"}} // given with each call
 	for name, value := range params {
 		if strings.HasPrefix(name, "pcmk_") && strings.HasSuffix(name, "_action") && value != "" && !a.Has(value) {
-			return fmt.Errorf("the driver of Holdfast has no action %s (%s)", value, name)
+			return fmt.Errorf("Holdfast's driver has no action %s (%s)", value, name)
 		}
 		if !strings.HasPrefix(name, "pcmk_") && !strings.HasPrefix(name, "CRM_meta") {
 			list = append(list, device.Param{Name: name, Value: value})
@@ -85,7 +85,7 @@ func (d *Driver) Serves(agent string, params map[string]string) error {
 	unknown := slices.DeleteFunc(v.Unknown, func(name string) bool { return slices.Contains(fencers, name) })
 	if len(unknown) > 0 {
 		slices.Sort(unknown)
-		return fmt.Errorf("the driver of Holdfast has no parameter %s", strings.Join(unknown, ", "))
+		return fmt.Errorf("Holdfast's driver has no parameter %s", strings.Join(unknown, ", "))
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ var ErrSecrets = errors.New("Unable to load CIB secrets") //nolint:staticcheck /
 func (d *Driver) Run(ctx context.Context, call device.Call) device.Result {
 	a := d.find(call.Agent)
 	if a == nil {
-		return Failed(lrm.NotInstalled, lrm.RCNotInstalled, "this driver does not serve %s", call.Agent)
+		return Failed(lrm.NotInstalled, lrm.RCNotInstalled, "this driver does not support %s", call.Agent)
 	}
 	if call.Action == "metadata" {
 		return device.Result{Output: a.Metadata()}
@@ -191,9 +191,9 @@ func Error(ctx context.Context, err error) device.Result {
 	deadline, limited := ctx.Deadline()
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded), limited && time.Until(deadline) < almost:
-		return Failed(lrm.Timeout, lrm.RCError, "%s", clip("out of time: "+err.Error()))
+		return Failed(lrm.Timeout, lrm.RCError, "%s", clip("timed out: "+err.Error()))
 	case ctx.Err() != nil:
-		return Failed(lrm.Cancelled, lrm.RCError, "%s", clip("ended early: "+err.Error()))
+		return Failed(lrm.Cancelled, lrm.RCError, "%s", clip("cancelled: "+err.Error()))
 	}
 	return Failed(lrm.Error, lrm.RCError, "%s", clip(err.Error()))
 }

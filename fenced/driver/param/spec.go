@@ -76,23 +76,28 @@ func Fabric() []Action {
 // configurations have them; they mean nothing to a driver that is not a program.
 func Fencing() []Spec {
 	return []Spec{
-		{Name: "action", Kind: String, Default: "reboot", Text: "Action; the fencer decides it"},
+		{Name: "action", Kind: String, Default: "reboot", Text: "Action; set by the fencer"},
 		{Name: "delay", Kind: Second, Default: "0", Text: "Wait before fencing is started"},
-		{Name: "power_timeout", Kind: Second, Text: "With disable_timeout=false: how long the change of the power state is waited for (default: what is left of the action's timeout)"},
-		{Name: "power_wait", Kind: Second, Default: "0", Text: "Wait after switching, before the state is read"},
-		{Name: "login_timeout", Kind: Second, Default: "5", Text: "How long to connect and log in may take; less than the default only with disable_timeout=false"},
+		{Name: "power_timeout", Kind: Second, Text: "With disable_timeout=false: how long to wait for the power " +
+			"state to change (default: the rest of the action's timeout)"},
+		{Name: "power_wait", Kind: Second, Default: "0", Text: "Delay between switching the power and reading its " +
+			"state"},
+		{Name: "login_timeout", Kind: Second, Default: "5", Text: "Timeout for connecting and logging in; less than " +
+			"the default only with disable_timeout=false"},
 		{Name: "shell_timeout", Kind: Second, Default: "5", Text: "How long one request may take; less than the default only with disable_timeout=false"},
-		{Name: "disable_timeout", Kind: Boolean, Default: "1", Text: "No: heed the three time limits as they are; else the fencer limits the time"},
-		{Name: "stonith_status_sleep", Kind: Second, Default: "1", Text: "Pause between two readings of the power state"},
+		{Name: "disable_timeout", Kind: Boolean, Default: "1", Text: "false: apply the three timeouts as given; " +
+			"otherwise the fencer's timeout applies"},
+		{Name: "stonith_status_sleep", Kind: Second, Default: "1", Text: "Interval between two readings of the " +
+			"power state"},
 		{Name: "retry_on", Kind: Integer, Default: "1", Text: "How often switching on is attempted"},
 
-		{Name: "plug_separator", Kind: String, Default: ",", Text: "Without effect: a device has one outlet per node"},
-		{Name: "quiet", Kind: Boolean, Text: "Without effect"},
-		{Name: "verbose", Kind: Boolean, Text: "Without effect"},
-		{Name: "verbose_level", Kind: Integer, Text: "Without effect"},
-		{Name: "debug_file", Old: "debug", Kind: String, Text: "Without effect"},
-		{Name: "version", Kind: Boolean, Text: "Without effect"},
-		{Name: "help", Kind: Boolean, Text: "Without effect"},
+		{Name: "plug_separator", Kind: String, Default: ",", Text: "Ignored: a device has one outlet per node"},
+		{Name: "quiet", Kind: Boolean, Text: "Ignored; accepted for compatibility"},
+		{Name: "verbose", Kind: Boolean, Text: "Ignored; accepted for compatibility"},
+		{Name: "verbose_level", Kind: Integer, Text: "Ignored; accepted for compatibility"},
+		{Name: "debug_file", Old: "debug", Kind: String, Text: "Ignored; accepted for compatibility"},
+		{Name: "version", Kind: Boolean, Text: "Ignored; accepted for compatibility"},
+		{Name: "help", Kind: Boolean, Text: "Ignored; accepted for compatibility"},
 	}
 }
 

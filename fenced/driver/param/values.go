@@ -102,13 +102,13 @@ func seconds(s string) (time.Duration, error) {
 	s = strings.TrimSpace(s)
 	if f, err := strconv.ParseFloat(s, 64); err == nil {
 		if !(f >= 0 && f <= maxSeconds) {
-			return 0, fmt.Errorf("not a time from 0 to %d seconds", maxSeconds)
+			return 0, fmt.Errorf("not a duration from 0 to %d seconds", maxSeconds)
 		}
 		return time.Duration(f * float64(time.Second)), nil
 	}
 	ms, err := value.Duration(s)
 	if err != nil || ms < 0 || ms > maxSeconds*1000 {
-		return 0, fmt.Errorf("not a time from 0 to %d seconds", maxSeconds)
+		return 0, fmt.Errorf("not a duration from 0 to %d seconds", maxSeconds)
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }

@@ -117,7 +117,9 @@ func (p Procedure) status(ctx context.Context, s Switch, action string) device.R
 	case err != nil:
 		return native.Error(ctx, err)
 	case state == Unknown:
-		return native.Error(ctx, &native.Problem{Subject: p.Who, Cause: "it cannot tell the power state", Remedy: "look at it on its own console"})
+		return native.Error(ctx, &native.Problem{Subject: p.Who, Cause: "it cannot report the power state",
+			Remedy: "check " +
+				"the machine on its console"})
 	case state == Off && action == device.Status:
 		return device.Result{RC: native.RCOff}
 	}
@@ -148,7 +150,7 @@ func (p Procedure) off(ctx context.Context, s Switch) error {
 		return err
 	}
 	if over := native.Sleep(ctx, p.Wait); over != nil {
-		return cmp.Or(err, fmt.Errorf("%s was told to switch off; its state was not read yet: %w", p.Who, over))
+		return cmp.Or(err, fmt.Errorf("%s was told to power off; its state was not read yet: %w", p.Who, over))
 	}
 	return p.reach(ctx, s, Off, err)
 }
@@ -200,7 +202,8 @@ func (p Procedure) reach(ctx context.Context, s Switch, want State, last error) 
 		case err != nil && (ctx.Err() == nil || unread):
 			last = err
 		case err == nil:
-			last = &native.Problem{Subject: p.Who, Cause: fmt.Sprintf("it has accepted %s and reads %s", want, state), Remedy: "check the machine and its card by hand; a second fencing level helps where a card fails"}
+			last = &native.Problem{Subject: p.Who, Cause: fmt.Sprintf("it has accepted %s and reads %s", want, state), Remedy: "check " +
+				"the machine and its BMC by hand; a second fencing level helps when a BMC fails"}
 		}
 		unread = unread && err != nil
 		if want == Off && err == nil && state == On && p.Again > 0 && time.Since(ordered) >= p.Again {
@@ -227,7 +230,8 @@ func (p Procedure) confirm(ctx context.Context, s Switch) error {
 		return fmt.Errorf("%s reads off; the second reading failed: %w", p.Who, err)
 	}
 	if state != Off {
-		return &native.Problem{Subject: p.Who, Cause: "it read off and then " + state.String() + " again", Remedy: "it cannot be relied on: update its firmware, or add a second fencing level"}
+		return &native.Problem{Subject: p.Who, Cause: "it read off and then " + state.String() + " again", Remedy: "it " +
+			"is unreliable: update its firmware, or add a second fencing level"}
 	}
 	return nil
 }

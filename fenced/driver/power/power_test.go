@@ -102,7 +102,7 @@ func TestOff_IsBelievedWhenReadTwice(t *testing.T) {
 		{"flips back", &fake{state: On, deaf: true, reads: []State{On, Off, On, Off, On, On, On}}, 5 * time.Second, lrm.Timeout, 0, 1, []string{"reads on"}},
 		{"cannot be told", &fake{state: Unknown, deaf: true}, 5 * time.Second, lrm.Timeout, 0, 1, []string{"reads unknown"}},
 		{"busy meanwhile", &fake{state: On, failing: []error{nil, errors.New("busy"), errors.New("busy")}}, time.Minute, lrm.Done, 0, 1, nil},
-		{"hangs", &fake{state: On, hang: true}, 3 * time.Second, lrm.Timeout, 2 * time.Second, 0, []string{"out of time"}},
+		{"hangs", &fake{state: On, hang: true}, 3 * time.Second, lrm.Timeout, 2 * time.Second, 0, []string{"timed out"}},
 		{"obeyed without an answer", &fake{state: On, turnFail: &native.Problem{Silent: true}, obeys: true}, time.Minute, lrm.Done, 0, 1, nil},
 		{"neither obeyed nor answered", &fake{state: On, turnFail: &native.Problem{Cause: "silence", Silent: true}}, 5 * time.Second, lrm.Timeout, 0, 1, []string{"reads on"}},
 		{"refused", &fake{state: On, turnFail: &native.Problem{Subject: "BMC x", Cause: "no", Remedy: "ask it nicely"}}, time.Minute, lrm.Error, 0, 1, []string{"ask it nicely"}},

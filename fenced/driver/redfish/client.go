@@ -208,51 +208,58 @@ func (c *client) problem(method, path string, err error) error {
 	)
 	switch {
 	case errors.As(err, &pin):
-		return set("it shows another certificate than the one that was pinned", "find out why: if the certificate was renewed, set ssl_fingerprint to the new one; otherwise somebody stands in for the card")
+		return set("its certificate differs from the one that was pinned", "find out why: if the certificate "+
+			"was renewed, set ssl_fingerprint to the new one; otherwise somebody may be impersonating the BMC")
 	case errors.As(err, &authority):
 		what := ""
 		if authority.Cert != nil {
 			what = " (now " + Fingerprint(authority.Cert) + ")"
 		}
-		return set("nobody who is trusted has signed its certificate", "pin it by ssl_fingerprint"+what+" after comparing it on the card itself, or name its authority in ssl_ca")
+		return set("its certificate is not signed by a trusted CA", "pin it with ssl_fingerprint"+what+" "+
+			"after verifying it on the BMC itself, or set ssl_ca to its CA certificate")
 	case errors.As(err, &name):
 		return set("its certificate is for another name", "use that name as ip, or pin the certificate by ssl_fingerprint")
 	case errors.As(err, &expired):
-		return set("its certificate is not valid", "renew it on the card, or pin it by ssl_fingerprint")
+		return set("its certificate is not valid", "renew it on the BMC, or pin it by ssl_fingerprint")
 	case errors.As(err, &record):
-		return set("it does not speak TLS there", "check the port, and enable HTTPS on the card")
+		return set("it does not speak TLS there", "check the port, and enable HTTPS on the BMC")
 	case errors.As(err, &lookup):
 		return set("its name cannot be resolved", "use its address, so that fencing does not depend on a name server")
 	case errors.Is(err, unix.ECONNREFUSED):
-		return set("nothing listens there", "check the port, and enable the web server or Redfish on the card")
+		return set("nothing listens there", "check the port, and enable the web server or Redfish on the BMC")
 	case errors.Is(err, unix.EHOSTUNREACH), errors.Is(err, unix.ENETUNREACH):
 		return set("it cannot be reached", "check address, route and firewall")
 	case errors.As(err, &nonsense):
-		return set(fmt.Sprintf("its answer to %s %s makes no sense", method, path), "check redfish_uri and systems_uri; update its firmware")
+		return set(fmt.Sprintf("its response to %s %s is invalid",
+			method, path), "check redfish_uri and systems_uri; update its firmware")
 	case errors.As(err, &status):
 		return set(status.cause(c.user, method, path))
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &timeout) && timeout.Timeout():
 		p.Silent = true
-		return set("it does not answer", "check its network; a card whose machine has no power cannot answer: add a second fencing level. Where it is only slow, raise login_timeout or shell_timeout")
+		return set("it does not answer", "check its network; a BMC cannot answer if its machine has no power: add a "+
+			"second fencing level. If it is only slow, raise login_timeout or shell_timeout")
 	}
-	return set(fmt.Sprintf("%s %s failed", method, path), "look at the card's own log; driver=legacy runs the external agent instead")
+	return set(fmt.Sprintf("%s %s failed", method, path),
+		"check the BMC's log; driver=legacy runs the external agent instead")
 }
 
 // cause says what an answer means and what to do about it.
 func (e *statusError) cause(user, method, path string) (cause, remedy string) {
 	switch {
 	case e.full():
-		return "it has no session free", "end sessions of other programs, or wait until they expire; restart the card if it has lost count"
+		return "it has no free session",
+			"close other programs' sessions, or wait until they expire; restart the BMC if it leaks sessions"
 	case e.code == http.StatusUnauthorized:
 		return fmt.Sprintf("it refuses user %q with this password", user), "check the parameters username and password, and that the user is not locked"
 	case e.code == http.StatusForbidden:
-		return fmt.Sprintf("user %q may not do this", user), "give the user the role Operator or Administrator on the card"
+		return fmt.Sprintf("user %q may not do this", user),
+			"give the user the role Operator or Administrator on the BMC"
 	case e.code == http.StatusNotFound:
-		return path + " is not there", "check systems_uri and redfish_uri"
+		return path + " does not exist", "check systems_uri and redfish_uri"
 	case e.code == http.StatusConflict || e.code == http.StatusServiceUnavailable || e.code == http.StatusTooManyRequests:
-		return fmt.Sprintf("it does not take %s %s now", method, path), "try again; restart the card if it stays so"
+		return fmt.Sprintf("it cannot accept %s %s now", method, path), "try again; restart the BMC if this persists"
 	case e.code/100 == 3:
 		return path + " has moved", "check systems_uri and redfish_uri"
 	}
-	return fmt.Sprintf("it refuses %s %s", method, path), "look at the card's own log"
+	return fmt.Sprintf("it refuses %s %s", method, path), "check the BMC's log"
 }

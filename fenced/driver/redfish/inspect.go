@@ -26,7 +26,7 @@ func (s *system) Inspect(ctx context.Context) api.FenceObservation {
 	}
 	switch role, privileges := s.privileges(ctx); {
 	case privileges == nil:
-		o.Caveat = fmt.Sprintf("the BMC does not tell whether user %q may reset the system", s.user)
+		o.Caveat = fmt.Sprintf("the BMC does not report whether user %q may reset the system", s.user)
 	case !slices.Contains(privileges, resetPrivilege):
 		o.Problem = fmt.Sprintf("user %q has the role %s on BMC %s, which cannot reset a system; "+
 			"give it the role Operator or Administrator", s.user, role, s.address)

@@ -36,7 +36,7 @@ func New(c Config) *Driver {
 func check(v *param.Values) error {
 	host, port := place(v)
 	if host == "" {
-		return errors.New("parameter ip is missing: the address of the management card")
+		return errors.New("parameter ip is missing: the address of the BMC")
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
 		return fmt.Errorf("parameter ipport is %s, not a port", port)

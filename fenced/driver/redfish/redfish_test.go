@@ -81,7 +81,7 @@ func TestResetTypes_FromWhatTheCardAllows(t *testing.T) {
 	c.InInfo, c.Allowed = false, nil // it does not say
 	want(t, run(t, c, device.Reboot), lrm.Done, 0)
 	c.Allowed = []string{"On", "GracefulShutdown"}
-	want(t, run(t, c, device.Off), lrm.Error, 1, "no reset of type ForceOff", "GracefulShutdown", "off_type")
+	want(t, run(t, c, device.Off), lrm.Error, 1, "the reset type ForceOff", "GracefulShutdown", "off_type")
 	want(t, run(t, c, device.Off, "off_type", "GracefulShutdown"), lrm.Done, 0)
 }
 
@@ -99,7 +99,7 @@ func TestSystems_FoundByName(t *testing.T) {
 	}
 	want(t, run(t, c, device.On, "plug", "host-blade2"), lrm.Done, 0)
 	want(t, run(t, c, device.Off, "systems_uri", "/redfish/v1/Systems/blade2"), lrm.Done, 0)
-	want(t, run(t, c, device.Off, "systems_uri", "/redfish/v1/Systems/nosuch"), lrm.Error, 1, "is not there", "check systems_uri")
+	want(t, run(t, c, device.Off, "systems_uri", "/redfish/v1/Systems/nosuch"), lrm.Error, 1, "does not exist", "check systems_uri")
 	want(t, run(t, c, device.Off, "systems_uri", "/redfish/v1/"), lrm.Error, 1, "systems_uri")
 }
 
@@ -139,7 +139,7 @@ func TestTLS_CardsThatKnowOnlyTheRSAKeyExchange(t *testing.T) {
 
 func TestCertificates_PinnedSignedOrNotTrusted(t *testing.T) {
 	c := newCard(t, bmc.Faults{})
-	want(t, run(t, c, device.Status, "ssl_fingerprint", ""), lrm.Error, 1, "nobody who is trusted", "pin it by ssl_fingerprint", "ssl_ca")
+	want(t, run(t, c, device.Status, "ssl_fingerprint", ""), lrm.Error, 1, "not signed by a trusted CA", "pin it with ssl_fingerprint", "ssl_ca")
 	want(t, run(t, c, device.Status, "ssl_fingerprint", "", "ssl_insecure", "1"), lrm.Done, 0)
 	file := filepath.Join(t.TempDir(), "ca.pem")
 	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate()}), 0o600); err != nil {
@@ -149,7 +149,7 @@ func TestCertificates_PinnedSignedOrNotTrusted(t *testing.T) {
 	old := c.Fingerprint()
 	want(t, run(t, c, device.Status, "ssl_fingerprint", strings.ToLower(old)), lrm.Done, 0)
 	c.Renew(t)
-	want(t, run(t, c, device.Off, "ssl_fingerprint", old), lrm.Error, 1, "another certificate than the one that was pinned", "stands in for the card")
+	want(t, run(t, c, device.Off, "ssl_fingerprint", old), lrm.Error, 1, "differs from the one that was pinned", "impersonating the BMC")
 	if c.Opened() != 3 || !c.On() {
 		t.Error("the password was given to a card with another certificate")
 	}

@@ -216,7 +216,8 @@ func (s *system) resetType(wanted ...string) (string, error) {
 			return w, nil
 		}
 	}
-	return "", s.unusable(s.path, fmt.Sprintf("knows no reset of type %s, only %s", wanted[0], strings.Join(s.allowed, ", ")),
+	return "", s.unusable(s.path, fmt.Sprintf("does not support the reset type %s, only %s",
+		wanted[0], strings.Join(s.allowed, ", ")),
 		"set off_type to one of these, or use another fence device")
 }
 

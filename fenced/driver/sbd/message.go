@@ -66,7 +66,8 @@ func (s diskSet) status(ctx context.Context, target string) device.Result {
 // gone is the error about a node whose sbd has ended in an orderly way: nobody there reads messages, and its
 // watchdog does not run.
 func gone(target string) error {
-	return &native.Problem{Subject: "node " + target, Cause: "its sbd has ended in an orderly way (message exit), so that it obeys no message and its watchdog is off",
+	return &native.Problem{Subject: "node " + target, Cause: "its sbd has exited cleanly (message exit), so it acts " +
+		"on no message and its watchdog is disarmed",
 		Remedy: "make sure that the node is down, then confirm it with `stonith_admin --confirm`, or start sbd there"}
 }
 
@@ -107,7 +108,8 @@ func (s diskSet) send(ctx context.Context, target string, m sbdformat.Mailbox) e
 func (s diskSet) enoughTime(ctx context.Context) error {
 	deadline, ok := ctx.Deadline()
 	if left := time.Until(deadline); ok && left < s.msgwait()+margin {
-		return &native.Problem{Subject: "sbd", Cause: fmt.Sprintf("%v are left for the fence, but msgwait is %v", left.Round(100*time.Millisecond), s.msgwait()),
+		return &native.Problem{Subject: "sbd", Cause: fmt.Sprintf("only %v remain for fencing, but msgwait is %v",
+			left.Round(100*time.Millisecond), s.msgwait()),
 			Remedy: fmt.Sprintf("set stonith-timeout or pcmk_reboot_timeout and pcmk_off_timeout to at least %v", (s.msgwait()*6/5 + margin).Round(time.Second))}
 	}
 	return nil

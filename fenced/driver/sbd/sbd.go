@@ -165,8 +165,9 @@ func (s diskSet) need(what string) error {
 	}
 	return &native.Problem{
 		Subject: "sbd disks",
-		Cause:   fmt.Sprintf("%s works on %d of %d, which is no majority: %s", what, len(s.good()), len(s), s.problems()),
-		Remedy:  "check the paths of this node to the disks, and `sbd -d DEVICE dump`",
+		Cause: fmt.Sprintf("%s works on %d of %d, which is not a majority: %s",
+			what, len(s.good()), len(s), s.problems()),
+		Remedy: "check this node's paths to the disks, and `sbd -d DEVICE dump`",
 	}
 }
 

@@ -191,7 +191,7 @@ func TestMajority_OfThreeDisks(t *testing.T) {
 	want(t, l.run(device.Status, "n2"), lrm.Done, native.RCOff)
 	l.wipe(2)
 	for _, action := range []string{device.Off, device.Monitor, device.Status, device.List} {
-		want(t, l.run(action, "n2"), lrm.Error, 1, "1 of 3", "no majority", "no sbd header", "check the paths")
+		want(t, l.run(action, "n2"), lrm.Error, 1, "1 of 3", "not a majority", "no sbd header", "check this node's paths")
 	}
 }
 
@@ -220,7 +220,7 @@ func TestNodeWhoseSBDHasEnded_IsNotFencedByAMessage(t *testing.T) {
 	l := newLab(t, 1, "n2")
 	l.say("n2", sbdformat.Mailbox{Message: sbdformat.Exit, From: "n2"}, 0)
 	for _, action := range []string{device.Status, device.Off, device.Reboot} {
-		want(t, l.run(action, "n2"), lrm.Error, 1, "ended in an orderly way", "stonith_admin --confirm")
+		want(t, l.run(action, "n2"), lrm.Error, 1, "exited cleanly", "stonith_admin --confirm")
 	}
 	if got := l.mailbox(0, "n2").Message; got != sbdformat.Exit {
 		t.Errorf("the mailbox has %v", got)

@@ -59,7 +59,7 @@ func (d *Driver) audit(ctx context.Context, alarmed map[string]string) {
 		if text == "" {
 			d.cfg.Log.Info("this node is registered with the disk on every path again", "device", name)
 		} else {
-			d.cfg.Log.Warn("this node is not registered with a disk as it should be", "device", name, "err", text)
+			d.cfg.Log.Warn("this node's registration with a disk is incomplete", "device", name, "err", text)
 		}
 		if d.cfg.Alarm != nil {
 			d.cfg.Alarm(name, text)
@@ -85,7 +85,8 @@ func (d *Driver) auditDevice(ctx context.Context, name string, own scsipr.Key) e
 	switch {
 	case n == 0:
 		d.reportPreemption(ctx, u)
-		return u.problem(fmt.Sprintf("this node's key %v is not registered any more: it was fenced, or the storage has forgotten", own),
+		return u.problem(fmt.Sprintf("this node's key %v is not registered any more: it was fenced, or the storage "+
+			"has lost the registration", own),
 			"restart the node's cluster stack, so that it is unfenced when it joins")
 	case n < len(u.paths):
 		if err := d.mend(ctx, u, own); err != nil {
@@ -97,7 +98,8 @@ func (d *Driver) auditDevice(ctx context.Context, name string, own scsipr.Key) e
 	case err != nil:
 		return err
 	case !r.Held || !r.Type.Registrants():
-		return u.problem("nothing keeps nodes that are not registered from writing", "find out who has released the reservation; the next fencing makes a new one")
+		return u.problem("there is no reservation, so unregistered nodes can write",
+			"find out who has released the reservation; the next fencing makes a new one")
 	}
 	return errors.Join(u.broken...)
 }
@@ -107,7 +109,7 @@ func (d *Driver) auditDevice(ctx context.Context, name string, own scsipr.Key) e
 // it has registered is taken back when its other registrations went away meanwhile.
 func (d *Driver) mend(ctx context.Context, u *unit, own scsipr.Key) error {
 	if d.cfg.Member == nil || !d.cfg.Member() {
-		return u.problem("a path is not registered", "it is registered when this node is in the cluster with a quorum")
+		return u.problem("a path is not registered", "it will be registered when this node is in a quorate cluster")
 	}
 	// What the last registration says of a loss of power counts for all of the unit.
 	c, err := overFirst(ctx, u, func(p *path) (scsipr.Capabilities, error) { return p.capabilities(ctx) })
@@ -143,6 +145,7 @@ func (d *Driver) mend(ctx context.Context, u *unit, own scsipr.Key) error {
 	if err != nil {
 		problems = append(problems, err)
 	}
-	return errors.Join(slices.Insert(problems, 0, error(&native.Problem{Subject: u.device, Cause: "this node was fenced while one of its paths was being registered, which was taken back",
+	return errors.Join(slices.Insert(problems, 0, error(&native.Problem{Subject: u.device, Cause: "this node was " +
+		"fenced while one of its paths was being registered, so that registration was removed",
 		Remedy: "restart the node's cluster stack, so that it is unfenced when it joins"}))...)
 }

@@ -122,7 +122,7 @@ func TestAudit_TellsThatTheReservationIsGone(t *testing.T) {
 		t.Fatalf("status %#x", status)
 	}
 	l.audit("n1", map[string]string{})
-	l.alarm("nothing keeps nodes that are not registered from writing")
+	l.alarm("there is no reservation, so unregistered nodes can write")
 }
 
 func TestMonitor_ListsWhoIsRegistered(t *testing.T) {

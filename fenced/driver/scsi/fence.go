@@ -48,12 +48,13 @@ func (a *action) unfence(ctx context.Context, u *unit, key scsipr.Key) (warning 
 		return "", err
 	}
 	if err := a.remember(key, u.device); err != nil {
-		return "", fmt.Errorf("%s: this node is registered, but that cannot be noted: %w", u.device, err)
+		return "", fmt.Errorf("%s: this node is registered, but that cannot be recorded: %w", u.device, err)
 	}
 	a.noteRegistered(u.device)
 	last, err := u.keys(ctx)
 	if err == nil && last.Count(key) == 0 {
-		err = u.problem(fmt.Sprintf("key %v was registered and is not there", key), "look at the storage's own log; another node may be fencing this one")
+		err = u.problem(fmt.Sprintf("key %v was registered, but the disk does not list it",
+			key), "look at the storage's own log; another node may be fencing this one")
 	}
 	return say(problems), err
 }
@@ -104,7 +105,8 @@ func (a *action) preempt(ctx context.Context, u *unit) (warning string, err erro
 		err := u.send(ctx, scsipr.Out{Action: scsipr.PreemptAndAbort, Type: held.Type, Own: a.own, Other: victim})
 		switch {
 		case unsupported(err):
-			return "", u.problem("it cannot abort what the target has under way (PREEMPT AND ABORT), so that a write may come late", "use another kind of fence device for it")
+			return "", u.problem("it cannot abort the target's in-flight I/O (PREEMPT AND ABORT), so a write may "+
+				"arrive after the fence", "use another kind of fence device for it")
 		case err != nil:
 			if err := a.explain(ctx, u, err); err != nil {
 				return "", err
@@ -154,7 +156,8 @@ func (a *action) prove(ctx context.Context, u *unit) error {
 	case len(left) > 0:
 		return u.problem(fmt.Sprintf("key %v of %s was preempted and is registered again", left[0], a.target), "the node may register itself by other means (multipath's reservation_key, a script): stop that")
 	case !r.Held || !r.Type.Registrants():
-		return u.problem("nothing keeps nodes that are not registered from writing", "find out who has released the reservation")
+		return u.problem("there is no reservation, so unregistered nodes can write",
+			"find out who has released the reservation")
 	case k.Count(a.own) == 0:
 		return a.fenced(u)
 	}

@@ -43,7 +43,7 @@ func (a *action) inspectDisk(ctx context.Context, disk *api.FenceDisk, key scsip
 	defer u.close()
 	keys, err := u.keys(ctx)
 	if unsupported(err) {
-		return u.problem("it does not know persistent reservations", "use another kind of fence device for it")
+		return u.problem("it does not support persistent reservations", "use another kind of fence device for it")
 	} else if err != nil {
 		return err
 	}

@@ -127,7 +127,7 @@ func command(fd int, cdb, out []byte, in int, limit time.Duration) answer {
 	}
 	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), sgIO, uintptr(unsafe.Pointer(&h))); errno != 0 {
 		if errno == unix.ENOTTY || errno == unix.EINVAL {
-			return answer{err: fmt.Errorf("it takes no SCSI commands: %w", errno)}
+			return answer{err: fmt.Errorf("it does not accept SCSI commands: %w", errno)}
 		}
 		return answer{err: os.NewSyscallError("SG_IO", errno)}
 	}
@@ -159,7 +159,8 @@ func pathsIn(sys, dev, device string) ([]string, error) {
 		return []string{real}, nil // no device-mapper device
 	}
 	if !strings.HasPrefix(string(uuid), "mpath-") {
-		return nil, fmt.Errorf("device %s is a device-mapper device but no multipath map (%s): name the disks below it", device, strings.TrimSpace(string(uuid)))
+		return nil, fmt.Errorf("device %s is a device-mapper device but not a multipath map (%s): specify the "+
+			"underlying disks", device, strings.TrimSpace(string(uuid)))
 	}
 	slaves, err := os.ReadDir(filepath.Join(sys, name, "slaves"))
 	if err != nil {
@@ -186,7 +187,7 @@ func sharedVolumes(ctx context.Context) ([]string, error) {
 		if errors.As(err, &exit) {
 			err = fmt.Errorf("%w: %s", err, strings.TrimSpace(string(exit.Stderr)))
 		}
-		return nil, fmt.Errorf("find shared volume groups: %w; or name the disks in the parameter devices", err)
+		return nil, fmt.Errorf("cannot find shared volume groups: %w; or list the disks in the parameter devices", err)
 	}
 	return parseVolumes(string(out)), nil
 }

@@ -31,7 +31,7 @@ func TestKernel_DeviceThatKnowsNoSCSI(t *testing.T) {
 	}
 	defer k.Close()
 	_, _, _, err = k.Do(t.Context(), scsipr.ReadKeys.CDB(64), nil, 64)
-	if err == nil || !strings.Contains(err.Error(), "takes no SCSI commands") {
+	if err == nil || !strings.Contains(err.Error(), "does not accept SCSI commands") {
 		t.Errorf("%v", err)
 	}
 	if _, err := OpenKernel("/dev/nosuch"); err == nil {
@@ -63,7 +63,7 @@ func TestPaths_OfAMultipathMap(t *testing.T) {
 	}{
 		{dev + "/mapper/mpatha", []string{dev + "/sda", dev + "/sdb"}, ""},
 		{dev + "/sda", []string{dev + "/sda"}, ""},
-		{dev + "/dm-1", nil, "name the disks below it"},
+		{dev + "/dm-1", nil, "specify the underlying disks"},
 		{dev + "/dm-2", nil, "without paths"},
 		{dev + "/gone", nil, "no such file"},
 	} {

@@ -49,7 +49,7 @@ func (c *Cluster) find(name string) *Node {
 // key derives a node's key.
 func (c *Cluster) key(node, way string) (scsipr.Key, error) {
 	if c.Name == "" {
-		return 0, fmt.Errorf("the key of %s cannot be derived: the cluster's name is not known yet", node)
+		return 0, fmt.Errorf("cannot derive the SCSI key of %s: the cluster's name is not known yet", node)
 	}
 	prefix := hex.EncodeToString(half(c.Name))
 	if way == catalogue.KeyByHash {
@@ -58,13 +58,14 @@ func (c *Cluster) key(node, way string) (scsipr.Key, error) {
 	n := c.find(node)
 	switch {
 	case n == nil:
-		return 0, fmt.Errorf("the key of %s cannot be derived: the cluster file names no such node", node)
+		return 0, fmt.Errorf("cannot derive the SCSI key of %s: the cluster file has no such node", node)
 	case way == catalogue.KeyByID:
 		// fence_scsi takes the node's number in Corosync's map, which is this one in ours. A position in the list would change
 		// when another node is removed, while the keys on the disks stay.
 		return ParseKey(fmt.Sprintf("%s%04d", prefix, n.ID-1))
 	case n.Incarnation == 0:
-		return 0, fmt.Errorf("the key of %s cannot be derived: when its incarnation began is not known; it was not a member since this node started", node)
+		return 0, fmt.Errorf("cannot derive the SCSI key of %s: its start time is unknown, because it has not been "+
+			"a member since this node started", node)
 	}
 	return c.stem(n) | scsipr.Key(n.Incarnation), nil
 }
@@ -100,7 +101,7 @@ func (d *Driver) victims(v *param.Values, node string, incarnation uint32, regis
 		c := d.cfg.Cluster()
 		n := c.find(node)
 		if n == nil {
-			return nil, fmt.Errorf("the keys of %s cannot be derived: the cluster file names no such node", node)
+			return nil, fmt.Errorf("cannot derive the SCSI keys of %s: the cluster file has no such node", node)
 		}
 		match = func(k scsipr.Key) bool {
 			return k>>incarnationBits == c.stem(n)>>incarnationBits && (incarnation == 0 || uint32(k) <= incarnation)

@@ -184,7 +184,8 @@ func (a *action) on(ctx context.Context, devices []string) device.Result {
 // off takes the target's registrations away.
 func (a *action) off(ctx context.Context, devices []string) device.Result {
 	if a.own == 0 {
-		return native.Error(ctx, &native.Problem{Subject: "this node", Cause: "it has no registration of its own, and only who is registered can fence",
+		return native.Error(ctx, &native.Problem{Subject: "this node", Cause: "it is not registered itself, and " +
+			"only a registered node can fence",
 			Remedy: "unfence it: it happens when the node joins the cluster; see `stonith_admin --unfence`"})
 	}
 	// The first disk decides: of two nodes that fence each other one wins there and the other goes no further,
@@ -229,12 +230,14 @@ func (a *action) monitor(ctx context.Context, u *unit) (string, error) {
 	k, err := u.keys(ctx)
 	if err != nil {
 		if unsupported(err) {
-			return "", u.problem("it does not know persistent reservations", "use another kind of fence device for it")
+			return "", u.problem("it does not support persistent reservations",
+				"use another kind of fence device for it")
 		}
 		return "", err
 	}
 	if c, err := overFirst(ctx, u, func(p *path) (scsipr.Capabilities, error) { return p.capabilities(ctx) }); err == nil && a.v.Bool("aptpl") && !c.PowerLoss {
-		return "", u.problem("its registrations do not outlive a loss of power (aptpl)", "leave aptpl out, and let the storage come up before the nodes")
+		return "", u.problem("its registrations cannot persist through a power loss (aptpl)",
+			"omit aptpl, and let the storage come up before the nodes")
 	}
 	if a.own != 0 && k.Count(a.own) == 0 {
 		return "", u.problem(fmt.Sprintf("this node's key %v is not registered there any more: it was fenced", a.own), "restart the node's cluster stack, so that it is unfenced when it joins")

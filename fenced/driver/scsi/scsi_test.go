@@ -135,7 +135,7 @@ func TestFence_ByWhoWasFencedIsRefused(t *testing.T) {
 		t.Error("the fenced node has fenced")
 	}
 	l.want(l.run("n2", device.Monitor, ""), 1, "it was fenced")
-	l.want(l.run("n3", device.Off, "n1"), 1, "no registration of its own", "unfence")
+	l.want(l.run("n3", device.Off, "n1"), 1, "not registered itself", "unfence")
 	l.want(l.run("n1", device.Off, "n1"), 1, "cannot fence itself")
 }
 
@@ -249,7 +249,7 @@ func TestTarget_WhatItMayAnswer(t *testing.T) {
 	u.Ghost, u.NoAbort = false, true
 	l.want(l.run("n1", device.Off, "n2"), 1, "cannot abort", "another kind of fence device")
 	u.NoAbort, u.NoReservations = false, true
-	l.want(l.run("n1", device.Monitor, ""), 1, "does not know persistent reservations")
+	l.want(l.run("n1", device.Monitor, ""), 1, "does not support persistent reservations")
 	u.NoReservations = false
 	n1.Hang()
 	begin := time.Now()
@@ -297,7 +297,7 @@ func TestParameters_KeysAndDevices(t *testing.T) {
 		t.Errorf("key %v", k)
 	}
 	l.want(l.run("n1", device.On, "n1", "key", "0"), 2, "not all 0")
-	l.want(l.run("n1", device.On, "stranger"), 1, "names no such node")
+	l.want(l.run("n1", device.On, "stranger"), 1, "has no such node")
 	l.want(l.run("n1", device.On, "n1", "devices", ""), 2, "devices is missing")
 	l.want(l.run("n1", device.Off, "n2", "devices", "/dev/none"), 1, "/dev/none")
 }

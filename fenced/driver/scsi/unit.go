@@ -123,7 +123,7 @@ func (u *unit) reserve(ctx context.Context, own scsipr.Key, t scsipr.Type, r scs
 	case err != nil:
 		return r, err
 	case !r.Held:
-		return r, u.problem("a reservation was made and is not there", "look at the storage's own log")
+		return r, u.problem("a reservation was made, but the disk does not report it", "look at the storage's own log")
 	case !r.Type.Registrants():
 		return r, u.problem(fmt.Sprintf("it is reserved as %s by %v, so that registered nodes cannot write", r.Type, r.Holder),
 			"find out who holds it (`sg_persist -r "+u.device+"`) and release it")

@@ -94,7 +94,7 @@ func (b *Book) judgeRoute(d *Device, node string, f Finding, past effect) Verdic
 			"have been reset; correct the device, or clear this with: hcs stonith history cleanup %s",
 			node, when, node))
 	case d.SkipVerify:
-		v.Detail = "the checks are off (verify-mapping=false)"
+		v.Detail = "the checks are disabled (verify-mapping=false)"
 	case f.Blocks:
 		v.block(f.Detail)
 	case d.Kind == SBD && t.Reported && t.Watcher == nil && !b.current(d, node).MessageRead:
@@ -186,13 +186,13 @@ func (b *Book) judgeWatchdogs(others []Verdict) []Verdict {
 		case t.Node == "":
 			m.State, m.Detail = api.MappingUnverified, "not checked yet"
 		case t.SelfFence == 0:
-			m.Detail = "its running sbd watcher has a disk or no watchdog, or there is none, so the node does " +
-				"not reset itself; see hcs stonith sbd status"
+			m.Detail = "it has no diskless sbd watcher with a watchdog, so the node does not reset itself; see hcs " +
+				"stonith sbd status"
 		case t.SelfFence > c.Watchdog:
-			m.Detail = fmt.Sprintf("its watchdog takes %v, but stonith-watchdog-timeout is %v; raise that to %v",
+			m.Detail = fmt.Sprintf("its watchdog timeout is %v, but stonith-watchdog-timeout is %v; raise that to %v",
 				t.SelfFence, c.Watchdog, 2*t.SelfFence)
 		case c.TwoNode:
-			m.Detail = "without a disk both of two nodes reset themselves when they lose each other; " +
+			m.Detail = "without a disk, both nodes of a two-node cluster reset themselves when they lose contact; " +
 				"add an sbd disk or a quorum device"
 		case t.Watcher == nil || t.Watcher.Assumed:
 			m.State, m.Detail = api.MappingUnverified, "only the settings of its sbd watcher are known"

@@ -97,7 +97,8 @@ func define(config api.FenceDevice) (*definition, []string) {
 	}
 	var problems []string
 	complain := func(param string, err error) {
-		problems = append(problems, fmt.Sprintf("device %s: parameter %s: %v; the default is used", config.ID, param, err))
+		problems = append(problems, fmt.Sprintf("device %s: parameter %s: %v; using the default",
+			config.ID, param, err))
 	}
 	for _, m := range devices.ParseMap(config.Params["pcmk_host_map"]) {
 		d.ports[strings.ToLower(m.Name)] = m.Value
@@ -196,7 +197,7 @@ func (d *definition) substitute(action string, complain func(string, error)) sub
 	if v, ok := d.config.Params[prefix+"timeout"]; ok {
 		t, err := duration(v)
 		if err != nil || t <= 0 {
-			complain(prefix+"timeout", fmt.Errorf("%q is not a time span above 0", v))
+			complain(prefix+"timeout", fmt.Errorf("%q is not a positive duration", v))
 			t = 0
 		}
 		s.timeout = t

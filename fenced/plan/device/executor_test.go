@@ -46,7 +46,7 @@ func TestOrder_IsNotFiredByANodeThatStoodStill(t *testing.T) {
 	for _, c := range []struct {
 		wake time.Duration
 		want string
-	}{{5 * time.Second, "called"}, {5900 * time.Millisecond, "called"}, {9 * time.Second, "stood still for 4s"}} {
+	}{{5 * time.Second, "called"}, {5900 * time.Millisecond, "called"}, {9 * time.Second, "stalled for 4s"}} {
 		e := ready(t)
 		look, _ := find[Call](e.Step(start, order(5000)))
 		e.Step(start, Returned{Call: look.ID, Result: Result{Status: lrm.Error}}) // the target's power cannot be read

@@ -38,7 +38,8 @@ func (e *Executor) prolong(order *job, answer time.Duration) {
 		until = last
 	}
 	if until.After(w.until) && order.after.Equal(w.until) {
-		e.note(true, order.dev, fmt.Sprintf("%s is slower than usual: %s of %s waits longer", order.dev, order.steps[0].action, order.target))
+		e.note(true, order.dev, fmt.Sprintf("%s is slower than usual: extended the delay for %s of %s",
+			order.dev, order.steps[0].action, order.target))
 	}
 	order.after = until
 }
@@ -108,7 +109,8 @@ func (e *Executor) glanced(now time.Time, j *job, r Result) {
 		if order.own.After(now) {
 			order.after = order.own
 		}
-		e.note(false, order.dev, fmt.Sprintf("%s has no power: the delay of %s with %s ends", order.target, order.steps[0].action, order.dev))
+		e.note(false, order.dev, fmt.Sprintf("%s has no power: skipping the rest of the delay of %s with %s",
+			order.target, order.steps[0].action, order.dev))
 		return
 	}
 }

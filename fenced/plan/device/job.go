@@ -121,7 +121,7 @@ func (e *Executor) order(now time.Time, in Order) {
 		return
 	}
 	if len(e.jobs) >= maxJobs {
-		e.refuse(in.ID, lrm.Error, "Fencing on %s is overloaded: %d actions wait", e.local, len(e.jobs))
+		e.refuse(in.ID, lrm.Error, "Fencing on %s is overloaded: %d actions are queued", e.local, len(e.jobs))
 		return
 	}
 	ahead, delay := time.Duration(max(o.Delay, 0))*time.Millisecond, time.Duration(0)
@@ -168,7 +168,7 @@ func (e *Executor) check(now time.Time, in Check) {
 		e.emit(Finished{ID: in.ID})
 		return
 	case len(e.jobs) >= maxJobs:
-		e.refuse(in.ID, lrm.Error, "Fencing on %s is overloaded: %d actions wait", e.local, len(e.jobs))
+		e.refuse(in.ID, lrm.Error, "Fencing on %s is overloaded: %d actions are queued", e.local, len(e.jobs))
 		return
 	case !slices.Contains([]string{Monitor, Status, List, "validate-all"}, c.Action):
 		e.refuse(in.ID, lrm.Invalid, "%q is not a check: it might fence a node", c.Action)
@@ -203,7 +203,7 @@ func (e *Executor) schedule(now time.Time) {
 			j.after = time.Time{}
 			if late > maxLate && j.kind == orderJob && j.started.IsZero() {
 				e.finish(now, j, Result{Status: lrm.Invalid, Reason: fmt.Sprintf(
-					"Node %s stood still for %v while the order waited for its delay; what it was based on may be wrong", e.local, late)})
+					"Node %s stalled for %v during the fencing delay, so the request may be stale", e.local, late)})
 			}
 		}
 		e.drop(now, j)
@@ -224,7 +224,8 @@ func (e *Executor) drop(now time.Time, j *job) {
 	case j.running() || j.answered:
 	case j.withdrawn:
 		j.release()
-		e.note(false, j.dev, fmt.Sprintf("%s of %s with %s is dropped: nobody waits for it", j.steps[0].action, j.target, j.dev))
+		e.note(false, j.dev, fmt.Sprintf("%s of %s with %s was dropped: the request is no longer pending",
+			j.steps[0].action, j.target, j.dev))
 	case j.started.IsZero() && !j.expires.IsZero() && !j.expires.After(now):
 		e.finish(now, j, Result{Status: lrm.Timeout, RC: int(lrm.RCError), Reason: fmt.Sprintf("Device %s was busy for %v", j.dev, now.Sub(j.received))})
 	}

@@ -30,7 +30,8 @@ func (e *Executor) ended(now time.Time, j *job, r Result) {
 	current := j.steps[j.at]
 	if current.extra {
 		if !r.ok() {
-			e.note(true, j.dev, fmt.Sprintf("%s stays off: switching it on again with %s did not work: %s", j.target, j.dev, r.reason()))
+			e.note(true, j.dev, fmt.Sprintf("%s stays off: powering it on again with %s failed: %s",
+				j.target, j.dev, r.reason()))
 		}
 		j.release()
 		return
@@ -80,7 +81,8 @@ func (e *Executor) again(now time.Time, j *job, r Result) bool {
 		j.tries >= j.first.tries || float64(now.Sub(j.started)) >= retryShare*float64(j.timeout) || now.Sub(j.started)+retryPause >= j.timeout {
 		return false
 	}
-	e.note(true, j.dev, fmt.Sprintf("%s of %s with %s failed and is tried again: %s", j.steps[0].action, j.target, j.dev, r.reason()))
+	e.note(true, j.dev, fmt.Sprintf("%s of %s with %s failed and will be retried: %s",
+		j.steps[0].action, j.target, j.dev, r.reason()))
 	j.at, j.after = 0, now.Add(retryPause)
 	return true
 }
@@ -107,7 +109,8 @@ func (e *Executor) finish(now time.Time, j *job, r Result) {
 	if !j.withdrawn {
 		e.emit(Finished{j.id, r})
 	} else if !r.ok() {
-		e.note(true, j.dev, fmt.Sprintf("%s of %s with %s failed after nobody waited for it any more: %s", j.steps[0].action, j.target, j.dev, r.reason()))
+		e.note(true, j.dev, fmt.Sprintf("%s of %s with %s failed after the request had ended: %s",
+			j.steps[0].action, j.target, j.dev, r.reason()))
 	}
 }
 

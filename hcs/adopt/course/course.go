@@ -145,7 +145,7 @@ func Next(now time.Time, s State, see Sight, l Limits) (State, Action) {
 	case see.Dead:
 		why = see.Lacks
 	default:
-		why = "not in time: " + see.Lacks
+		why = "timed out: " + see.Lacks
 	}
 	// Who may write the word tries that for a while. Where nobody can, nobody has.
 	hopeless := !see.Acts || !now.Before(s.Until.Add(l.Word))

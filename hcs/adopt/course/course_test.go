@@ -45,7 +45,7 @@ func TestNext_WhatTakesTooLongIsTakenBack(t *testing.T) {
 		if s.Stage != c.want || do != c.do {
 			t.Errorf("after %s: %s, %s", c.from, s.Stage, do)
 		}
-		if (c.from == Leaving || c.from == Gathering) && s.Why != "not in time: n2 is missing" {
+		if (c.from == Leaving || c.from == Gathering) && s.Why != "timed out: n2 is missing" {
 			t.Errorf("after %s it says %q", c.from, s.Why)
 		}
 	}

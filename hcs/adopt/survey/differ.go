@@ -43,7 +43,8 @@ func (s *surveyor) membership() {
 		}
 	}
 	if kept > 0 {
-		s.same("corosync.conf", "%s mean the same, with Corosync's defaults: token, votes and all that decides about quorum", count(kept, "option"))
+		s.same("corosync.conf", "%s keep their meaning and Corosync's defaults: token, votes and all quorum options",
+			count(kept, "option"))
 	}
 	for _, why := range reasons {
 		s.differ(strings.Join(idle[why], ", "), "", "%s", why)
@@ -66,17 +67,20 @@ func (s *surveyor) configuration() {
 			parts = append(parts, count(n, p.what))
 		}
 	}
-	s.same("CIB", "%s: the CIB goes over as it is, with the same agents, parameters, timeouts and scores", strings.Join(parts, ", "))
+	s.same("CIB", "%s: the CIB is migrated unchanged, with the same agents, parameters, timeouts and scores",
+		strings.Join(parts, ", "))
 	switch {
 	case devices > 0 && s.state.Fencing:
 		s.same("fencing", "%s with the same agents and parameters", count(devices, "fence device"))
 	case !s.state.Fencing:
-		s.same("fencing", "it is switched off (stonith-enabled=false), and stays off: a lost node's resources may run twice")
+		s.same("fencing",
+			"it is disabled (stonith-enabled=false), and stays disabled: a lost node's resources may run twice")
 	default:
-		s.same("fencing", "there is no fence device, so that nothing is started with either stack")
+		s.same("fencing", "there is no fence device, so neither stack starts any resource")
 	}
 	if on, err := value.Bool(cib.Option(cib.Section(s.CIB, "crm_config"), "have-watchdog")); err == nil && on {
-		s.same("sbd", "it guards the nodes with the same settings, disks and watchdogs; for some seconds of the change it does not")
+		s.same("sbd",
+			"it keeps its settings, disks and watchdogs; the nodes are unprotected for a few seconds during the switch")
 	}
 	for _, t := range s.state.Tickets {
 		s.same("ticket "+t.ID, "it stays %s", map[bool]string{true: "granted", false: "revoked"}[t.Granted])
@@ -91,21 +95,28 @@ func (s *surveyor) configuration() {
 
 // byHand lists what no command does.
 func (s *surveyor) byHand() {
-	s.do("software", "on every node install the package holdfast; it can stand beside Pacemaker. Keep resource-agents and fence-agents", "Holdfast has to be installed before the day")
+	s.do("software", "install the package holdfast on every node; it can coexist with Pacemaker. Keep "+
+		"resource-agents and fence-agents",
+		"Holdfast must be installed before the switch")
 	if s.File != nil {
 		c := s.File.Cluster
-		s.do("firewall", "let the nodes reach each other there", "Holdfast uses %d UDP and TCP, %d TCP and %d TCP, and 5429 TCP to start a stopped node",
+		s.do("firewall", "open these ports between the nodes",
+			"Holdfast uses %d UDP and TCP, %d TCP and %d TCP, and 5429 TCP to start a stopped node",
 			c.Port, c.CRMPort, c.FencedPort)
 	}
 	for _, r := range s.model.All {
 		if strings.HasPrefix(r.XML.Get("type"), "booth") && firstInstance(r) {
-			s.do(r.XMLID, "right after the change: hcs resource restart "+r.XMLID+", and after a change back: pcs resource restart "+r.XMLID,
-				"booth goes on, but can neither grant nor revoke a ticket before it is started again: until then it calls the commands of the former cluster")
+			s.do(r.XMLID, "right after the switch: hcs resource restart "+r.XMLID+", and after switching back: "+
+				"pcs resource restart "+r.XMLID,
+				"booth keeps running, but cannot grant or revoke tickets until it is restarted, because it still "+
+					"calls the previous stack's commands")
 		}
 	}
-	s.do("monitoring", "docs/monitoring.md has the metrics and alarms", "what looks at the processes corosync and pacemakerd, or at /var/log/pacemaker, finds nothing there any more")
-	s.do("scripts", "add /usr/lib/holdfast/sbin to their PATH, or install holdfast-commands in the place of Pacemaker when you do not want to go back",
-		"Pacemaker's own crm_mon, cibadmin and crm_resource do not reach Holdfast")
+	s.do("monitoring", "docs/monitoring.md has the metrics and alarms",
+		"monitoring that checks the processes corosync and pacemakerd, or /var/log/pacemaker, will no longer find them")
+	s.do("scripts", "add /usr/lib/holdfast/sbin to your scripts' PATH, or replace Pacemaker with holdfast-commands "+
+		"once you no longer need to switch back",
+		"Pacemaker's own crm_mon, cibadmin and crm_resource cannot connect to Holdfast")
 }
 
 func count(n int, what string) string {

@@ -68,7 +68,7 @@ var instance = regexp.MustCompile(`:\d+`)
 func ReadPlan(text string) ([]string, error) {
 	doc, err := cibxml.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("read the plan: %w", err)
+		return nil, fmt.Errorf("cannot read the plan: %w", err)
 	}
 	plan := []string{}
 	for a := range doc.Child("actions").Tags("node_action", "rsc_action") {
@@ -104,7 +104,8 @@ func (s *surveyor) plans() {
 		}
 		switch {
 		case c.Node == "" && s.Running && !s.state.Maintenance && len(c.Ours) > 0:
-			s.refuse("plan", "wait until the cluster is idle, and look again", "Holdfast would change something at once: %s", list(c.Ours))
+			s.refuse("plan", "wait until the cluster is idle, and check again",
+				"Holdfast would change something at once: %s", list(c.Ours))
 		case !c.Asked:
 			s.out.Same = append(s.out.Same, Finding{Subject: when, Text: "Holdfast would " + list(c.Ours)})
 		case slices.Equal(c.Ours, c.Peer):

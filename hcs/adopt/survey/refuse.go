@@ -30,10 +30,12 @@ func (s *surveyor) resources() {
 		agent := strings.Join(words(r.XML.Get("class"), r.XML.Get("provider"), r.XML.Get("type")), ":")
 		switch class := r.XML.Get("class"); {
 		case slices.Contains(locking, agent):
-			s.refuse(r.XMLID, "keep this cluster with Pacemaker, or give up what shares a disk between nodes",
+			s.refuse(r.XMLID, "keep this cluster on Pacemaker, or remove the resources that need a cluster file "+
+				"system or shared locking",
 				"%s belongs to the distributed lock manager, which needs Corosync itself", agent)
 		case class == "upstart" || class == "nagios" || class == "heartbeat":
-			s.refuse(r.XMLID, "use an agent of the class systemd, lsb or ocf", "Holdfast runs no resources of the class %s", class)
+			s.refuse(r.XMLID, "use an agent of class systemd, lsb or ocf",
+				"Holdfast does not support resources of class %s", class)
 		}
 	}
 }
@@ -45,17 +47,20 @@ func (s *surveyor) options() {
 		for _, o := range s.Conf {
 			if o.Fate == corosyncconf.Missing && o.Value != "" { // else it is a name, which the CIB has
 				named = true
-				s.refuse(o.Value, fmt.Sprintf("write the address into corosync.conf, line %d", o.Line), "the address is not known here")
+				s.refuse(o.Value, fmt.Sprintf("write the address into corosync.conf, line %d", o.Line),
+					"the address cannot be resolved on this machine")
 			}
 		}
 		if !named {
-			s.refuse("addresses", "give both files: corosync.conf and the CIB", "the addresses of the nodes are not known")
+			s.refuse("addresses", "pass both files: corosync.conf and the CIB",
+				"the addresses of the nodes are not known")
 		}
 		return
 	}
 	for _, n := range export.Members(s.CIB.Child("configuration")) {
 		if is := s.File.Node(n.Get("uname")); is != nil && is.ID.String() != n.ID() {
-			s.refuse(is.Name, "docs/from-pacemaker.md has the steps by hand, in which the node gets a new id", "the node has the id %s, and Holdfast has numbers up to 65535", n.ID())
+			s.refuse(is.Name, "docs/from-pacemaker.md describes a manual migration, in which the node gets a new id",
+				"the node has id %s, but Holdfast's highest node id is 65535", n.ID())
 		}
 	}
 }
@@ -64,21 +69,23 @@ func (s *surveyor) options() {
 func (s *surveyor) present() {
 	for _, n := range s.state.Nodes {
 		if n.Kind == "member" && n.State != "online" && n.State != "standby" {
-			s.refuse(n.Name, "wait until the node is online, or take it out of the cluster", "the node is %s", n.State)
+			s.refuse(n.Name, "wait until the node is online, or remove it from the cluster", "the node is %s", n.State)
 		}
 	}
 	if !s.state.Quorate {
 		s.refuse("quorum", "start the missing nodes", "the cluster has no quorum")
 	}
 	if s.state.Maintenance {
-		s.refuse("maintenance-mode", "end it: pcs property set maintenance-mode=false", "the cluster is in maintenance, so nobody knows whether its services work")
+		s.refuse("maintenance-mode", "disable it: pcs property set maintenance-mode=false",
+			"the cluster is in maintenance mode, so the state of its services is unknown")
 	}
 	for _, r := range s.model.All {
 		switch {
 		case r.Orphan && s.model.State.Active(r, false):
-			s.refuse(r.XMLID, "stop it", "it runs, but is not configured any more")
+			s.refuse(r.XMLID, "stop it", "it is running, but is no longer configured")
 		case s.model.State.Rsc(r).Blocked && r.Kind == model.Primitive:
-			s.refuse(r.XMLID, "when the cause is gone: crm_resource --cleanup --resource "+r.XMLID, "it is blocked, because it has failed")
+			s.refuse(r.XMLID, "after fixing the cause: crm_resource --cleanup --resource "+r.XMLID,
+				"it is blocked, because it has failed")
 		}
 	}
 }

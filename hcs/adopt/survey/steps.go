@@ -21,12 +21,18 @@ func (s *surveyor) steps() {
 	step := func(subject, format string, args ...any) {
 		s.out.Steps = append(s.out.Steps, Finding{Subject: subject, Text: fmt.Sprintf(format, args...)})
 	}
-	step("1. every node gets its part", "some seconds for each of %d; nothing is changed before all are ready, and after %s nothing at all", len(s.out.Nodes), minutes(GatherLimit))
-	step("2. maintenance mode", "a second, and the time until the operations in progress have ended, the slowest of which may take %s", minutes(s.slowest()))
-	step("3. Pacemaker ends on all nodes", "2 to 20 seconds; after %s every node starts it again", minutes(LeaveLimit))
-	step("4. Holdfast starts", "5 to 20 seconds; if not every node is in its cluster after %s, all go back to Pacemaker", minutes(EnterLimit))
-	step("5. Holdfast looks for the services", "some seconds: one probe of each resource on each node. Maintenance mode ends when all are where they were, and nothing would be changed")
-	step("meanwhile", "the services run. From step 2 to the end, usually less than a minute, nobody restarts one that fails and nobody fences a node: neither stack does that in maintenance mode")
+	step("1. every node is prepared", "a few seconds for each of %d nodes; nothing changes until all are ready, "+
+		"and the switch is abandoned after %s", len(s.out.Nodes), minutes(GatherLimit))
+	step("2. maintenance mode", "a second, plus the time for in-flight operations to finish; the slowest may take %s",
+		minutes(s.slowest()))
+	step("3. Pacemaker stops on all nodes",
+		"2 to 20 seconds; if it takes longer than %s, every node starts Pacemaker again", minutes(LeaveLimit))
+	step("4. Holdfast starts", "5 to 20 seconds; if a node has not joined after %s, all return to Pacemaker",
+		minutes(EnterLimit))
+	step("5. Holdfast probes the services", "a few seconds: one probe of each resource on each node. Maintenance "+
+		"mode ends when all are found where they were and nothing would change")
+	step("meanwhile", "the services keep running. From step 2 to the end, usually less than a minute, failed "+
+		"services are not restarted and nodes are not fenced, because the cluster is in maintenance mode")
 }
 
 // slowest is the longest timeout of an operation that may be in progress when maintenance mode begins.

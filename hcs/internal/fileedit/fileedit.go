@@ -24,7 +24,7 @@ type File struct {
 // Load reads the file. subject is what the caller wants of it, in the plural, for an error message.
 func Load(ctx context.Context, s *session.Session, subject string) (*File, error) {
 	if s.CIBFile != "" {
-		return nil, session.Fail(api.CodeUsage, "%s are not part of a CIB; leave out --cib", subject)
+		return nil, session.Fail(api.CodeUsage, "%s are not part of a CIB; omit --cib", subject)
 	}
 	crm := s.CRM()
 	defer crm.Close()
@@ -58,7 +58,7 @@ func (f *File) save(ctx context.Context, s *session.Session, text string) error 
 		if err := atomicfile.Write(s.Dirs.ClusterFile(), []byte(text), 0o640); err != nil {
 			return session.Fail(api.CodeCantCreate, "%v", err)
 		}
-		s.Say("The cluster does not run on this node, so only this node's file %s was changed.", s.Dirs.ClusterFile())
+		s.Say("The cluster is not running on this node, so only this node's file %s was changed.", s.Dirs.ClusterFile())
 		return nil
 	}
 	crm := s.CRM()

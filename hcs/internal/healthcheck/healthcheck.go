@@ -27,8 +27,8 @@ const (
 // Command is "health-check".
 func Command(s *session.Session) *cobra.Command {
 	return verb.Default(verb.Noun("health-check", "Answer the HTTP health checks of load balancers",
-		"Each node answers Patroni's paths, such as /primary and /replica, with 200 or 503. "+
-			"The settings are section [health_check] of the cluster file.",
+		"Each node answers Patroni's paths, such as /primary and /replica, with 200 or 503. The settings are in the "+
+			"section [health_check] of the cluster file.",
 		status(s), enable(s), disable(s)), "status")
 }
 
@@ -43,7 +43,8 @@ clone. Every resource is also available as /resource/ID/primary and so on. Setti
 The port has no authentication. It shows the names and roles of resources, and changes nothing.`,
 		Examples: "  hcs health-check enable\n  hcs health-check enable shop --listen 0.0.0.0 --port 8008",
 		Flags: func(f *pflag.FlagSet) {
-			f.StringVar(&listen, "listen", "", "the `address`; by default \"node\", each node's own on its first link")
+			f.StringVar(&listen, "listen", "",
+				"the `address`; the default, \"node\", is each node's address on its first link")
 			f.StringVar(&port, "port", "", "the TCP `port`; by default 8008")
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -74,7 +75,7 @@ The port has no authentication. It shows the names and roles of resources, and c
 func disable(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "disable", Short: "Close the port for health checks on every node", Min: 0, Max: 0,
-		Long: "A load balancer that still checks the port then takes every node for down.",
+		Long: "A load balancer that still checks the port then considers every node down.",
 		Run: func(ctx context.Context, _ []string) error {
 			return change(ctx, s, "Disabled health checks.", func(f *fileedit.File) string {
 				if !f.Parsed.HealthCheck.Configured {

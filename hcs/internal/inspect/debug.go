@@ -39,7 +39,7 @@ func debugCommand(s *session.Session, action string) *cobra.Command {
 		Use: "debug-" + action + " ID", Min: 1, Max: 1, Complete: complete.First(complete.Resources(s)),
 		Short: "Run the " + action + " action of a resource's agent on this node, bypassing the cluster",
 		Long: `The agent gets the resource's parameters. Its output is shown, and its exit code is the exit status.
-The cluster is not told: unmanage or disable the resource first, and run hcs resource refresh afterwards.`,
+The cluster is not notified: unmanage or disable the resource first, and run hcs resource refresh afterwards.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&full, "full", false, "trace the agent's shell commands")
 			f.BoolVar(&force, "force", false, "run it even if the resource is active on another node")

@@ -35,7 +35,7 @@ func addNodeFlag(node *string) func(*pflag.FlagSet) {
 func newModeVerb(s *session.Session) *cobra.Command {
 	var node string
 	return verb.New(verb.Verb{
-		Use: "mode MODE", Short: "Switch the throttle off, fix its mode, or let it follow the load", Min: 1, Max: 1,
+		Use: "mode MODE", Short: "Disable the throttle, fix its mode, or let it follow the load", Min: 1, Max: 1,
 		Long: `MODE is auto, off, or a fixed mode: negligible, low, medium, high or extreme. With off, load is ignored
 and only the job limit of an idle node applies. A node's own setting overrides that of the cluster.`,
 		Examples: `  hcs throttle mode off

@@ -124,7 +124,7 @@ func (c *conn) handshake() (net.Conn, bool) {
 	ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
 	defer cancel()
 	if err := t.HandshakeContext(ctx); err != nil {
-		c.s.cfg.Log.Warn("TLS with a client", "addr", c.raw.RemoteAddr(), "err", err)
+		c.s.cfg.Log.Warn("TLS handshake with a client failed", "addr", c.raw.RemoteAddr(), "err", err)
 		c.tell(arbiter.Closed{Conn: c.id}, nil)
 		return nil, false
 	}

@@ -119,10 +119,10 @@ func (s *Service) accept(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return nil
 		case errors.Is(err, net.ErrClosed):
-			return fmt.Errorf("accept on %s: %w", s.cfg.Listener.Addr(), err)
+			return fmt.Errorf("cannot accept connections on %s: %w", s.cfg.Listener.Addr(), err)
 		case err != nil:
 			// Out of descriptors, or the client is gone again: others are served meanwhile.
-			s.cfg.Log.Warn("accept a connection", "err", err)
+			s.cfg.Log.Warn("cannot accept a connection", "err", err)
 			select {
 			case <-time.After(100 * time.Millisecond):
 			case <-ctx.Done():
@@ -215,7 +215,7 @@ func (s *Service) step(in arbiter.Input) {
 			switch o := o.(type) {
 			case arbiter.Send:
 				if c := s.conns[o.Conn]; c != nil && !c.queue(o.Message.Append(nil)) {
-					s.cfg.Log.Warn("disconnected a client that does not read", "addr", c.raw.RemoteAddr())
+					s.cfg.Log.Warn("disconnected a client that stopped reading", "addr", c.raw.RemoteAddr())
 					s.hangup(o.Conn)
 					in = arbiter.Closed{Conn: o.Conn}
 				}

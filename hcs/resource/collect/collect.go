@@ -23,7 +23,8 @@ import (
 
 // Group is "resource group".
 func Group(s *session.Session) *cobra.Command {
-	return verb.Noun("group", "Put resources into groups", `The members of a group run on one node, are started in their order and stopped in the reverse one.`,
+	return verb.Noun("group", "Put resources into groups",
+		"The members of a group run on one node, start in order, and stop in reverse order.",
 		groupList(s), groupAdd(s), groupRemove(s, "delete GROUP [ID]...", "remove"))
 }
 
@@ -52,7 +53,8 @@ func groupAdd(s *session.Session) *cobra.Command {
 	var at edit.Position
 	return verb.New(verb.Verb{
 		Use: "add GROUP ID...", Short: "Put resources into a group, in this order", Min: 2, Max: -1, Complete: complete.Each(complete.Resources(s)),
-		Long: "The group is made when it does not exist. A resource that is in another group leaves that. One that is in this group moves only for the order that is given, or to --before or --after.",
+		Long: "The group is created if it does not exist. A resource that is in another group leaves that group. A " +
+			"resource that is already in this group is moved only to match the given order, --before or --after.",
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&at.Before, "before", "", "before this `member` of the group")
 			f.StringVar(&at.After, "after", "", "after this `member` of the group")
@@ -60,7 +62,7 @@ func groupAdd(s *session.Session) *cobra.Command {
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if at.Before != "" && at.After != "" {
-				return session.Fail(api.CodeUsage, "--before and --after exclude each other")
+				return session.Fail(api.CodeUsage, "--before and --after are mutually exclusive")
 			}
 			said := "Put " + strings.Join(args[1:], ", ") + " into group " + args[0] + "."
 			_, err := s.Change(ctx, said, func(conf *cibxml.Element) (*cibxml.Element, error) { return addAll(conf, args[0], args[1:], at) })
@@ -88,7 +90,8 @@ func addAll(conf *cibxml.Element, group string, ids []string, at edit.Position) 
 			return nil, err
 		}
 		if len(gone) > 1 { // more than the group
-			return nil, session.Fail(api.CodeUsage, "%s is the last member of %s, with which this would be removed: %s. Take it out first: hcs resource ungroup %s",
+			return nil, session.Fail(api.CodeUsage, "%s is the last member of %s; removing that group would also "+
+				"remove: %s. Ungroup it first: hcs resource ungroup %s",
 				id, gone[0], strings.Join(gone[1:], ", "), edit.Parent(conf, id).ID())
 		}
 		if conf, err = edit.Place(rest, group, e, at); err != nil {
@@ -105,9 +108,10 @@ func addAll(conf *cibxml.Element, group string, ids []string, at edit.Position) 
 
 func groupRemove(s *session.Session, use string, also ...string) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: use, Aliases: also, Short: "Take resources out of a group", Min: 1, Max: -1, Complete: complete.Each(complete.Resources(s)),
-		Long: `Without further operands all members leave the group, and the group is removed. Constraints that name an empty group are removed too.
-What was disabled or not managed with the group stays so.`,
+		Use: use, Aliases: also, Short: "Remove resources from a group",
+		Min: 1, Max: -1, Complete: complete.Each(complete.Resources(s)),
+		Long: `Without further operands all members leave the group, and the group is removed. Constraints that
+name an empty group are removed too. Members of a disabled or unmanaged group stay disabled or unmanaged.`,
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
 			doc, err := s.Document(ctx)
@@ -167,7 +171,9 @@ func Clone(s *session.Session, promotable bool) *cobra.Command {
 	}
 	return verb.New(verb.Verb{
 		Use: name + " ID [CLONE] [NAME=VALUE]...", Short: short, Min: 1, Max: -1,
-		Long:     "CLONE is the id of the clone, ID-clone unless given. The settings are meta attributes of the clone, such as clone-max and interleave.\nConstraints that name the resource are changed to name the clone.",
+		Long: "CLONE is the id of the clone, ID-clone by default. The settings are meta attributes of the " +
+			"clone, such as clone-max and interleave.\nConstraints that name the resource are changed to name the " +
+			"clone.",
 		Complete: complete.Each(complete.Resources(s), complete.Fixed(verb.Names(option.Clone)...)),
 		Flags: func(f *pflag.FlagSet) {
 			verb.Accept(f, "force") // what speaks against it is a warning
@@ -210,7 +216,8 @@ func Clone(s *session.Session, promotable bool) *cobra.Command {
 func Unclone(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "unclone ID", Short: "Turn a clone back into a single resource or group", Min: 1, Max: 1, Complete: complete.First(complete.Resources(s)),
-		Long:  "ID is the clone or the resource in it. Constraints that name the clone are changed to name the resource. What was disabled or not managed with the clone stays so.",
+		Long: "ID is the clone or the resource in it. Constraints that name the clone are changed to name the " +
+			"resource. The resource of a disabled or unmanaged clone stays disabled or unmanaged.",
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
 			doc, err := s.Document(ctx)
@@ -223,7 +230,7 @@ func Unclone(s *session.Session) *cobra.Command {
 					inner = e.ID()
 				}
 			}
-			_, err = s.Change(ctx, "Took "+inner+" out of its clone.", func(conf *cibxml.Element) (*cibxml.Element, error) {
+			_, err = s.Change(ctx, "Uncloned "+inner+".", func(conf *cibxml.Element) (*cibxml.Element, error) {
 				return edit.Unclone(conf, args[0])
 			})
 			return err

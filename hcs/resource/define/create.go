@@ -54,10 +54,10 @@ The operations that the agent recommends are added with the recommended timeouts
 	}
 	if stonith {
 		v.Use, v.Short = "create ID AGENT [NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...]", "Create a fence device"
-		v.Long = `The agent is one of the installed fence agents, such as fence_ipmilan. pcmk_host_list or pcmk_host_map say which nodes the device
-can fence; see: hcs stonith describe AGENT.
+		v.Long = `The agent is one of the installed fence agents, such as fence_ipmilan. pcmk_host_list or
+pcmk_host_map say which nodes the device can fence; see: hcs stonith describe AGENT.
 
-A device needs no group: it can fence wherever it runs. --group is there for scripts that were written for pcs.`
+A device needs no group: it can fence wherever it runs. --group exists for pcs compatibility.`
 		v.Examples = `  hcs stonith create power-n1 fence_ipmilan ip=10.9.0.1 username=admin password=secret pcmk_host_list=n1`
 		v.Flags = func(f *pflag.FlagSet) {
 			f.BoolVar(&o.validate, "agent-validation", false, "have the agent itself check the parameters first")
@@ -77,12 +77,13 @@ A device needs no group: it can fence wherever it runs. --group is there for scr
 const strictHelp = "also refuse what the agent cannot check on this machine"
 
 func createFlags(s *session.Session, f *pflag.FlagSet, o *createOptions) {
-	f.StringVar(&o.group, "group", "", "put it into this `group`, which is made when it does not exist")
+	f.StringVar(&o.group, "group", "", "put it into this `group`, which is created if it does not exist")
 	f.StringVar(&o.before, "before", "", "in the group, before this `member`")
 	f.StringVar(&o.after, "after", "", "in the group, after this `member`")
 	f.BoolVar(&o.disabled, "disabled", false, "do not start it yet (target-role=Stopped)")
 	f.BoolVar(&o.noDefaultOps, "no-default-ops", false, "add only a monitor, not the other operations that the agent recommends")
-	f.BoolVar(&o.force, "force", false, "do it even if the agent is not installed here or refuses parameters, or if the checks of fencing refuse it")
+	f.BoolVar(&o.force, "force", false,
+		"create it even if the agent is not installed here or rejects parameters, or if the fencing checks fail")
 	f.BoolVar(&o.clone, "clone", false, "the same as the word clone")
 	f.BoolVar(&o.master, "master", false, "the same as the word master")
 	f.Lookup("clone").Hidden, f.Lookup("master").Hidden = true, true
@@ -112,7 +113,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		return session.Fail(api.CodeUsage, "a group member cannot be a clone: clone the group")
 	}
 	if (o.before != "" || o.after != "") && o.group == "" || o.before != "" && o.after != "" {
-		return session.Fail(api.CodeUsage, "--before or --after names the place in a --group")
+		return session.Fail(api.CodeUsage, "--before and --after need --group")
 	}
 	if o.disabled {
 		p.Meta = append(p.Meta, build.Pair{Name: "target-role", Value: "Stopped"})
@@ -136,7 +137,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		}
 	}
 	if !known {
-		s.Warn("nothing is known of the agent %s here; its parameters were not checked", ref)
+		s.Warn("the agent %s is unknown on this machine; its parameters were not checked", ref)
 	}
 	addOps(&p, agent.DefaultOps(ref, a), o.noDefaultOps)
 	if both := twice(p.Element()); both != "" {
@@ -145,7 +146,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 	said := "Created " + what(ref) + " " + p.ID + " (" + ref.String() + ")."
 	if agent.Unfences(a) && build.Get(p.Meta, "provides") == "" && build.Get(p.Params, "provides") == "" {
 		p.Meta = append(p.Meta, build.Pair{Name: "provides", Value: "unfencing"})
-		said += " It gives nodes their access back when they join (provides=unfencing)."
+		said += " It unfences nodes when they join (provides=unfencing)."
 	}
 	create := func(conf *cibxml.Element) (*cibxml.Element, error) {
 		if err := edit.FreeID(conf, p.ID); err != nil {
@@ -288,7 +289,8 @@ func splitOps(words []string) [][]string {
 
 func readOp(words []string) (build.Op, error) {
 	if strings.Contains(words[0], "=") {
-		return build.Op{}, session.Fail(api.CodeUsage, "after op comes an action, such as monitor, not %q", words[0])
+		return build.Op{}, session.Fail(api.CodeUsage, "\"op\" must be followed by an action, such as monitor, not %q",
+			words[0])
 	}
 	op := build.Op{Name: words[0]}
 	list, err := verb.Pairs(words[1:])
@@ -305,7 +307,7 @@ func readOp(words []string) (build.Op, error) {
 			op.Attrs = append(op.Attrs, a)
 		}
 	}
-	return op, verb.Check("attribute of an operation", option.Operation, op.Attrs)
+	return op, verb.Check("operation attribute", option.Operation, op.Attrs)
 }
 
 // addOps adds the agent's operations of which none was given, sorted by name as pcs does.
@@ -337,7 +339,8 @@ func problems(c agent.Catalogue, ref agent.Ref, params []build.Pair) []string {
 		values[p.Name] = p.Value
 	}
 	if ref.Class == "stonith" && values["action"] != "" {
-		list = append(list, "action: the cluster says to the agent what it is to do; pcmk_reboot_action=off has a node switched off instead of rebooted")
+		list = append(list, "action: the cluster sets this parameter itself; to power nodes off instead of "+
+			"rebooting them, use pcmk_reboot_action=off")
 		delete(values, "action")
 	}
 	for _, f := range agent.CheckTyped(ref, a, values) {

@@ -37,7 +37,8 @@ func Defaults(s *session.Session, section string) *cobra.Command {
 	}
 	c := verb.New(verb.Verb{
 		Use: "defaults [NAME=VALUE]...", Short: "Show or set " + d.what + " defaults", Min: 0, Max: -1,
-		Long:     "Without operands the defaults are shown. An empty value (NAME=) removes a default. What a " + d.what + " says itself wins.",
+		Long: "Without operands the defaults are shown. An empty value (NAME=) removes a default. Settings of " +
+			"the " + d.what + " itself override the defaults.",
 		Complete: complete.Each(complete.Fixed(verb.Names(d.table)...)),
 		Flags: func(f *pflag.FlagSet) {
 			verb.Accept(f, "force")
@@ -59,7 +60,8 @@ func Defaults(s *session.Session, section string) *cobra.Command {
 			return err
 		},
 	})
-	c.AddCommand(verb.Noun("set", "Have other "+d.what+" defaults where a rule holds", "", d.create(s), d.update(s), d.remove(s)))
+	c.AddCommand(verb.Noun("set", "Manage rule-based sets of "+d.what+" defaults",
+		"", d.create(s), d.update(s), d.remove(s)))
 	return c
 }
 
@@ -105,8 +107,9 @@ func (d defaults) create(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "create [id=ID] [score=NUMBER] meta NAME=VALUE... [rule EXPRESSION]", Short: "Add a set of defaults", Min: 1, Max: -1,
 		Complete: complete.Fixed(append([]string{"id=", "score=", "meta", "rule"}, verb.Names(d.table)...)...),
-		Long: `The expression is written as in hcs constraint location, but without node attributes. It can have resource CLASS:PROVIDER:TYPE, where each part may
-be left out` + map[string]string{"operation": ", and op NAME [interval=TIME]"}[d.what] + ". Where several sets hold, that of the higher score wins.",
+		Long: `The expression is written as in hcs constraint location, but without node attributes. It can have
+resource CLASS:PROVIDER:TYPE, where each part may be left out` + map[string]string{"operation": ", and op NAME [interval=TIME]"}[d.what] + `. If several sets apply, the one with the highest
+score wins.`,
 		Examples: "  hcs " + map[string]string{"resource": "resource", "operation": "resource op"}[d.what] + " defaults set create meta " +
 			map[string]string{"resource": "resource-stickiness=10", "operation": "timeout=60s"}[d.what] + " rule " + subject,
 		Flags: func(f *pflag.FlagSet) {
@@ -135,7 +138,8 @@ be left out` + map[string]string{"operation": ", and op NAME [interval=TIME]"}[d
 			}
 			for _, p := range own {
 				if p.Name != "id" && p.Name != "score" {
-					return session.Fail(api.CodeUsage, "a set has id and score; %s stands behind the word meta", p.Name)
+					return session.Fail(api.CodeUsage, "a set takes only id and score; put %s after the word \"meta\"",
+						p.Name)
 				}
 			}
 			if !slices.Contains(args, "meta") {

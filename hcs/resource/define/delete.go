@@ -64,7 +64,8 @@ func remove(ctx context.Context, s *session.Session, ids []string, force bool) e
 	var version string
 	if force {
 		if on, err := value.Bool(cib.Option(conf.Child("crm_config"), "stop-orphan-resources")); err == nil && !on {
-			s.Warn("stop-orphan-resources is false: a running resource is not stopped, and goes on outside of the cluster")
+			s.Warn("stop-orphan-resources is false: a running resource is not stopped, and keeps running outside " +
+				"the cluster's control")
 		}
 		version, err = write("")
 	} else {

@@ -31,7 +31,7 @@ func addOp(s *session.Session) *cobra.Command {
 		Use: "add ID ACTION [NAME=VALUE]...", Short: "Add an operation to a resource", Min: 2, Max: -1, Complete: complete.First(complete.Resources(s)),
 		Examples: "  hcs resource op add db monitor interval=60s timeout=30s OCF_CHECK_LEVEL=10",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "also an action that the agent does not know")
+			f.BoolVar(&force, "force", false, "add it even if the agent does not advertise the action")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -49,7 +49,8 @@ func addOp(s *session.Session) *cobra.Command {
 				interval := opconf.Interval(cibxml.New("op", "interval", build.Get(op.Attrs, "interval")))
 				for old := range e.Child("operations").Tags("op") {
 					if old.Get("name") == op.Name && opconf.Interval(old) == interval {
-						return nil, session.Fail(api.CodeExists, "%s has an operation %s with interval %s already; change it with: hcs resource update %s op %s ...",
+						return nil, session.Fail(api.CodeExists, "%s already has an operation %s with interval %s; "+
+							"change it with: hcs resource update %s op %s ...",
 							args[0], op.Name, old.Get("interval"), args[0], op.Name)
 					}
 				}
@@ -131,9 +132,11 @@ func chosen(conf *cibxml.Element, args []string, like []build.Pair) (*cibxml.Ele
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return nil, session.Fail(api.CodeNoSuchObject, "%s has several operations %s; say which: %s", args[0], args[1], strings.Join(intervals, " or "))
+		return nil, session.Fail(api.CodeNoSuchObject, "%s has several %s operations; specify one: %s",
+			args[0], args[1], strings.Join(intervals, " or "))
 	case len(args) == 1:
-		return nil, session.Fail(api.CodeNoSuchObject, "there is no operation with the id %q; write: hcs resource op delete ID ACTION", args[0])
+		return nil, session.Fail(api.CodeNoSuchObject,
+			"there is no operation with the id %q; use: hcs resource op delete ID ACTION", args[0])
 	}
 	return nil, session.Fail(api.CodeNoSuchObject, "%s has no operation %s", args[0], strings.Join(args[1:], " "))
 }

@@ -86,7 +86,8 @@ func meant(e *cibxml.Element, op build.Op) (*cibxml.Element, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case interval == "":
-		return nil, session.Fail(api.CodeUsage, "%s has several operations %s; say which: %s", e.ID(), op.Name, strings.Join(which, ", or "))
+		return nil, session.Fail(api.CodeUsage, "%s has several %s operations; specify one: %s",
+			e.ID(), op.Name, strings.Join(which, ", or "))
 	}
 	for _, old := range found {
 		if opconf.Interval(old) == opconf.Interval(cibxml.New("op", "interval", interval)) {
@@ -107,7 +108,8 @@ func twice(e *cibxml.Element) string {
 	for op := range e.Child("operations").Tags("op") {
 		k := key{op.Get("name"), opconf.Interval(op)}
 		if seen[k] != "" {
-			return fmt.Sprintf("%s cannot have two operations %s with the same interval, which %s and %s are: the cluster would ignore them", e.ID(), k.name, seen[k], written(op))
+			return fmt.Sprintf("%s cannot have two %s operations with the same interval (%s and %s): the cluster "+
+				"would ignore them", e.ID(), k.name, seen[k], written(op))
 		}
 		seen[k] = written(op)
 	}

@@ -127,7 +127,7 @@ func List(s *session.Session, stonith bool) *cobra.Command {
 	}
 	return verb.New(verb.Verb{
 		Use: "list [TEXT]", Aliases: []string{"agents"}, Short: "List the installed " + what, Min: 0, Max: 1,
-		Long:  "With TEXT only those whose name contains it.",
+		Long:  "With TEXT, only those whose name contains it.",
 		Flags: func(f *pflag.FlagSet) { verb.Accept(f, "nodesc") },
 		Run: func(ctx context.Context, args []string) error {
 			c := agents.New(ctx, s.Getenv)
@@ -178,7 +178,7 @@ func Describe(s *session.Session, stonith bool) *cobra.Command {
 				if known {
 					return session.Fail(api.CodeNoSuchObject, "%s", agent.Missing(c, ref))
 				}
-				return session.Fail(api.CodeNoSuchObject, "%s says nothing about itself", ref)
+				return session.Fail(api.CodeNoSuchObject, "%s provides no metadata", ref)
 			}
 			if s.JSON {
 				return s.PrintJSON(describe(ref, a))

@@ -25,9 +25,10 @@ func Update(s *session.Session, stonith bool) *cobra.Command {
 	v := verb.Verb{
 		Use:   "update ID [NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...] [utilization NAME=VALUE...]",
 		Short: "Change parameters, operations and meta attributes of a resource", Min: 2, Max: -1, Complete: complete.First(complete.Resources(s)),
-		Long: `An empty value (NAME=) removes a setting. For a group only meta attributes can be changed, and for a clone, where the word meta can be left out. An operation is selected by its name and
-its role, if there are several of them also by its interval; what is not there yet is added. Its other
-attributes stay, unlike with pcs. Parameters are checked as in hcs resource create.`,
+		Long: `An empty value (NAME=) removes a setting. For a group or a clone only meta attributes can be
+changed; for a clone the word meta is optional. An operation is selected by its name and role, and by its interval
+if that is ambiguous; a missing one is added. Its other attributes stay, unlike with pcs. Parameters are checked as
+in hcs resource create.`,
 		Examples: `  hcs resource update vip ip=10.0.0.101 meta resource-stickiness=200
   hcs resource update vip op monitor interval=10s timeout=30s`,
 		Flags: func(f *pflag.FlagSet) {
@@ -38,10 +39,11 @@ attributes stay, unlike with pcs. Parameters are checked as in hcs resource crea
 	}
 	if stonith {
 		v.Short, v.Complete = "Change parameters, operations and meta attributes of a fence device", complete.First(complete.Devices(s))
-		v.Long = `An empty value (NAME=) removes a setting. An operation is told by its name, and when there are several of that name by its role or interval.
+		v.Long = `An empty value (NAME=) removes a setting. An operation is selected by its name, and by its role
+or interval if that is ambiguous.
 
-A change of a device that gives nodes access to shared disks (fence_scsi, fence_mpath) restarts everything that needs the access. For its disks there
-is hcs stonith update-scsi-devices, which does not.`
+Changing a device that unfences nodes (fence_scsi, fence_mpath) restarts every resource that requires unfencing. To
+change its disks without a restart, use hcs stonith update-scsi-devices.`
 		v.Examples = "  hcs stonith update power-n1 password=other"
 		v.Flags = func(f *pflag.FlagSet) {
 			f.BoolVar(&validate, "agent-validation", false, "have the agent itself check the parameters first")
@@ -52,7 +54,7 @@ is hcs stonith update-scsi-devices, which does not.`
 }
 
 func updateFlags(s *session.Session, f *pflag.FlagSet, force *bool) {
-	f.BoolVar(force, "force", false, "do it even if the agent refuses a parameter, or if the checks of fencing refuse it")
+	f.BoolVar(force, "force", false, "update it even if the agent rejects a parameter, or if the fencing checks fail")
 	verb.Wait(s, f)
 }
 
@@ -65,7 +67,7 @@ func Meta(s *session.Session, stonith bool) *cobra.Command {
 		Long:     "An empty value (NAME=) removes a meta attribute. This is the same as: update ID meta NAME=VALUE...",
 		Examples: "  hcs resource meta db migration-threshold=3 failure-timeout=10min",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&force, "force", false, "also attributes that the cluster does not know")
+			f.BoolVar(&force, "force", false, "also accept unknown attributes")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
@@ -167,7 +169,8 @@ func (u updates) apply(s *session.Session, catalogue agent.Catalogue, e *cibxml.
 	}
 	switch {
 	case e.Name != "primitive" && len(u.params)+len(u.ops)+len(u.utilization) > 0:
-		return nil, session.Fail(api.CodeUsage, "%s is a %s: only meta attributes can be changed here, write: hcs resource update %s meta NAME=VALUE", id, e.Name, id)
+		return nil, session.Fail(api.CodeUsage, "%s is a %s: only meta attributes can be changed; use: hcs resource "+
+			"update %s meta NAME=VALUE", id, e.Name, id)
 	case e.Get("class") == "stonith":
 		table = option.Stonith
 	case e.Name == "primitive" || e.Name == "group":

@@ -25,20 +25,22 @@ func Cleanup(s *session.Session, refresh bool) *cobra.Command {
 	req := api.CleanupRequest{Refresh: refresh}
 	interval := ""
 	v := verb.Verb{
-		Use: "cleanup [ID]", Short: "Forget failures, so that resources may run again where they failed", Min: 0, Max: 1,
+		Use: "cleanup [ID]", Short: "Clear failures, so that resources may run again where they failed", Min: 0, Max: 1,
 		Complete: complete.First(complete.Resources(s)), Named: []string{"node", "operation", "interval"},
-		Long: "Without ID the failures of all resources are forgotten. The cluster checks these resources again and starts those that it had stopped trying.",
+		Long: "Without ID, the failures of all resources are cleared. The cluster probes these resources again, and " +
+			"starts those that it had given up on.",
 	}
 	if refresh {
-		v.Use, v.Short = "refresh [ID]", "Forget the recorded state of resources, so that the cluster checks them again"
+		v.Use, v.Short = "refresh [ID]", "Clear the recorded state of resources, so that the cluster probes them again"
 		v.Named = []string{"node"}
-		v.Long = "Unlike cleanup, refresh does this even if nothing failed. To refresh every resource of a large cluster is a lot of work."
+		v.Long = "Unlike cleanup, refresh does this even if nothing failed. Refreshing every resource of a large " +
+			"cluster causes many probes."
 	}
 	v.Flags = func(f *pflag.FlagSet) {
 		f.StringVar(&req.Node, "node", "", "only on this `node`")
 		if !refresh {
 			f.StringVar(&req.Operation, "operation", "", "only failures of this `operation`, such as monitor")
-			f.StringVar(&interval, "interval", "", "only of the operation with this interval")
+			f.StringVar(&interval, "interval", "", "only failures of the operation with this interval")
 		}
 		verb.Accept(f, "strict") // nothing but what is named is cleaned up
 		verb.Wait(s, f)
@@ -50,7 +52,7 @@ func Cleanup(s *session.Session, refresh bool) *cobra.Command {
 		if interval != "" {
 			ms, err := value.Duration(interval)
 			if err != nil || req.Operation == "" {
-				return session.Fail(api.CodeUsage, "--interval needs --operation and a time span such as 10s")
+				return session.Fail(api.CodeUsage, "--interval needs --operation and a duration such as 10s")
 			}
 			req.Interval = ms
 		}
@@ -61,7 +63,7 @@ func Cleanup(s *session.Session, refresh bool) *cobra.Command {
 
 func cleanup(ctx context.Context, s *session.Session, req api.CleanupRequest) error {
 	if s.CIBFile != "" {
-		return session.Fail(api.CodeUsage, "failures are not part of a configuration file; leave out --cib")
+		return session.Fail(api.CodeUsage, "failures are not part of a CIB file; omit --cib")
 	}
 	if req.Resource != "" || req.Node != "" {
 		doc, err := s.Document(ctx)
@@ -102,7 +104,8 @@ func cleanup(ctx context.Context, s *session.Session, req api.CleanupRequest) er
 func FailCount(s *session.Session) *cobra.Command {
 	node := ""
 	return verb.New(verb.Verb{
-		Use: "failcount [ID]", Short: "Show how often resources failed where", Min: 0, Max: 1, Complete: complete.First(complete.Resources(s)), Named: []string{"node"},
+		Use: "failcount [ID]", Short: "Show the fail counts of resources on each node",
+		Min: 0, Max: 1, Complete: complete.First(complete.Resources(s)), Named: []string{"node"},
 		Long:  "After migration-threshold failures a resource leaves its node. INFINITY means that it may not run there at all. hcs resource cleanup resets the count.",
 		Flags: func(f *pflag.FlagSet) { f.StringVar(&node, "node", "", "only on this `node`") },
 		Run: func(ctx context.Context, args []string) error {
@@ -131,7 +134,7 @@ func FailCount(s *session.Session) *cobra.Command {
 				return s.PrintJSON(counts)
 			}
 			if len(counts) == 0 {
-				s.Say("No failures are counted.")
+				s.Say("There are no fail counts.")
 				return nil
 			}
 			t := render.NewTable(s, "resource", "node", "operation", "failures")

@@ -23,9 +23,9 @@ func Disable(s *session.Session) *cobra.Command {
 	var simulate, safe, mayMove, brief, force bool
 	return verb.New(verb.Verb{
 		Use: "disable ID...", Short: "Stop resources and keep them stopped", Min: 1, Max: -1, Complete: complete.Each(complete.Resources(s)),
-		Long: "A node that is lost or a restart of the cluster does not start them again; hcs resource enable does.",
+		Long: "They stay stopped after a node failure or a cluster restart, until hcs resource enable.",
 		Flags: func(f *pflag.FlagSet) {
-			f.BoolVar(&simulate, "simulate", false, "only say what would happen")
+			f.BoolVar(&simulate, "simulate", false, "only show what would happen")
 			f.BoolVar(&safe, "safe", false, "refuse when other resources would stop, move or be demoted")
 			f.BoolVar(&mayMove, "no-strict", false, "like --safe, but other resources may move or restart")
 			f.BoolVar(&brief, "brief", false, "with --simulate: only list the affected resources")

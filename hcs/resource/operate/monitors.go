@@ -58,7 +58,8 @@ func warnOfUnwatched(ctx context.Context, s *session.Session, names []string) er
 				on = on || opconf.Enabled(op)
 			}
 			if !on {
-				s.Warn("every monitor of %s is switched off, so that no failure of it is seen; to switch them on: hcs resource manage %s --monitor", id, id)
+				s.Warn("all monitors of %s are disabled, so its failures go unnoticed; to enable them: hcs resource "+
+					"manage %s --monitor", id, id)
 			}
 		}
 	}

@@ -41,7 +41,7 @@ func exist(_ *session.Session, conf *cibxml.Element, st *state.Cluster, rsc, nod
 	if node != "" && st.Node(node) == nil {
 		_, err := edit.Node(conf, node)
 		if err == nil {
-			err = session.Fail(api.CodeNoSuchObject, "nothing is known of node %s yet", node)
+			err = session.Fail(api.CodeNoSuchObject, "the state of node %s is not known yet", node)
 		}
 		return err
 	}

@@ -36,7 +36,7 @@ it is never left disabled.`,
 
 func restart(ctx context.Context, s *session.Session, id string) (err error) {
 	if s.CIBFile != "" {
-		return session.Fail(api.CodeUsage, "a file cannot be restarted; leave out --cib")
+		return session.Fail(api.CodeUsage, "cannot restart a resource in a CIB file; omit --cib")
 	}
 	if s.Wait == 0 {
 		s.Wait = restartLimit
@@ -85,7 +85,7 @@ func restart(ctx context.Context, s *session.Session, id string) (err error) {
 		return session.Fail(session.Code(waited), "%s has not been restarted: %v", id, waited)
 	}
 	if err := s.WaitStep(ctx, started); err != nil {
-		return session.Fail(session.Code(err), "%s was stopped, but has not started again as it should: %v", id, err)
+		return session.Fail(session.Code(err), "%s was stopped, but has not started again: %v", id, err)
 	}
 	s.Say("Restarted %s.", id)
 	if s.JSON {
@@ -107,7 +107,8 @@ func restartable(ctx context.Context, s *session.Session, id string) error {
 		return session.Fail(api.CodeUsage, "%s is disabled; start it with: hcs resource enable %s", id, id)
 	}
 	if r := state.Read(doc, s.Now()).Find(id); r != nil && !r.Runs() {
-		return session.Fail(api.CodeNoSuchObject, "%s does not run anywhere, so it cannot be restarted. Why: hcs explain %s", id, id)
+		return session.Fail(api.CodeNoSuchObject,
+			"%s is not running anywhere, so it cannot be restarted. Why: hcs explain %s", id, id)
 	}
 	return nil
 }

@@ -70,7 +70,8 @@ func each(names []string, do func(conf *cibxml.Element, id string) (*cibxml.Elem
 
 // Enable is "resource enable".
 func Enable(s *session.Session) *cobra.Command {
-	return change(s, "enable ID...", "Let resources run", "Reverses disable for the resource, for its members and for the group or clone that it is in. A resource that was kept from being promoted may be promoted again.", "Enabled %s.",
+	return change(s, "enable ID...", "Allow resources to run",
+		"Reverses disable for the resource, for its members and for the group or clone that it is in. A resource that was kept from being promoted may be promoted again.", "Enabled %s.",
 		func(c account.Condition) bool { return !c.Wanted && c.Cause != account.Removed },
 		func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 			return release(s, conf, id, build.Pair{Name: "target-role", Value: "Started"}, restrains)
@@ -119,7 +120,8 @@ func unset(conf *cibxml.Element, ids []string, name string, fits func(value stri
 // Manage is "resource manage".
 func Manage(s *session.Session) *cobra.Command {
 	monitors := false
-	c := change(s, "manage ID...", "Let the cluster start and stop resources again", "Takes unmanage back.", "The cluster manages %s.",
+	c := change(s, "manage ID...", "Let the cluster start and stop resources again", "Reverses unmanage.",
+		"The cluster manages %s.",
 		func(c account.Condition) bool { return c.Cause == account.Maintenance || c.Cause == account.Unmanaged },
 		func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 			next, err := release(s, conf, id, build.Pair{Name: "is-managed", Value: "true"}, func(string) bool { return true })
@@ -128,7 +130,7 @@ func Manage(s *session.Session) *cobra.Command {
 			}
 			return switchMonitors(next, id, true), nil
 		})
-	c.Flags().BoolVar(&monitors, "monitor", false, "also switch the monitors on again that are switched off")
+	c.Flags().BoolVar(&monitors, "monitor", false, "also re-enable disabled monitors")
 	run := c.RunE
 	c.RunE = func(cmd *cobra.Command, ids []string) error {
 		if err := run(cmd, ids); err != nil {
@@ -142,8 +144,9 @@ func Manage(s *session.Session) *cobra.Command {
 // Unmanage is "resource unmanage".
 func Unmanage(s *session.Session) *cobra.Command {
 	monitors := false
-	c := change(s, "unmanage ID...", "Keep the cluster from starting and stopping resources", `Monitors go on, and their failures are shown, but nothing is done about them. A node whose resources are not managed is still fenced when it
-is lost. To have monitors pause too, set the meta attribute maintenance.`, "The cluster leaves %s alone.", nil,
+	c := change(s, "unmanage ID...", "Keep the cluster from starting and stopping resources", `Monitors continue,
+and their failures are shown, but nothing is done about them. A node whose resources are not managed is still fenced
+when it is lost. To pause monitors too, set the meta attribute maintenance.`, "The cluster no longer manages %s.", nil,
 		func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 			next, err := edit.Restrain(conf, id, build.Pair{Name: "is-managed", Value: "false"})
 			if err != nil || !monitors {
@@ -151,6 +154,6 @@ is lost. To have monitors pause too, set the meta attribute maintenance.`, "The 
 			}
 			return switchMonitors(next, id, false), nil
 		})
-	c.Flags().BoolVar(&monitors, "monitor", false, "also switch the monitors off, until: hcs resource manage ID --monitor")
+	c.Flags().BoolVar(&monitors, "monitor", false, "also disable the monitors, until: hcs resource manage ID --monitor")
 	return c
 }

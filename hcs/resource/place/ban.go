@@ -26,12 +26,13 @@ func Ban(s *session.Session) *cobra.Command {
 			options = f
 			f.BoolVar(&w.promoted, "promoted", false, "only keep it from being promoted there")
 			verb.Older(f, "promoted", "master")
-			verb.Span(f, &w.lifetime, "lifetime", "how long the ban is in effect, such as 30m or 2h; for ever unless given")
+			verb.Span(f, &w.lifetime, "lifetime", "how long the ban lasts, such as 30m or 2h; the default is forever")
 			verb.Wait(s, f)
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if options.Changed("lifetime") && w.lifetime == 0 {
-				return session.Fail(api.CodeUsage, "the lifetime is 0: the ban would be over at once; without a lifetime it lasts until hcs resource clear")
+				return session.Fail(api.CodeUsage, "invalid lifetime 0: the ban would expire at once; without a "+
+					"lifetime it lasts until hcs resource clear")
 			}
 			doc, st, err := read(ctx, s)
 			if err != nil {
@@ -62,7 +63,8 @@ func Ban(s *session.Session) *cobra.Command {
 			case err != nil:
 				return err
 			case slices.Contains(on, w.node):
-				return session.Fail(api.CodeError, "%s is banned from %s, but still runs there. Why: hcs explain %s", w.resource, w.node, w.resource)
+				return session.Fail(api.CodeError, "%s is banned from %s, but still runs there. Why: hcs explain %s",
+					w.resource, w.node, w.resource)
 			case len(on) == 0 && r != nil && len(where(r, w.promoted)) > 0:
 				return session.Fail(api.CodeError, "%s is banned from %s, and no other node runs it now. Why: hcs explain %s", w.resource, w.node, w.resource)
 			}

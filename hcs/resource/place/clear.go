@@ -22,7 +22,7 @@ func Clear(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "clear ID [NODE]", Short: "Remove the constraints that hcs resource move and ban left behind", Min: 1, Max: 2,
 		Complete: complete.Each(complete.Resources(s), complete.Nodes(s)),
-		Long:     "With NODE only constraints for that node.",
+		Long:     "With NODE, only the constraints for that node.",
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&expired, "expired", false, "only constraints that have expired")
 			verb.Accept(f, "promoted") // bans from being promoted go in any case

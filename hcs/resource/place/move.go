@@ -26,9 +26,10 @@ func Move(s *session.Session) *cobra.Command {
 	var lifetime time.Duration
 	return verb.New(verb.Verb{
 		Use: "move ID [NODE]", Short: "Move a resource to another node", Min: 1, Max: 2, Complete: complete.Each(complete.Resources(s), complete.Nodes(s)), Named: []string{"lifetime"},
-		Long: `The command makes a constraint that moves the resource. After the move it removes the constraint again. The constraint stays with --keep, and when
-the resource would go back at once without it. Without NODE the resource moves to the best other node. A move that the cluster would not carry out is
-refused, unless it is with --keep or --promoted. Of a promotable clone, the promoted instance is moved.`,
+		Long: `The command adds a location constraint, waits for the move, and removes the constraint again. The
+constraint stays with --keep, or if the resource would move back at once without it. Without NODE the resource moves
+to the best other node. A move that the cluster would not carry out is refused, except with --keep or --promoted.
+For a promotable clone, the promoted instance is moved.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&promoted, "promoted", false, "move the promoted instance")
 			verb.Older(f, "promoted", "master")
@@ -39,7 +40,8 @@ refused, unless it is with --keep or --promoted. Of a promotable clone, the prom
 		},
 		Run: func(ctx context.Context, args []string) error {
 			if lifetime > 0 && !keep {
-				return session.Fail(api.CodeUsage, "without --keep the constraint is removed after the move, and has no lifetime")
+				return session.Fail(api.CodeUsage,
+					"a lifetime needs --keep: otherwise the constraint is removed after the move")
 			}
 			w := wish{resource: args[0], promoted: promoted, strict: strict, lifetime: lifetime}
 			if len(args) == 2 {
@@ -77,7 +79,7 @@ func move(ctx context.Context, s *session.Session, w wish, keep bool) error {
 		from = append(from, where(r, w.promoted)...)
 	}
 	if w.node != "" && slices.Equal(from, []string{w.node}) {
-		return session.Fail(api.CodeExists, "%s runs on %s already", w.resource, w.node)
+		return session.Fail(api.CodeExists, "%s is already running on %s", w.resource, w.node)
 	}
 	if w.node == "" {
 		w.ban = true
@@ -191,9 +193,11 @@ func told(s *session.Session, m Moved, e *session.Edited) error {
 	case e != nil && len(m.To) == 0 && e.Before.Equal(e.After):
 		s.Say("Nothing to change: the constraint %s is already in place.", m.Constraint)
 	case e != nil && len(m.To) == 0:
-		s.Say("Asked for %s to move. The constraint %s stays until: hcs resource clear %s", m.Resource, m.Constraint, m.Resource)
+		s.Say("Requested a move of %s. The constraint %s stays until: hcs resource clear %s",
+			m.Resource, m.Constraint, m.Resource)
 	case m.Constraint != "":
-		s.Say("Moved %s from %s to %s. It would go back at once without the constraint %s, which therefore stays until: hcs resource clear %s",
+		s.Say("Moved %s from %s to %s. Without the constraint %s it would move back at once, so the constraint "+
+			"stays until: hcs resource clear %s",
 			m.Resource, listOr(m.From, "nowhere"), listOr(m.To, "nowhere"), m.Constraint, m.Resource)
 	default:
 		s.Say("Moved %s from %s to %s.", m.Resource, listOr(m.From, "nowhere"), listOr(m.To, "nowhere"))

@@ -72,7 +72,8 @@ func checked(conf *cibxml.Element, st *state.Cluster, w *wish) error {
 		return err
 	}
 	if p := edit.Parent(conf, w.resource); p != nil && (p.Name == "clone" || p.Name == "master" || p.Name == "bundle") {
-		return session.Fail(api.CodeUsage, "%s is part of the %s %s: move or ban that one", w.resource, p.Name, p.ID())
+		return session.Fail(api.CodeUsage, "%s is part of the %s %s: move or ban that instead",
+			w.resource, p.Name, p.ID())
 	}
 	if r := st.Find(w.resource); r != nil && r.Promotable && !w.ban {
 		w.promoted = true // no other instance can move
@@ -110,7 +111,7 @@ func where(r *state.Resource, promoted bool) []string {
 func current(st *state.Cluster, w wish) (string, error) {
 	r := st.Find(w.resource)
 	if r == nil {
-		return "", session.Fail(api.CodeNoSuchObject, "%s does not run anywhere; say which node", w.resource)
+		return "", session.Fail(api.CodeNoSuchObject, "%s is not running anywhere; specify a node", w.resource)
 	}
 	nodes := where(r, w.promoted)
 	if promoted := where(r, true); len(promoted) == 1 {
@@ -120,9 +121,9 @@ func current(st *state.Cluster, w wish) (string, error) {
 	case 1:
 		return nodes[0], nil
 	case 0:
-		return "", session.Fail(api.CodeNoSuchObject, "%s does not run anywhere; say which node", w.resource)
+		return "", session.Fail(api.CodeNoSuchObject, "%s is not running anywhere; specify a node", w.resource)
 	default:
-		return "", session.Fail(api.CodeUsage, "%s runs on %s; say which node", w.resource, strings.Join(nodes, ", "))
+		return "", session.Fail(api.CodeUsage, "%s runs on %s; specify a node", w.resource, strings.Join(nodes, ", "))
 	}
 }
 

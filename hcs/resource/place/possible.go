@@ -28,9 +28,11 @@ func possible(s *session.Session, doc *cibxml.Element, st *state.Cluster, w wish
 		return nil
 	}
 	if w.ban {
-		return session.Fail(api.CodeError, "no other node than %s would run %s%s. Nothing was changed. Why: hcs explain %s", w.node, w.resource, obstacle(st, w), w.resource)
+		return session.Fail(api.CodeError, "no node other than %s would run %s%s. Nothing was changed. Why: hcs "+
+			"explain %s", w.node, w.resource, obstacle(st, w), w.resource)
 	}
-	return session.Fail(api.CodeError, "%s would not go to %s%s. Nothing was changed. Why: hcs explain %s", w.resource, w.node, obstacle(st, w), w.resource)
+	return session.Fail(api.CodeError, "%s would not move to %s%s. Nothing was changed. Why: hcs explain %s",
+		w.resource, w.node, obstacle(st, w), w.resource)
 }
 
 // obstacle is what plainly stands in the way of a move, "" when it takes a look at the scores.
@@ -38,7 +40,7 @@ func obstacle(st *state.Cluster, w wish) string {
 	r, n := st.Find(w.resource), st.Node(w.node)
 	switch {
 	case st.Fencing && !st.FenceDevices:
-		return ": there is no fence device, so the cluster touches no resource"
+		return ": there is no fence device, so the cluster starts and stops nothing"
 	case st.Maintenance:
 		return ": the cluster is in maintenance mode"
 	case r != nil && r.Disabled:

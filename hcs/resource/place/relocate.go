@@ -50,9 +50,9 @@ func (r relocation) String() string {
 func Relocate(s *session.Session) *cobra.Command {
 	resources := complete.Each(complete.Resources(s))
 	return verb.Noun("relocate", "Move resources to the nodes that they prefer without stickiness",
-		"Use it to rebalance after a node has come back. Of a clone, only the promoted instance is moved.",
+		"Use it to rebalance after a node has come back. For a clone, only the promoted instance is moved.",
 		verb.New(verb.Verb{
-			Use: "dry-run [ID]...", Aliases: []string{"show"}, Short: "Show what run would move", Max: -1,
+			Use: "dry-run [ID]...", Aliases: []string{"show"}, Short: "Show what \"relocate run\" would move", Max: -1,
 			Complete: resources,
 			Run: func(ctx context.Context, ids []string) error {
 				moves, err := planRelocation(ctx, s, ids)
@@ -70,7 +70,7 @@ func Relocate(s *session.Session) *cobra.Command {
 			Run:      func(ctx context.Context, ids []string) error { return relocate(ctx, s, ids) },
 		}),
 		verb.New(verb.Verb{
-			Use: "clear", Short: "Remove the constraints that a killed run has left behind",
+			Use: "clear", Short: "Remove the constraints left by an interrupted \"relocate run\"",
 			Run: func(ctx context.Context, _ []string) error {
 				_, err := s.Change(ctx, "Removed the constraints of relocate.", clearRelocations)
 				return err

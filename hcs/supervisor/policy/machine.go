@@ -44,7 +44,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 			out = m.end(now, c)
 		}
 	case Failed:
-		out = append(out, say(true, "%s cannot be started: %s", in.Name, in.Reason))
+		out = append(out, say(true, "cannot start %s: %s", in.Name, in.Reason))
 		out = append(out, m.gone(now, m.find(in.Name), false, 0)...)
 	case Exited:
 		out = m.exited(now, in)
@@ -88,7 +88,7 @@ func (m *Machine) exited(now time.Time, in Exited) []Output {
 	case left:
 		out = append(out, say(false, "%s has left the cluster", c.Name))
 	default:
-		out = append(out, say(true, "%s has ended: %s", c.Name, in.How))
+		out = append(out, say(true, "%s has exited: %s", c.Name, in.How))
 	}
 	return append(out, m.gone(now, c, left, in.Status)...)
 }
@@ -120,7 +120,7 @@ func (m *Machine) gone(now time.Time, c *child, left bool, status int) []Output 
 		return nil
 	case status == ExitConfig && !m.everReady:
 		c.state = ended
-		m.result = Done{Err: c.Name + " cannot run with this configuration; its message says what is wrong", Status: ExitConfig}
+		m.result = Done{Err: c.Name + " cannot run with this configuration; see its error message", Status: ExitConfig}
 		return m.stopAll(now)
 	}
 	if ran >= Stable {
@@ -145,7 +145,7 @@ func (m *Machine) stop(now time.Time) []Output {
 	if m.stopping || c.state != running {
 		var out []Output
 		if m.draining {
-			out = append(out, say(true, "not waiting for the resources any longer: those of this node are left running"))
+			out = append(out, say(true, "no longer waiting for this node's resources: they are left running"))
 		}
 		m.draining = false
 		return append(out, m.stopAll(now)...)
@@ -159,7 +159,7 @@ func (m *Machine) drained(now time.Time, in Drained) []Output {
 		return nil
 	}
 	m.draining = false
-	return append([]Output{say(true, "the resources of this node could not be stopped in order: %s", in.Err)}, m.stopAll(now)...)
+	return append([]Output{say(true, "cannot stop this node's resources cleanly: %s", in.Err)}, m.stopAll(now)...)
 }
 
 // stopAll ends what still runs, crmd first.

@@ -234,7 +234,7 @@ func TestLeave_CrmdThatStaysBehindIsEnded(t *testing.T) {
 func TestConfig_AMistakeThatARestartDoesNotMendEndsIt(t *testing.T) {
 	n := newNode()
 	n.do(Exited{"corosyncd", "exit status 78", ExitConfig})
-	n.want(t, "start corosyncd", "done 78 corosyncd cannot run with this configuration; its message says what is wrong")
+	n.want(t, "start corosyncd", "done 78 corosyncd cannot run with this configuration; see its error message")
 	n = newNode().up()
 	n.do(Exited{"corosyncd", "exit status 78", ExitConfig}) // the file was broken later: the others go on
 	n.want(t, "start corosyncd")

@@ -22,17 +22,17 @@ func (m *Machine) advance(now time.Time) []Output {
 		case ending:
 			if due(c.kill) {
 				c.kill = now.Add(StopLimit)
-				out = append(out, say(true, "%s does not end; killing it", c.Name), Send{c.Name, Kill})
+				out = append(out, say(true, "%s did not exit; killing it", c.Name), Send{c.Name, Kill})
 			}
 		}
 	}
 	if m.draining && due(m.drainUntil) {
 		m.draining = false
-		out = append(out, say(true, "the resources of this node did not stop within %s; ending the stack without them", m.drain))
+		out = append(out, say(true, "this node's resources did not stop within %s; stopping the stack anyway", m.drain))
 		out = append(out, m.stopAll(now)...)
 	}
 	if !m.leftAt.IsZero() && !m.stopping && due(m.leftAt.Add(LeaveLimit)) {
-		out = append(out, say(true, "this node has left the cluster, but crmd has not ended"))
+		out = append(out, say(true, "this node has left the cluster, but crmd has not exited"))
 		out = append(out, m.stopAll(now)...)
 	}
 	return append(out, m.finish()...)

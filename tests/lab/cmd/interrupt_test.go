@@ -64,7 +64,7 @@ func TestPlay_CtrlCEndsTheCommandAndNotTheLab(t *testing.T) {
 	for _, step := range []struct{ typed, want string }{
 		{"", "lab> "},
 		{"\x03", "to end the lab"},
-		{"exec n1 hcs cluster init shop n1=10.77.0.1\n", "Made the cluster"},
+		{"exec n1 hcs cluster init shop n1=10.77.0.1\n", "Created the cluster"},
 		{"n1# hcs status --watch\n", "quorate"},
 		{"\x03", "lab> "},
 		{"n1# hcs cluster status >/dev/null && echo still $(hostname)\n", "still n1"},

@@ -31,13 +31,14 @@ func (l *Login) Check() error {
 	_, _, crypt, ok := types.GetCipherSuiteAlgorithms(l.Suite)
 	switch {
 	case len(l.User) > maxUser:
-		return fmt.Errorf("parameter username has %d characters; IPMI knows at most %d", len(l.User), maxUser)
+		return fmt.Errorf("parameter username has %d characters; IPMI allows at most %d", len(l.User), maxUser)
 	case len(l.Password) > maxKey:
-		return fmt.Errorf("parameter password has %d characters; IPMI knows at most %d", len(l.Password), maxKey)
+		return fmt.Errorf("parameter password has %d characters; IPMI allows at most %d", len(l.Password), maxKey)
 	case len(l.Key) > maxKey:
-		return fmt.Errorf("parameter hexadecimal_kg has %d bytes; IPMI knows at most %d", len(l.Key), maxKey)
+		return fmt.Errorf("parameter hexadecimal_kg has %d bytes; IPMI allows at most %d", len(l.Key), maxKey)
 	case !ok || crypt != types.CryptAlg_None && crypt != types.CryptAlg_AES_CBC_128:
-		return fmt.Errorf("parameter cipher is %d, which this driver does not know; common suites are 17 and 3", l.Suite)
+		return fmt.Errorf("parameter cipher is %d, which this driver does not support; common suites are 17 and 3",
+			l.Suite)
 	}
 	return nil
 }
@@ -45,7 +46,7 @@ func (l *Login) Check() error {
 var (
 	// ErrStray is for a datagram that does not answer what was asked, such as one that came late or twice. The
 	// answer may still come.
-	ErrStray = errors.New("a datagram that does not answer what was asked")
+	ErrStray = errors.New("a datagram that does not match the request")
 	// ErrBroken is for one that answers nothing at all: damaged, or not the card's.
 	ErrBroken = fmt.Errorf("%w, nor anything else", ErrStray)
 )
@@ -54,7 +55,7 @@ var (
 func framed(b []byte) bool { return len(b) >= 18 && b[0] == 6 && b[3]&0x1f == 7 && b[4] == 6 }
 
 // ErrPassword tells that the card has another password, or another key, than the login.
-var ErrPassword = errors.New("the card's signature was made with another password")
+var ErrPassword = errors.New("the BMC signed its response with a different password")
 
 // Refusal is a step of the login that the card refuses.
 type Refusal types.RmcpStatusCode
