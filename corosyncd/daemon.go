@@ -152,7 +152,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 		return nil
 	})
 	d.cfg.Log.Info("corosyncd started",
-		"version", version.Number, "cluster", d.file.Load().Cluster.Name, "node", d.self.Name, "id", d.self.ID, "token", d.file.Load().Totem.Effective())
+		"version", version.Number, "cluster", d.file.Load().Cluster.Name, "node", d.self.Name, "id", d.self.ID,
+		"token", d.file.Load().Totem.Effective())
 	if _, real := d.cfg.Network.(links.Host); real {
 		for link, a := range d.self.Links {
 			if host.MTU(a.String(), 0) == 0 {

@@ -76,7 +76,8 @@ Every command has --help, and --json for programs. A change is carried out by th
 		Args: verb.Unknown,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	root.AddGroup(&cobra.Group{ID: "look", Title: "Status and diagnosis:"}, &cobra.Group{ID: "cluster", Title: "Cluster and nodes:"},
+	root.AddGroup(&cobra.Group{ID: "look", Title: "Status and diagnosis:"}, &cobra.Group{ID: "cluster",
+		Title: "Cluster and nodes:"},
 		&cobra.Group{ID: "configure", Title: "Resources:"}, &cobra.Group{ID: "file", Title: "The cluster file:"})
 	add := func(group string, commands ...*cobra.Command) {
 		for _, c := range commands {

@@ -77,8 +77,9 @@ func signs(in *api.Incident, node string) []sign {
 				return e.Alarm != nil && e.Alarm.Node == node && e.Alarm.Name == name
 			}
 			if slices.Contains(roots, name) && !slices.ContainsFunc(in.Evidence, known) {
-				out = append(out, sign{name: name, node: node, severity: api.Warning, at: d.At, latest: in.Started, text: "it " +
-					"was raised in the last vitals that the peers received"})
+				out = append(out, sign{name: name, node: node, severity: api.Warning, at: d.At, latest: in.Started,
+					text: "it " +
+						"was raised in the last vitals that the peers received"})
 			}
 		}
 	}

@@ -145,7 +145,8 @@ func (c *checker) device1(d Device) {
 		c.least(false, key, d.ID, timeout, Term{"1.2 x msgwait", Share(c.SBD.Msgwait) + d.AgentDelay},
 			"writing to a slow disk uses part of that time")
 		if d.Power > 0 {
-			c.more(false, "power_timeout", d.ID, Term{"power_timeout of device " + d.ID, d.Power}, Term{"msgwait", c.SBD.Msgwait},
+			c.more(false, "power_timeout", d.ID, Term{"power_timeout of device " + d.ID, d.Power}, Term{"msgwait",
+				c.SBD.Msgwait},
 				"fence_sbd gives up before the message counts as delivered")
 		}
 	case Card:

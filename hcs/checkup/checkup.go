@@ -111,7 +111,8 @@ func (c *checker) membership() {
 		}
 		if slices.Sort(missing); len(missing) > 0 {
 			c.add(Note, "run corosyncd as root, or from its systemd unit",
-				"the heartbeat runs without %s: a busy machine may be mistaken for a dead one", strings.Join(missing, ", "))
+				"the heartbeat runs without %s: a busy machine may be mistaken for a dead one",
+				strings.Join(missing, ", "))
 		}
 	}
 	crm := c.CRM

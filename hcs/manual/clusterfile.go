@@ -211,12 +211,15 @@ var sections = []section{
 	{"[monitor]", "When a monitor timeout counts as a failure. A monitor that reports an error always counts.",
 		[][2]string{
 			{"failures, tries", "On an overloaded host (short of CPU, memory or disk I/O): how many of the last " +
-				"attempts must have timed out. Default: 3 of 4. With failures = 1, tries = 1 the first timeout counts, " +
+				"attempts must have timed out. Default: 3 of 4. With failures = 1, tries = 1 the first timeout " +
+				"counts, " +
 				"as in Pacemaker."},
-			{"deadline", "A resource without a successful monitor for this long has failed, whatever the host's load. " +
-				"Default: 60s."},
+			{"deadline",
+				"A resource without a successful monitor for this long has failed, whatever the host's load. " +
+					"Default: 60s."},
 			{"starved", "A table with the thresholds at which a host counts as overloaded. cpu, memory and io are " +
-				"pressure stall information in percent (some, full, full; 60, 10, 50). load_per_core is used where the " +
+				"pressure stall information in percent (some, full, full; 60, 10, 50). load_per_core is used where " +
+				"the " +
 				"kernel has no such information (4). late is how long a process waits for a CPU (1s). 0 means never."},
 		}},
 	{"[supervise]", "What the cluster does when the processes of a resource hang (see the detector process.hung). It only raises an alarm if it would not start the resource again: in maintenance, with is-managed=false, without a recurring monitor, with a monitor whose on-fail is ignore or block, and where nothing runs because there is no fence device.", [][2]string{
@@ -250,8 +253,11 @@ var sections = []section{
 	}},
 	{"[metrics]", "Where the daemons serve Prometheus metrics over TCP. They always serve them on their unix sockets.",
 		[][2]string{
-			{"listen", "An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. Without this key the daemons do not listen."},
-			{"crmd_port, corosyncd_port, fenced_port", "The ports. Default: 9664 (which ha_cluster_exporter uses too), 9665 and 9666."},
+			{"listen",
+				"An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. Without " +
+					"this key the daemons do not listen."},
+			{"crmd_port, corosyncd_port, fenced_port",
+				"The ports. Default: 9664 (which ha_cluster_exporter uses too), 9665 and 9666."},
 		}},
 	{"[health_check]", "Where crmd answers the HTTP health checks of load balancers, such as /primary.", [][2]string{
 		{"listen", "An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. " +

@@ -11,8 +11,9 @@ type Word struct {
 }
 
 const (
-	joining = "A machine joins with a token, not with a password: run hcs cluster token on a node, then hcs cluster join on the machine."
-	file    = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply " +
+	joining = "A machine joins with a token, not with a password: run hcs cluster token on a node, then hcs cluster " +
+		"join on the machine."
+	file = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply " +
 		"applies a changed one on every node."
 	remote  = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
 	arbiter = "The server is the systemd service holdfast-qdevice on its machine: use systemctl start, stop, " +

@@ -57,7 +57,8 @@ func supervision(s *session.Session, x api.Supervision) {
 		s.Say("  at most %6s  %s", time.Duration(b.Max)*time.Millisecond, b.Name)
 		sum += b.Max
 	}
-	word := map[string]string{"failover": "it runs elsewhere", "restart": "it runs again", "alarm": "an alarm is raised"}[x.OnHang]
+	word := map[string]string{"failover": "it runs elsewhere", "restart": "it runs again",
+		"alarm": "an alarm is raised"}[x.OnHang]
 	s.Say("  %s", fmt.Sprintf("at most %s in total until %s (on_hang = %s)",
 		time.Duration(sum)*time.Millisecond, word, x.OnHang))
 	if x.Uninterruptible > 0 {

@@ -150,9 +150,9 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 	}
 	for _, x := range list {
 		if x.ID == device && kind == "fence_scsi" && x.Driver == "legacy" {
-			return nil, session.Fail(api.CodeUnsafe, "%s uses the program fence_scsi, which may briefly revoke a "+
-				"node's access while unfencing it again, so that writes fail; hcs stonith meta %s driver=native "+
-				"selects Holdfast's driver, if that supports all the parameters", device, device)
+			return nil, session.Fail(api.CodeUnsafe, "cannot change the disks of %s safely: the program fence_scsi "+
+				"may briefly revoke a node's access while unfencing it, so writes could fail. Switch to Holdfast's "+
+				"driver first, if it supports all the parameters: hcs stonith meta %s driver=native", device, device)
 		}
 	}
 	return e, nil

@@ -142,7 +142,7 @@ func (r *Runner) execOnce(ctx context.Context, c Command) (Exit, error) {
 func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *output) (*child, note, error) {
 	n, err := r.ledger.open(c.Label, c.Path)
 	if err != nil {
-		r.noteShortage("a restart of this daemon could miss running agents", err)
+		r.noteShortage("cannot track running agents; they could be left behind if this daemon restarts", err)
 	}
 	env := c.Env
 	if n.path != "" {
@@ -168,7 +168,8 @@ func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *out
 	}
 	ch := &child{pid: got.pid, pidfd: got.pidfd, started: time.Now(), exited: make(chan struct{})}
 	if err := n.record(got.pid); err != nil {
-		r.log.Warn("a restart of this daemon could miss this agent", "op", c.Label, "err", err)
+		r.log.Warn("cannot track this agent; it could be left behind if this daemon restarts",
+			"op", c.Label, "err", err)
 	}
 	go ch.await()
 	return ch, n, nil

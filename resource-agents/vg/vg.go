@@ -34,8 +34,9 @@ The resource cannot be cloned. Neither mode protects against a node that only se
 		Params: []ocf.Param{
 			{Name: "vgname", Type: ocf.Text, Required: true, UniqueGroup: "vgname", Check: checkName, Short: "Name of the volume group",
 				Long: "The name of the volume group."},
-			{Name: "vg_access_mode", Type: ocf.Select, Values: []string{systemID, tagging}, Default: systemID, Short: "Access mode",
-				Long: "How the other nodes are kept from activating the volume group: system_id or tagging."},
+			{Name: "vg_access_mode", Type: ocf.Select, Values: []string{systemID, tagging}, Default: systemID,
+				Short: "Access mode",
+				Long:  "How the other nodes are kept from activating the volume group: system_id or tagging."},
 			{Name: "tag", Type: ocf.Text, Default: "pacemaker", Check: checkTag, Short: "Tag of the active volume group",
 				Long: "The tag that the volume group carries while it is active. It is used only with " +
 					"vg_access_mode=tagging."},

@@ -57,8 +57,10 @@ func lookStall(l *look) []Finding {
 	for _, p := range l.now.Lost {
 		if p.Answered {
 			out = append(out, Finding{Subject: p.Node, Level: Critical, Event: true,
-				Summary: fmt.Sprintf("%s was lost after %s without a heartbeat on any link, but its crmd answered at that moment: the host stalls, the network works", p.Node, ms(p.Silent)),
-				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd", "answered", ""), fact(
+				Summary: fmt.Sprintf("%s was lost after %s without a heartbeat on any link, but its crmd answered "+
+					"at that moment: the host stalls, the network works", p.Node, ms(p.Silent)),
+				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd",
+					"answered", ""), fact(
 					"local scheduling delay", ms(l.now.Late), "")}})
 		}
 	}
@@ -234,7 +236,8 @@ func lookNetwork(l *look) []Finding {
 			out = append(out, Finding{Subject: p.Node, Level: Critical, Event: true,
 				Summary: fmt.Sprintf("%s was lost after %s without a heartbeat, and its crmd does not answer; this "+
 					"host is not stalling", p.Node, ms(p.Silent)),
-				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd", "no answer", ""), fact(
+				Evidence: []api.Evidence{fact("silent on every link", ms(p.Silent), ms(h.Token)), fact("its crmd",
+					"no answer", ""), fact(
 					"local scheduling delay", ms(max(h.Late, l.now.Late)), "")}})
 		}
 	}

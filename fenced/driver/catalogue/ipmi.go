@@ -40,10 +40,12 @@ func ipmi(name string) *param.Agent {
 			param.Spec{Name: "privlvl", Kind: param.Select, Default: "administrator", Options: []string{"callback", "user", "operator", "administrator"}, Text: "Privilege level of the session"},
 			param.Spec{Name: "lanplus", Kind: param.Boolean, Text: "false selects IPMI 1.5, whose password " +
 				"protection is weak (default: true)"},
-			param.Spec{Name: "auth", Kind: param.Select, Options: []string{"md5", "password", "none"}, Text: "Ignored: " +
-				"the BMC's offer is used"},
-			param.Spec{Name: "method", Kind: param.Select, Default: "onoff", Options: []string{"onoff", "cycle"}, Text: "Ignored: " +
-				"a power cycle cannot be confirmed, so off and on are used"},
+			param.Spec{Name: "auth", Kind: param.Select, Options: []string{"md5", "password", "none"},
+				Text: "Ignored: " +
+					"the BMC's offer is used"},
+			param.Spec{Name: "method", Kind: param.Select, Default: "onoff", Options: []string{"onoff", "cycle"},
+				Text: "Ignored: " +
+					"a power cycle cannot be confirmed, so off and on are used"},
 			param.Spec{Name: "hexadecimal_kg", Kind: param.String, Text: "The BMC key (Kg) in hexadecimal, if it " +
 				"has one"},
 			param.Spec{Name: "target", Kind: param.String, Text: "Not supported: use the external agent (driver=legacy)"},

@@ -18,13 +18,15 @@ func Redfish() *param.Agent {
 			param.Spec{Name: "username", Old: "login", Kind: param.String, Required: true, Text: "User of the BMC"},
 			param.Spec{Name: "password", Old: "passwd", Kind: param.String, Text: "Password"},
 			param.Spec{Name: "password_script", Old: "passwd_script", Kind: param.String, Text: "Program that prints the password"},
-			param.Spec{Name: "redfish_uri", Old: "redfish-uri", Kind: param.String, Default: "/redfish/v1", Text: "Base " +
-				"URI of the Redfish service"},
+			param.Spec{Name: "redfish_uri", Old: "redfish-uri", Kind: param.String, Default: "/redfish/v1",
+				Text: "Base " +
+					"URI of the Redfish service"},
 			param.Spec{Name: "systems_uri", Old: "systems-uri", Kind: param.String, Text: "The system, such as /redfish/v1/Systems/System.Embedded.1 (default: the only one, or the one that the plug names)"},
 			param.Plug(false, "Id, name, host name, serial number or UUID of the system, if the BMC has several"),
 			param.Spec{Name: "port_as_ip", Kind: param.Boolean, Default: "0", Text: "Use the plug as the BMC's " +
 				"address"},
-			param.Spec{Name: "off_type", Kind: param.Select, Default: "ForceOff", Options: []string{"ForceOff", "GracefulShutdown", "PushPowerButton"}, Text: "Reset " +
+			param.Spec{Name: "off_type", Kind: param.Select, Default: "ForceOff", Options: []string{"ForceOff",
+				"GracefulShutdown", "PushPowerButton"}, Text: "Reset " +
 				"type for powering off; anything but ForceOff depends on the operating system"},
 			param.Spec{Name: "ssl", Kind: param.Boolean, Default: "1", Text: "Ignored: HTTPS is always used"},
 			param.Spec{Name: "ssl_secure", Kind: param.Boolean, Text: "Ignored: certificates are always checked " +

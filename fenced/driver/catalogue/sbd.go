@@ -22,8 +22,9 @@ func SBD() *param.Agent {
 			param.Spec{Name: "devices", Kind: param.String, Text: "Shared disks, separated by commas (default: SBD_DEVICE of this node)"},
 			param.Plug(false, "Name of the target's slot, the node's name"),
 			param.Spec{Name: "crashdump", Kind: param.Boolean, Default: "0", Text: "Have the target write a crash dump before it restarts"},
-			param.Spec{Name: "method", Kind: param.Select, Default: "cycle", Options: []string{"onoff", "cycle"}, Text: "Ignored: " +
-				"a reboot is one message"},
+			param.Spec{Name: "method", Kind: param.Select, Default: "cycle", Options: []string{"onoff", "cycle"},
+				Text: "Ignored: " +
+					"a reboot is one message"},
 			param.Spec{Name: "sbd_path", Kind: param.String, Default: "/usr/sbin/sbd", Text: "Ignored: the disks " +
 				"are read and written directly"},
 			param.Spec{Name: "separator", Kind: param.String, Default: ",", Text: "Ignored; accepted for " +

@@ -23,7 +23,9 @@ func SCSI() *param.Agent {
 				"the physical volumes of shared volume groups)"},
 			param.Plug(false, "Name of the node"),
 			param.Spec{Name: "key", Kind: param.String, Text: "Reservation key of the target node (default: derived)"},
-			param.Spec{Name: "key_value", Kind: param.Select, Default: KeyByID, Options: []string{KeyByID, KeyByHash, KeyByIncarnation}, Text: "What keys are derived from: the node's id, its name, or id and incarnation"},
+			param.Spec{Name: "key_value", Kind: param.Select, Default: KeyByID, Options: []string{KeyByID,
+				KeyByHash, KeyByIncarnation}, Text: "Source " +
+				"of derived keys: the node's id, its name, or its id and start time"},
 			param.Spec{Name: "reservation", Kind: param.Select, Default: "wero", Options: []string{"wero", "wear"}, Text: "Type of a new reservation: held by one registrant, or by all"},
 			param.Spec{Name: "aptpl", Kind: param.Boolean, Default: "0", Text: "Keep registrations across a power " +
 				"loss of the storage"},

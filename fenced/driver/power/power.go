@@ -202,7 +202,8 @@ func (p Procedure) reach(ctx context.Context, s Switch, want State, last error) 
 		case err != nil && (ctx.Err() == nil || unread):
 			last = err
 		case err == nil:
-			last = &native.Problem{Subject: p.Who, Cause: fmt.Sprintf("it has accepted %s and reads %s", want, state), Remedy: "check " +
+			last = &native.Problem{Subject: p.Who, Cause: fmt.Sprintf("it has accepted %s and reads %s", want,
+				state), Remedy: "check " +
 				"the machine and its BMC by hand; a second fencing level helps when a BMC fails"}
 		}
 		unread = unread && err != nil
@@ -230,8 +231,9 @@ func (p Procedure) confirm(ctx context.Context, s Switch) error {
 		return fmt.Errorf("%s reads off; the second reading failed: %w", p.Who, err)
 	}
 	if state != Off {
-		return &native.Problem{Subject: p.Who, Cause: "it read off and then " + state.String() + " again", Remedy: "it " +
-			"is unreliable: update its firmware, or add a second fencing level"}
+		return &native.Problem{Subject: p.Who, Cause: "it read off and then " + state.String() + " again",
+			Remedy: "it " +
+				"is unreliable: update its firmware, or add a second fencing level"}
 	}
 	return nil
 }

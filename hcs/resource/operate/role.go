@@ -71,7 +71,8 @@ func each(names []string, do func(conf *cibxml.Element, id string) (*cibxml.Elem
 // Enable is "resource enable".
 func Enable(s *session.Session) *cobra.Command {
 	return change(s, "enable ID...", "Allow resources to run",
-		"Reverses disable for the resource, for its members and for the group or clone that it is in. A resource that was kept from being promoted may be promoted again.", "Enabled %s.",
+		"Reverses disable for the resource, for its members and for the group or clone that it is in. A resource "+
+			"that was kept from being promoted may be promoted again.", "Enabled %s.",
 		func(c account.Condition) bool { return !c.Wanted && c.Cause != account.Removed },
 		func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
 			return release(s, conf, id, build.Pair{Name: "target-role", Value: "Started"}, restrains)

@@ -39,7 +39,7 @@ tests:
           - exp_labels: {severity: critical, kind: resource-failure}
             exp_annotations:
               summary: 6 incidents of kind resource-failure within an hour
-              description: Each was recovered from, and it goes on. hcs incidents --kind resource-failure lists them; hcs explain ID tells the cause of one.
+              description: Each was recovered, but they keep recurring. hcs incidents --kind resource-failure lists them; hcs explain ID tells the cause of one.
       - {alertname: HoldfastNodeLost, eval_time: 40m}
 
   - name: a node cannot be fenced; a change that lasts alarms nobody
@@ -61,5 +61,5 @@ tests:
           - exp_labels: {severity: critical, kind: node-lost}
             exp_annotations:
               summary: An incident of kind node-lost has not been recovered from for 10 minutes
-              description: hcs incidents --open lists what is not over; hcs explain ID tells what it waits for.
+              description: hcs incidents --open lists them; hcs explain ID shows what one is waiting for.
       - {alertname: HoldfastAlarm, eval_time: 12m}
