@@ -142,7 +142,7 @@ func (r *Runner) execOnce(ctx context.Context, c Command) (Exit, error) {
 func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *output) (*child, note, error) {
 	n, err := r.ledger.open(c.Label, c.Path)
 	if err != nil {
-		r.noteShortage("a restart of this daemon could miss running agents", err)
+		r.noteShortage("cannot track running agents; they could be left behind if this daemon restarts", err)
 	}
 	env := c.Env
 	if n.path != "" {
@@ -168,7 +168,8 @@ func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *out
 	}
 	ch := &child{pid: got.pid, pidfd: got.pidfd, started: time.Now(), exited: make(chan struct{})}
 	if err := n.record(got.pid); err != nil {
-		r.log.Warn("a restart of this daemon could miss this agent", "op", c.Label, "err", err)
+		r.log.Warn("cannot track this agent; it could be left behind if this daemon restarts",
+			"op", c.Label, "err", err)
 	}
 	go ch.await()
 	return ch, n, nil
@@ -223,7 +224,7 @@ func (r *Runner) wait(ctx context.Context, c Command, ch *child, n note, x *Exit
 // watch continues to wait for a group that does not die, until it does or Run ends. The note is kept until then.
 func (r *Runner) watch(ch *child, c Command, n note) <-chan struct{} {
 	gone := make(chan struct{})
-	r.log.Error("killed agent does not die", "op", c.Label, "processes", fmt.Sprint(proc.Group(ch.pid, maxHang)))
+	r.log.Error("a killed agent has not exited", "op", c.Label, "processes", fmt.Sprint(proc.Group(ch.pid, maxHang)))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
