@@ -1,0 +1,81 @@
+/* member BYTES COUNT: joins the group "lab" and prints its events. Once the group has three members, it multicasts COUNT
+ * numbered messages, one at a time. It exits with 2 when a call fails, and with 3 for a damaged message. */
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/uio.h>
+#include <unistd.h>
+#include <corosync/cpg.h>
+
+static unsigned self, started, in_flight;
+static size_t size;
+
+static void check(cs_error_t e)
+{
+	if (e != CS_OK) {
+		printf("failed %d\n", e);
+		exit(2);
+	}
+}
+
+static void deliver(cpg_handle_t h, const struct cpg_name *g, uint32_t node, uint32_t pid, void *data, size_t n)
+{
+	unsigned number;
+	memcpy(&number, data, sizeof number);
+	for (size_t i = sizeof number; i < n; i++)
+		if (((unsigned char *)data)[i] != (number + i) % 251)
+			exit(3);
+	printf("message %u %u %zu\n", node, number, n);
+	if (node == self)
+		in_flight = 0;
+}
+
+static void change(cpg_handle_t h, const struct cpg_name *g, const struct cpg_address *members, size_t n,
+		   const struct cpg_address *left, size_t n_left, const struct cpg_address *joined, size_t n_joined)
+{
+	printf("members %zu", n);
+	for (size_t i = 0; i < n_left; i++)
+		printf(" -%u:%u", left[i].nodeid, left[i].reason);
+	for (size_t i = 0; i < n_joined; i++)
+		printf(" +%u:%u", joined[i].nodeid, joined[i].reason);
+	printf("\n");
+	started |= n == 3;
+}
+
+static void ring(cpg_handle_t h, struct cpg_ring_id id, uint32_t n, const uint32_t *nodes)
+{
+	printf("ring of %u: %u.%llx\n", n, id.nodeid, (unsigned long long)id.seq);
+}
+
+int main(int argc, char **argv)
+{
+	cpg_model_v1_data_t model = {CPG_MODEL_V1, deliver, change, ring, 0};
+	struct cpg_name group = {3, "lab"};
+	struct pollfd fd = {.events = POLLIN};
+	cpg_handle_t h;
+	unsigned count = atoi(argv[2]);
+	unsigned char *data = malloc(size = atoi(argv[1]));
+
+	setlinebuf(stdout);
+	check(cpg_model_initialize(&h, CPG_MODEL_V1, (cpg_model_data_t *)&model, NULL));
+	check(cpg_local_get(h, &self));
+	check(cpg_fd_get(h, &fd.fd));
+	check(cpg_join(h, &group));
+	for (unsigned number = 1;;) {
+		if (started && !in_flight && number <= count) {
+			struct iovec iov = {data, size};
+			for (size_t i = 0; i < size; i++)
+				data[i] = (number + i) % 251;
+			memcpy(data, &number, sizeof number);
+			usleep(2000);
+			cs_error_t e = cpg_mcast_joined(h, CPG_TYPE_AGREED, &iov, 1);
+			if (e != CS_ERR_TRY_AGAIN && e != CS_ERR_INTERRUPT) {
+				check(e);
+				number++, in_flight = 1;
+			}
+		}
+		if (poll(&fd, 1, 10) > 0)
+			check(cpg_dispatch(h, CS_DISPATCH_ALL));
+	}
+}
