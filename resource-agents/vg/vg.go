@@ -30,12 +30,13 @@ section activation of /etc/lvm/lvm.conf has to leave it out on every node, or th
 In both modes the agent disables LVM's autoactivation of the volume group, and a start fails unless all logical volumes
 become active, except those with the activation skip flag. A probe fails for a volume group that is active under another
 node's system ID. At depth 10 the monitor checks that too, and that all volumes are still active and readable.
-The resource cannot be cloned. Neither mode protects against a node that only seems to be dead: fencing does.`,
+With vg_access_mode=lvmlockd a shared volume group is activated with shared locks, after DLM and lvmlockd; only then can
+the resource be cloned. No mode protects against a node that only seems to be dead: fencing does.`,
 		Params: []ocf.Param{
 			{Name: "vgname", Type: ocf.Text, Required: true, UniqueGroup: "vgname", Check: checkName, Short: "Name of the volume group",
 				Long: "The name of the volume group."},
-			{Name: "vg_access_mode", Type: ocf.Select, Values: []string{systemID, tagging}, Default: systemID, Short: "How other nodes are kept away",
-				Long: "How the other nodes are kept from activating the volume group: system_id or tagging."},
+			{Name: "vg_access_mode", Type: ocf.Select, Values: []string{systemID, tagging, lvmlockd}, Default: systemID, Short: "How other nodes are kept away",
+				Long: "How the other nodes are kept from activating the volume group: system_id, tagging or lvmlockd."},
 			{Name: "tag", Type: ocf.Text, Default: "pacemaker", Check: checkTag, Short: "Tag of the active volume group",
 				Long: "The tag that the volume group carries while it is active. It has a meaning with vg_access_mode=tagging only."},
 			{Name: "partial_activation", Type: ocf.Boolean, Default: "false", Short: "Activate although physical volumes are missing",
@@ -76,7 +77,7 @@ func checkTag(s string) error {
 const nameBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+_.-"
 
 func validate(c *ocf.Call) error {
-	if n, _ := strconv.Atoi(c.Meta("clone_max")); n > 1 {
+	if n, _ := strconv.Atoi(c.Meta("clone_max")); n > 1 && !isShared(c) {
 		// Not ErrConfigured, which would also stop an instance that was running before the resource was cloned.
 		return ocf.Errorf(ocf.ErrArgs, "cannot run as a clone: %s may be active on one node only", c.Text("vgname"))
 	}
@@ -101,8 +102,10 @@ func start(ctx context.Context, c *ocf.Call) error {
 		return ocf.Errorf(ocf.ErrGeneric, // its disks may appear later
 			"this node sees no volume group %s; if its disks are there, add them to LVM's devices file "+
 				"(/etc/lvm/devices/system.devices) with: lvmdevices --adddev DISK, or check the filter in lvm.conf", name)
-	case g.shared:
-		return ocf.Errorf(ocf.ErrConfigured, "%s is a shared volume group; use ocf:heartbeat:LVM-activate for it", name)
+	case g.shared && !isShared(c):
+		return ocf.Errorf(ocf.ErrConfigured, "%s is a shared volume group; set vg_access_mode=lvmlockd", name)
+	case !g.shared && isShared(c):
+		return ocf.Errorf(ocf.ErrConfigured, "invalid vg_access_mode=lvmlockd: %s is not a shared volume group", name)
 	case g.exported:
 		return ocf.Errorf(ocf.ErrGeneric, "the volume group %s is exported; run vgimport %s", name, name)
 	case g.missing > 0 && !partial:
@@ -110,7 +113,7 @@ func start(ctx context.Context, c *ocf.Call) error {
 	case g.volumes == 0:
 		return ocf.Errorf(ocf.ErrGeneric, "the volume group %s has no logical volumes that could be activated", name)
 	}
-	config, err := l.claim(ctx, g)
+	config, err := l.acquire(ctx, g)
 	if err != nil {
 		return err
 	}
@@ -118,7 +121,7 @@ func start(ctx context.Context, c *ocf.Call) error {
 	if partial {
 		mode = "partial"
 	}
-	if _, err := l.run(ctx, "vgchange", append(config, "-ay", "--activationmode", mode, name)...); err != nil {
+	if _, err := l.run(ctx, "vgchange", append(config, "--activationmode", mode, name)...); err != nil {
 		return fmt.Errorf("activate %s: %w", name, err)
 	}
 	devices, err := l.active(ctx, name)
@@ -132,6 +135,9 @@ func stop(ctx context.Context, c *ocf.Call) error {
 	l := lvm{c}
 	name := c.Text("vgname")
 	if devices, err := l.active(ctx, name); err != nil || len(devices) == 0 {
+		if err == nil && isShared(c) { // a failed start may have left the lockspace
+			return l.release(ctx, name)
+		}
 		return err
 	}
 	// A quarter of the time is left for LVM itself, which may have to wait for locks and slow disks.
@@ -141,7 +147,7 @@ func stop(ctx context.Context, c *ocf.Call) error {
 		left, err := l.deactivate(ctx, name)
 		if len(left) == 0 && err == nil {
 			_ = os.Remove(l.borrowedIDFile()) // there is seldom one
-			return l.untag(ctx, name)
+			return l.release(ctx, name)
 		}
 		if users := describeUsers(left); !told && users != "" {
 			told = true
@@ -228,6 +234,9 @@ func (l lvm) checkMetadata(ctx context.Context, devices []device) error {
 	if g == nil {
 		l.call.Logf("cannot read the metadata of %s: %v", name, cmp.Or(err, os.ErrNotExist))
 		return nil
+	}
+	if g.shared && isShared(l.call) { // it has no owner, and LVM never activates it by itself
+		return l.checkComplete(ctx, g, devices)
 	}
 	if err := l.checkOwner(ctx, g); err != nil {
 		return err

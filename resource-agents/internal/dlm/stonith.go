@@ -1,0 +1,150 @@
+package dlm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
+
+// StonithName is the name under which dlm_controld calls its default fence agent.
+const StonithName = "dlm_stonith"
+
+// stonithTimeout bounds one call. dlm_controld repeats a failed one.
+const stonithTimeout = 5 * time.Minute
+
+// failure is what dlm_controld reports.
+type failure struct {
+	node api.NodeID
+	at   time.Time
+}
+
+// Stonith exits with 0 once the failed node is confirmed fenced.
+func Stonith(ctx context.Context, args []string, stdin io.Reader, stderr io.Writer) int {
+	ctx, cancel := context.WithTimeout(ctx, stonithTimeout)
+	defer cancel()
+	f, err := parseFailure(args, stdin)
+	if err == nil {
+		err = poll(ctx, func() error { return confirmFenced(ctx, f) })
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "%s: %v\n", StonithName, err)
+		return 1
+	}
+	return 0
+}
+
+func parseFailure(args []string, stdin io.Reader) (failure, error) {
+	values := map[string]string{"fail_time": strconv.FormatInt(time.Now().Unix(), 10)}
+	if len(args) == 0 {
+		text, err := io.ReadAll(io.LimitReader(stdin, 1<<16))
+		if err != nil {
+			return failure{}, err
+		}
+		for _, field := range strings.Fields(string(text)) {
+			key, value, _ := strings.Cut(field, "=")
+			values[key] = value
+		}
+	}
+	keys := map[string]string{"-n": "node", "-t": "fail_time"}
+	for ; len(args) >= 2 && keys[args[0]] != ""; args = args[2:] {
+		values[keys[args[0]]] = args[1]
+	}
+	node, nodeErr := strconv.ParseUint(values["node"], 10, 16)
+	at, timeErr := strconv.ParseInt(values["fail_time"], 10, 64)
+	if nodeErr != nil || timeErr != nil || node == 0 || len(args) > 0 {
+		return failure{}, errors.New("invalid request: use -n NODEID [-t UNIXTIME], or node= and fail_time= on stdin")
+	}
+	return failure{api.NodeID(node), time.Unix(at, 0)}, nil
+}
+
+type decision uint8
+
+const (
+	wait decision = iota
+	confirmed
+	request
+)
+
+// decide never requests the fencing of a lost node. crmd does that, with the delay that breaks the tie between two
+// nodes; a second request would lack it.
+func decide(f failure, v *api.View, history []api.FenceEvent) (decision, api.Incarnation) {
+	var gone api.Departed
+	if i := slices.IndexFunc(v.Departed, func(d api.Departed) bool { return d.ID == f.node }); i >= 0 {
+		gone = v.Departed[i]
+	}
+	member, pending := v.Member(f.node), false
+	for _, e := range history {
+		pending = pending || e.Pending()
+		if e.Action == "on" || e.State != api.FenceDone || !e.Result.Proven() {
+			continue
+		}
+		isLater := e.Result.Done >= f.at.UnixMilli()
+		switch {
+		case member != nil && isLater && (e.Incarnation == member.Incarnation ||
+			int64(member.Incarnation) >= f.at.UnixMicro()):
+			return confirmed, 0
+		case member == nil && gone.Incarnation != 0 && e.Incarnation == gone.Incarnation: // perhaps before DLM noticed
+			return confirmed, 0
+		case member == nil && isLater && (gone.Incarnation == 0 || e.Incarnation == 0):
+			return confirmed, 0
+		}
+	}
+	switch {
+	case pending || v.Stale || !v.Quorum.Quorate:
+		return wait, 0
+	case member != nil: // only its dlm_controld or cpgd has failed, which crmd does not fence for
+		return request, member.Incarnation
+	case gone.How == api.DepartureLeft:
+		return request, gone.Incarnation
+	}
+	return wait, 0
+}
+
+func confirmFenced(ctx context.Context, f failure) error {
+	var status api.CorosyncStatus
+	if err := call(ctx, "corosyncd", http.MethodGet, api.PathCorosyncStatus, nil, &status); err != nil {
+		return err
+	}
+	i := slices.IndexFunc(status.View.Nodes, func(n api.ConfiguredNode) bool { return n.ID == f.node })
+	if i < 0 {
+		return fmt.Errorf("cannot fence node %d: it is not in the cluster file", f.node)
+	}
+	name := status.View.Nodes[i].Name
+	var history []api.FenceEvent
+	var config api.FenceConfig
+	err := errors.Join(call(ctx, "fenced", http.MethodGet, api.PathFenceConfig, nil, &config),
+		call(ctx, "fenced", http.MethodGet, api.PathFenceHistory+"?target="+url.QueryEscape(name), nil, &history))
+	if err != nil {
+		return err
+	}
+	next, incarnation := decide(f, &status.View, history)
+	if next == confirmed {
+		return nil
+	}
+	if next == wait || !config.Enabled {
+		return fmt.Errorf("the cluster has not fenced %s: see hcs stonith history", name)
+	}
+	var result api.FenceResult
+	err = call(ctx, "fenced", http.MethodPost, api.PathFence, api.FenceRequest{
+		ID: fmt.Sprintf("dlm-%d-%d", status.Local, time.Now().UnixNano()), Target: name, Incarnation: incarnation,
+		Action: cmp.Or(config.Action, "reboot"), Client: StonithName, Origin: status.Name,
+		Reason: "DLM has lost the node"}, &result)
+	if err != nil || result.Proven() {
+		return err
+	}
+	select { // backoff, so that failures do not fill the fencing history
+	case <-time.After(10 * time.Second):
+	case <-ctx.Done():
+	}
+	return fmt.Errorf("cannot fence %s: %s", name, result.Reason)
+}
