@@ -157,7 +157,7 @@ func TestVG_StartFailures(t *testing.T) {
 		code         int
 		change       func(*fakeLVM)
 	}{
-		{"shared", "use ocf:heartbeat:LVM-activate", 6, func(f *fakeLVM) { f.Shared = true }},
+		{"shared", "vg_access_mode=lvmlockd", 6, func(f *fakeLVM) { f.Shared = true }},
 		{"volume_list with one volume", "only 1 of 2 logical volumes of data are active (inactive: two)", 1,
 			func(f *fakeLVM) { f.VolumeList = []string{"data/one"} }},
 		{"no volume group", "sees no volume group data; if its disks are there, add them to LVM's devices file", 1, func(f *fakeLVM) { f.Missing = true }},

@@ -67,7 +67,8 @@ func awaitRing(t *testing.T, nodes []*lab.Node) {
 			var s api.CPGStatus
 			client := n.Client("cpgd")
 			defer client.Close()
-			if err := client.Call(t.Context(), "GET", api.PathCPGStatus, nil, &s); !s.Settled || len(s.Nodes) != len(nodes) {
+			err := client.Call(t.Context(), "GET", api.PathCPGStatus, nil, &s)
+			if !s.Settled || len(s.Nodes) != len(nodes) {
 				return fmt.Errorf("%s has no complete ring: %+v, %v", n.Name, s, err)
 			}
 			return nil
@@ -90,11 +91,18 @@ func expect(t *testing.T, n *lab.Node, command string, texts ...string) (out str
 	return out
 }
 
+// startMember removes the events of an earlier client first, so that they cannot satisfy a check.
+func startMember(t *testing.T, n *lab.Node, size, count int) {
+	t.Helper()
+	const script = "rm -f /run/events; setsid member %d %d >/run/events 2>&1 </dev/null & echo $! >/run/member"
+	expect(t, n, fmt.Sprintf(script, size, count))
+}
+
 // startMembers starts the client on three nodes, in order. The last one's join is the first common event.
 func startMembers(t *testing.T, nodes []*lab.Node, size, count int) {
 	t.Helper()
 	for i, n := range nodes {
-		expect(t, n, fmt.Sprintf("setsid member %d %d >/run/events 2>&1 </dev/null & echo $! >/run/member", size, count))
+		startMember(t, n, size, count)
 		expect(t, n, "cat /run/events", fmt.Sprintf("members %d +%d:1", i+1, n.ID))
 	}
 }
@@ -115,7 +123,8 @@ func TestDebianClients(t *testing.T) {
 	nodes := startCluster(t).Nodes()
 	n1, n2, n3 := nodes[0], nodes[1], nodes[2]
 
-	expect(t, n1, "quorumtool -s", "Quorate: Yes", "Nodes: 3", "Total votes: 3", "Quorum: 2", "1 1 n1 (local)", "3 1 n3")
+	expect(t, n1, "quorumtool -s", "Quorate: Yes", "Nodes: 3", "Total votes: 3", "Quorum: 2",
+		"1 1 n1 (local)", "3 1 n3")
 	expect(t, n1, "cmapctl", "totem.cluster_name (str) = lab", "nodelist.node.2.nodeid (u32) = 3")
 	expect(t, n1, "cmapctl -s -- test.key i16 -5; cmapctl -g test.key", "test.key (i16) = -5")
 	expect(t, n1, "cmapctl -s totem.token u32 1", "CS_ERR_ACCESS")
@@ -146,7 +155,7 @@ func TestDebianClients(t *testing.T) {
 	expect(t, n3, "tail -1 /run/events", "failed 2")
 	compareEvents(t, n1, n2, "members 2 -3:3 ring of 3")
 	awaitRing(t, nodes)
-	expect(t, n3, "setsid member 64 1000000 >/run/events 2>&1 </dev/null &")
+	startMember(t, n3, 64, 1000000)
 	expect(t, n3, "cat /run/events", "message 3 20 64")
 
 	t.Log("the sequencer loses power under load")

@@ -11,9 +11,9 @@ import (
 )
 
 var cfgRoutes = map[uint32]route{
-	0: refuse(0), // the ring status of Corosync 2
+	0: refuse(0), // Corosync 2's ring status
 	2: {size: 282, handle: (*Session).killNode},
-	3: refuse(9),                                                                    // a shutdown has to stop the resources first: hcs cluster stop
+	3: refuse(9),                                                                    // shutdown: hcs cluster stop
 	4: {handle: func(*Session, message) message { return newReply(13, errAccess) }}, // nobody has asked
 	5: {size: 20, handle: (*Session).getNodeAddresses},
 	6: localNode(12),

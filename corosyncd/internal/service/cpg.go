@@ -263,7 +263,8 @@ func (s *Server) deliver(op vsync.Operation) {
 	head, p := s.scratch, op.Process
 	clear(head)
 	if op.Part == 0 {
-		head = head[:deliverHeader].put32(0, eventDeliver).putCount(160, len(op.Data)).putNode(168, p.Node).put32(176, p.PID)
+		head = head[:deliverHeader].put32(0, eventDeliver).putCount(160, len(op.Data))
+		head.putNode(168, p.Node).put32(176, p.PID)
 	} else {
 		head.put32(0, eventPartialDeliver).put32(160, op.Total).putCount(168, len(op.Data))
 		head.putNode(176, p.Node).put32(184, p.PID).put32(192, uint32(op.Part))
@@ -299,7 +300,7 @@ func (s *Server) announceGroup(change vsync.GroupChange) {
 			continue
 		}
 		if max(len(change.Members), len(change.Changed)) > maxMembers { // after a merge, or concurrent joins
-			c.conn.Close(fmt.Errorf("the group %q has more than the %d members that libcpg supports", change.Group, maxMembers))
+			c.conn.Close(fmt.Errorf("the group %q exceeds libcpg's %d members", change.Group, maxMembers))
 		}
 		m.missing = 0
 		c.notifyMember(event, nil)

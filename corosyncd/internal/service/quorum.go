@@ -91,7 +91,8 @@ func (s *Session) notifyTracker(change *vsync.RingChange) {
 		s.conn.Notify(verdict.putCount(40, len(nodes)).putNodes(44, nodes), nil)
 	default:
 		if change != nil {
-			list := newMessage(eventNodeList, 64+4*(len(nodes)+len(change.Joined)+len(change.Left))).putRing(24, s.ringID())
+			list := newMessage(eventNodeList, 64+4*(len(nodes)+len(change.Joined)+len(change.Left)))
+			list.putRing(24, s.ringID())
 			list.putCount(40, len(nodes)).putCount(48, len(change.Joined)).putCount(56, len(change.Left))
 			s.conn.Notify(list.putNodes(60, nodes, change.Joined, change.Left), nil)
 		}

@@ -251,5 +251,7 @@ func acknowledge(responseID uint32) route {
 
 // localNode returns the route of a request for this node's id.
 func localNode(responseID uint32) route {
-	return route{handle: func(s *Session, _ message) message { return newMessage(responseID, 32).putNode(24, s.self()) }}
+	return route{handle: func(s *Session, _ message) message {
+		return newMessage(responseID, 32).putNode(24, s.self())
+	}}
 }

@@ -148,7 +148,8 @@ func compareEpochs(a, b *epoch) error {
 	if together && isIn(a.next.Left)(b.node.cfg.Self.ID) {
 		return errors.New("membership: they went on together, but one is reported as left")
 	}
-	if (together || a.next == nil && b.next == nil && a.node.alive && b.node.alive) && !slices.Equal(a.ordered, b.ordered) {
+	final := a.next == nil && b.next == nil && a.node.alive && b.node.alive
+	if (together || final) && !slices.Equal(a.ordered, b.ordered) {
 		return fmt.Errorf("agreement: %q and %q", a.ordered, b.ordered)
 	}
 	return nil

@@ -32,15 +32,15 @@ const (
 func Agent() *ocf.Agent {
 	return &ocf.Agent{
 		Name: "controld", Version: "1.0", Short: "Runs the distributed lock manager (DLM)",
-		Long: `This agent runs dlm_controld, which GFS2 and shared volume groups need. Clone it with interleave=true, and set
-no-quorum-policy=freeze. Its probe has cpgd started, which DLM needs on every node.`,
+		Long: `This agent runs dlm_controld, which GFS2 and shared volume groups need. Clone it with
+interleave=true, and set no-quorum-policy=freeze. Its probe has cpgd started, which DLM needs on every node.`,
 		Params: []ocf.Param{
 			{Name: "args", Type: ocf.Text, Default: "-s 0", Short: "Options of dlm_controld",
 				Long: "The options of dlm_controld. The default leaves startup fencing to the cluster."},
 			{Name: "daemon", Type: ocf.Text, Default: "dlm_controld", Short: "The program",
 				Long: "The name or path of dlm_controld."},
 			{Name: "allow_stonith_disabled", Type: ocf.Boolean, Default: "false", Short: "Start without fencing",
-				Long: "Whether DLM starts although stonith-enabled is false. Its locks then hang after a node failure."},
+				Long: "Whether DLM starts although stonith-enabled is false. A node failure then blocks it."},
 		},
 		Actions: []ocf.Action{
 			{Name: "start", Timeout: "90s", Run: start},

@@ -20,7 +20,8 @@ func TestDecide(t *testing.T) {
 		return api.View{Quorum: quorate, Members: []api.Member{{ID: 2, Incarnation: i}}}
 	}
 	event := func(state string, i api.Incarnation, second int64) []api.FenceEvent {
-		return []api.FenceEvent{{Action: "reboot", State: state, Incarnation: i, Result: api.FenceResult{Done: second * 1000}}}
+		return []api.FenceEvent{{Action: "reboot", State: state, Incarnation: i,
+			Result: api.FenceResult{Done: second * 1000}}}
 	}
 	for name, c := range map[string]struct {
 		view    api.View
