@@ -28,6 +28,7 @@ type File struct {
 	Metrics Metrics
 	// HealthCheck is for load balancers.
 	HealthCheck HealthCheck
+	CPG         CPG
 	// Rest contains the sections that corosyncd does not use, such as resource and stonith. The readers for the CRM's
 	// sections start from it, and add to the same list of problems.
 	Rest *Section
@@ -44,7 +45,7 @@ type Ignored struct {
 
 // Own are the top-level sections that do not become part of the CIB. Their settings exist only in the cluster file.
 var Own = []string{"cluster", "totem", "quorum", "logging", "fencing", "system", "throttle", "detector", "vitals", "monitor", "supervise", "metrics",
-	"health_check"}
+	"health_check", "cpg"}
 
 // restSections are the top-level keys that belong to the CRM.
 var restSections = []string{
@@ -79,6 +80,7 @@ func Parse(name string, text []byte, more ...func(*File)) (*File, error) {
 	f.System = readSystem(root)
 	f.Metrics = readMetrics(root, f.Cluster)
 	f.HealthCheck = readHealthCheck(root, f.Cluster, f.Metrics)
+	f.CPG = readCPG(root, f.Cluster)
 	for _, key := range restSections {
 		root.use(key)
 	}

@@ -74,7 +74,7 @@ func (f *File) Follows(now *File, members []api.Member) error {
 				"stop every node (hcs cluster stop), change it in /etc/holdfast/cluster.toml on each, and start them again", p.key, p.now))
 		}
 	}
-	return errors.Join(append(errs, f.KeepsMembers(members), f.KeepsQuorum(now, members))...)
+	return errors.Join(append(errs, f.CPG.checkChange(now.CPG), f.KeepsMembers(members), f.KeepsQuorum(now, members))...)
 }
 
 // KeepsQuorum says why members that have quorum by the file in force would lose it.

@@ -16,6 +16,7 @@ const (
 	crmd      = "crmd follows"
 	fenced    = "fenced follows"
 	everyone  = "every daemon follows"
+	cpgd      = "cpgd follows"
 	restart   = "needs a restart"
 	refused   = "is refused"
 )
@@ -48,6 +49,8 @@ var inForce = map[string]string{
 
 	"health_check.listen": crmd, "health_check.port": crmd, "health_check.resource": crmd,
 
+	"cpg.enabled": corosyncd, "cpg.port": refused, "cpg.uids": cpgd, "cpg.gids": cpgd,
+
 	"throttle": crmd, "detector": crmd, "vitals": crmd, "monitor": crmd, "supervise": crmd,
 }
 
@@ -69,6 +72,7 @@ var changedBy = map[string][2]string{
 	"cluster.port":        {`name = "shop"`, "name = \"shop\"\nport = 5555"},
 	"cluster.crmd_port":   {`name = "shop"`, "name = \"shop\"\ncrmd_port = 5555"},
 	"cluster.fenced_port": {`name = "shop"`, "name = \"shop\"\nfenced_port = 5555"},
+	"cpg.port":            {`[cluster]`, "[cpg]\nport = 5555\n[cluster]"},
 	"node.name":           {`name = "n2"`, `name = "n3"`},
 	"node.id":             {`id = 2`, `id = 3`},
 	"node.links":          {`links = ["10.0.0.2"]`, `links = ["10.0.0.3"]`},

@@ -107,6 +107,7 @@ func New(cfg Config) (*Daemon, error) {
 func (d *Daemon) use(f *clusterfile.File) {
 	d.file.Store(f)
 	node.SetLevel(d.cfg.Level, f)
+	d.requestCPG()
 }
 
 // Run takes part in the cluster until ctx ends, the node is told to leave, or something breaks. When ctx ends
@@ -235,6 +236,7 @@ func (d *Daemon) waitToStop(ctx, inner context.Context) {
 	case <-inner.Done():
 	case <-time.After(d.file.Load().Totem.Effective() + time.Second):
 	}
+	d.releaseCPG()
 	d.cfg.Log.Info("left the cluster")
 }
 

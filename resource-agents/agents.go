@@ -4,9 +4,11 @@ package agents
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/resource-agents/internal/dlm"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 	"github.com/holdfast-ha/holdfast/resource-agents/postgres"
 	"github.com/holdfast-ha/holdfast/resource-agents/script"
@@ -22,6 +24,7 @@ var agents = []struct {
 	name string
 	make func() *ocf.Agent
 }{
+	{"controld", dlm.Agent},
 	{"postgres", postgres.Agent},
 	{"script", script.Agent},
 	{"vg", vg.Agent},
@@ -58,6 +61,9 @@ func Run(ctx context.Context, name string, p ocf.Process) int {
 			return postgres.Mend(ctx, p)
 		}
 		name, p.Args = p.Args[0], p.Args[1:]
+	}
+	if name == dlm.StonithName {
+		return dlm.Stonith(ctx, p.Args, os.Stdin, p.Stderr)
 	}
 	if name == "postgres" && len(p.Args) > 0 && p.Args[0] == postgres.ProbeAction {
 		return postgres.Probe(ctx, p)

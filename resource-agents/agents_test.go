@@ -18,7 +18,7 @@ func run(t *testing.T, name string, args ...string) (code int, stdout, stderr st
 }
 
 func TestRun_NameDecides(t *testing.T) {
-	if code, out, _ := run(t, "/usr/bin/holdfast-agents", "--list"); code != 0 || out != "postgres\nscript\nvg\nvip\n" {
+	if code, out, _ := run(t, "/usr/bin/holdfast-agents", "--list"); code != 0 || out != "controld\npostgres\nscript\nvg\nvip\n" {
 		t.Errorf("--list: exit code %d, %q", code, out)
 	}
 	for _, call := range [][]string{{"/usr/lib/ocf/resource.d/holdfast/vip", "meta-data"}, {"holdfast-agents", "vip", "meta-data"}} {
@@ -26,7 +26,7 @@ func TestRun_NameDecides(t *testing.T) {
 			t.Errorf("%v: exit code %d, %q", call, code, out)
 		}
 	}
-	if code, _, err := run(t, "holdfast-agents", "nope", "start"); code == 0 || !strings.Contains(err, `there is no agent "nope"; there are postgres, script, vg, vip`) {
+	if code, _, err := run(t, "holdfast-agents", "nope", "start"); code == 0 || !strings.Contains(err, `there is no agent "nope"; there are controld, postgres, script, vg, vip`) {
 		t.Errorf("unknown agent: exit code %d, %q", code, err)
 	}
 }

@@ -43,6 +43,10 @@ stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRE
 histories: ## 10,000 simulated membership histories, and loss for an hour at each rate
 	SIMNET_RUNS=$${SIMNET_RUNS:-10000} SIMNET_LOSS=$${SIMNET_LOSS:-1h} $(SUITE) -v histories -timeout 5h -run 'TestHistories|TestLoss' ./tests/simnet
 
+.PHONY: cpg-histories
+cpg-histories: ## 10,000 simulated histories of process groups, and the planted mistakes
+	HOLDFAST_HISTORIES=$${HOLDFAST_HISTORIES:-10000} $(SUITE) -v cpg-histories -timeout 1h ./corosyncd/internal/vsync
+
 replicas: ## 20,000 simulated histories of replicated services, from number FIRST on: no acknowledged write is lost
 	HOLDFAST_FIRST=$(FIRST) HOLDFAST_HISTORIES=$${HOLDFAST_HISTORIES:-20000} $(SUITE) -v replicas -timeout 2h -run TestHistories ./resource-agents/arbitration
 

@@ -66,6 +66,7 @@ if [ "$what" != demo ] && [ "$what" != test ]; then
 fi
 if [ "$what" = all ]; then
 	need /usr/sbin/corosync corosync
+	need /usr/include/corosync/cpg.h libcpg-dev
 	need /usr/sbin/pacemakerd pacemaker
 	need /usr/sbin/crm_mon pacemaker-cli-utils
 	need /usr/sbin/corosync-qdevice corosync-qdevice

@@ -13,6 +13,8 @@ configure-?* | [2-9]-*)
 	for unit in corosyncd fenced crmd qdevice; do
 		systemctl try-restart holdfast-$unit.service
 	done
+	# cpgd restarts only when it has no clients, because dlm_controld never reconnects.
+	systemctl kill --kill-who=main --signal=HUP holdfast-cpgd.service 2>/dev/null || true
 	# It starts only on a cluster node, and not if it is masked.
 	systemctl start holdfast-control.socket 2>/dev/null || true
 	;;

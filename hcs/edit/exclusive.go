@@ -14,7 +14,7 @@ func CheckExclusive(before, after *cibxml.Element) error {
 	for _, id := range clonedVolumeGroups(after) {
 		if !slices.Contains(was, id) {
 			return fmt.Errorf("cannot clone %s: ocf:holdfast:vg activates a volume group on one node only; "+
-				"a shared volume group needs ocf:heartbeat:LVM-activate with lvmlockd", id)
+				"a shared volume group needs vg_access_mode=lvmlockd", id)
 		}
 	}
 	return nil
@@ -26,7 +26,8 @@ func clonedVolumeGroups(conf *cibxml.Element) (ids []string) {
 			continue
 		}
 		clone.Walk(func(e *cibxml.Element) bool {
-			if e.IsTag("primitive") && e.Get("provider") == "holdfast" && e.Get("type") == "vg" {
+			mode, _ := cib.Value(e, "instance_attributes", "vg_access_mode")
+			if mode != "lvmlockd" && e.IsTag("primitive") && e.Get("provider") == "holdfast" && e.Get("type") == "vg" {
 				ids = append(ids, e.ID())
 			}
 			return true

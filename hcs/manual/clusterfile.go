@@ -202,6 +202,12 @@ var sections = []section{
 		{"port", "The TCP port. Default: 8008, as with Patroni."},
 		{"resource", "The resource that paths without /resource/ID refer to. Default: the only promotable clone."},
 	}},
+	{"[cpg]", "cpgd, which serves Corosync's client libraries to DLM and other programs.", [][2]string{
+		{"enabled", "Run cpgd even if no controld resource needs it. Default: false."},
+		{"port", "The TCP port between the nodes. Default: 5422. It changes only while all nodes are stopped."},
+		{"uids, gids", "The users and primary groups that may connect besides root, such as [\"107\"]. " +
+			"They can have nodes fenced."},
+	}},
 	{"[[resource]]", "Something that the cluster runs.", [][2]string{
 		{"id, agent, description", "Its name and its agent: ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME."},
 		{"group", "The group that it is a member of. Members run on one node and start in the order of the file."},

@@ -21,11 +21,11 @@ import (
 )
 
 // programs are all programs of Holdfast.
-var programs = []string{"corosyncd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-offline", "holdfast-tools"}
+var programs = []string{"corosyncd", "cpgd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-offline", "holdfast-tools"}
 
 // daemons are the programs that live in a directory of their own, with links in sbin. The SELinux policy of RHEL and
 // SUSE labels /usr/sbin/fenced as cman's daemon, and would confine ours to cman's port.
-var daemons = []string{"corosyncd", "crmd", "fenced"}
+var daemons = []string{"corosyncd", "cpgd", "crmd", "fenced"}
 
 // usual are the directories of a node. The Makefile has a variable for each.
 var usual = map[string]string{
@@ -110,6 +110,8 @@ var unitNames = []string{"corosync.service", "pacemaker.service"}
 func ofCommands(dirs map[string]string) []file {
 	return slices.Concat(commands(dirs["sbin"], ""),
 		links(tools.DaemonNames(), dirs["daemon"], filepath.Join(dirs["sbin"], "holdfast-tools")),
+		links([]string{"controld"}, filepath.Join(dirs["ocf"], "resource.d/pacemaker"),
+			filepath.Join(dirs["sbin"], "holdfast-agents")),
 		links(unitNames, dirs["unit"], "holdfast.service"))
 }
 

@@ -31,7 +31,7 @@ func run(m *testing.M) int {
 		panic(err)
 	}
 	// What the others do does not matter here, and to link them takes long.
-	for _, name := range []string{"corosyncd", "crmd", "fenced", "holdfast-offline", "holdfast-tools"} {
+	for _, name := range []string{"corosyncd", "cpgd", "crmd", "fenced", "holdfast-offline", "holdfast-tools"} {
 		if err := os.Link(filepath.Join(dir, "holdfast-agents"), filepath.Join(dir, name)); err != nil {
 			panic(err)
 		}

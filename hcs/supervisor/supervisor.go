@@ -34,6 +34,7 @@ import (
 var Daemons = []policy.Daemon{
 	{Name: "corosyncd", Watchdog: 10 * time.Second, Leaves: true},
 	{Name: "fenced", After: "corosyncd", Watchdog: 30 * time.Second},
+	{Name: "cpgd", After: "corosyncd", Watchdog: 30 * time.Second, OnDemand: true},
 	{Name: "crmd", After: "corosyncd", Watchdog: 30 * time.Second, Leaves: true},
 }
 
@@ -106,6 +107,9 @@ func (s *Supervisor) Run(ctx context.Context) error {
 		}
 		s.sockets[d.Name] = n
 		s.tasks.Go(func() { n.run(inner, d.Name, s.post(inner)) })
+		if d.OnDemand {
+			s.tasks.Go(func() { s.pollDemand(inner, d.Name) })
+		}
 	}
 	if os.Getpid() == 1 {
 		s.tasks.Go(func() { s.reap(inner) })

@@ -11,6 +11,7 @@ var pure = []string{
 	"corosyncd/detector",
 	"corosyncd/engine",
 	"corosyncd/frame",
+	"corosyncd/internal/vsync",
 	"corosyncd/member",
 	"corosyncd/quorum",
 	"crmd/alert",
@@ -105,9 +106,12 @@ var daemons = []string{"corosyncd", "crmd", "fenced"}
 
 // doors are shells of a daemon that a command uses, with the reason.
 var doors = map[string]string{
-	"tools/agent crmd/executor":  "runs an agent by hand exactly as the cluster would",
-	"hcs/cluster crmd/admission": "joins a cluster before there is a daemon",
-	"hcs/adopt crmd/admission":   "makes a cluster of nodes that run another one",
+	"tools/agent crmd/executor":                   "runs an agent by hand exactly as the cluster would",
+	"hcs/cluster crmd/admission":                  "joins a cluster before there is a daemon",
+	"corosyncd/cpgd corosyncd/internal/qb":        "cpgd is a daemon of its own",
+	"corosyncd/cpgd corosyncd/internal/service":   "cpgd is a daemon of its own",
+	"corosyncd/cpgd corosyncd/internal/transport": "cpgd is a daemon of its own",
+	"hcs/adopt crmd/admission":                    "makes a cluster of nodes that run another one",
 }
 
 // rule narrows what a tree of packages may import of this module.
@@ -129,6 +133,7 @@ var rules = []rule{
 	{"crmd/controller", []string{"cib", "api", "crmd", "sched/graph", "vitals", "internal/deadline"}, "decides, and is fed the scheduler's result"},
 	{"crmd/store", []string{"cib", "api", "internal"}, "replicates a configuration, whatever it says"},
 	{"resource-agents/postgres", []string{"api", "cib/cibxml", "internal", "resource-agents"}, "asks crmd a dozen times in each action, for which its commands are too slow"},
+	{"resource-agents/internal/dlm", []string{"api", "internal", "resource-agents"}, "waits for cpgd, and asks fenced"},
 	{"resource-agents", []string{"internal"}, "agents talk OCF, not to the daemons"},
 }
 

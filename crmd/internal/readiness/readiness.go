@@ -55,7 +55,7 @@ func Evaluate(in Input) (api.Readiness, bool) {
 	for _, check := range []func(){
 		c.checkMembers, c.checkFencing, c.checkNodeLosses, c.checkSiteLosses, c.checkLinks, c.checkFenceDeviceLosses,
 		c.checkQuorumDevice, c.checkHosts, c.checkClocks, c.checkMaintenance, c.checkMoves, c.checkFailCounts,
-		c.checkMonitors, c.checkStickiness, c.checkStopped,
+		c.checkMonitors, c.checkStickiness, c.checkStopped, c.checkDLM,
 	} {
 		check()
 	}

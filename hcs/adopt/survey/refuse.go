@@ -12,7 +12,7 @@ import (
 )
 
 // locking are agents whose programs use Corosync's own libraries, and end with it.
-var locking = []string{"ocf:pacemaker:controld", "ocf:pacemaker:o2cb", "ocf:ocfs2:o2cb", "ocf:heartbeat:clvm", "ocf:lvm2:clvmd", "ocf:lvm2:clvm"}
+var locking = []string{"ocf:pacemaker:o2cb", "ocf:ocfs2:o2cb", "ocf:heartbeat:clvm", "ocf:lvm2:clvmd", "ocf:lvm2:clvm"}
 
 // resources finds those that Holdfast cannot run.
 func (s *surveyor) resources() {
@@ -29,6 +29,9 @@ func (s *surveyor) resources() {
 		}
 		agent := strings.Join(words(r.XML.Get("class"), r.XML.Get("provider"), r.XML.Get("type")), ":")
 		switch class := r.XML.Get("class"); {
+		case agent == "ocf:pacemaker:controld":
+			s.refuse(r.XMLID, "stop and delete it and what uses DLM, adopt the cluster, then create them again",
+				"%s runs dlm_controld, which cannot reconnect when Holdfast replaces Corosync", agent)
 		case slices.Contains(locking, agent):
 			s.refuse(r.XMLID, "keep this cluster with Pacemaker, or give up what shares a disk between nodes",
 				"%s belongs to the distributed lock manager, which needs Corosync itself", agent)

@@ -50,6 +50,8 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 		out = m.exited(now, in)
 	case Ready:
 		out = m.readied(now, m.find(in.Name))
+	case Wanted:
+		m.find(in.Name).wanted = true
 	case Alive:
 		m.find(in.Name).heard = now
 	case Stop:
@@ -71,7 +73,7 @@ func (m *Machine) readied(now time.Time, c *child) []Output {
 	}
 	c.ready = true
 	out := []Output{say(false, "%s is ready", c.Name)}
-	if !m.told && !slices.ContainsFunc(m.children, func(c *child) bool { return !c.ready }) {
+	if !m.told && !slices.ContainsFunc(m.children, (*child).delaysReadiness) {
 		m.told, m.everReady = true, true
 		out = append(out, AllReady{})
 	}
@@ -85,6 +87,8 @@ func (m *Machine) exited(now time.Time, in Exited) []Output {
 	var out []Output
 	switch {
 	case m.stopping && (c.state == ending || left):
+	case c.OnDemand && in.Status == 0:
+		c.wanted = false
 	case left:
 		out = append(out, say(false, "%s has left the cluster", c.Name))
 	default:

@@ -16,6 +16,8 @@ type Daemon struct {
 	// Leaves tells that an end without an error means that the node has left the cluster; the end of another
 	// daemon is a failure.
 	Leaves bool
+	// OnDemand daemons start only after Wanted.
+	OnDemand bool
 }
 
 // Limits of the policy.
@@ -139,7 +141,8 @@ type child struct {
 	kill  time.Time // when to kill it
 	fails int
 	// hung tells that the process is being ended because it hung or did not get ready.
-	hung bool
+	hung   bool
+	wanted bool
 }
 
 func say(bad bool, format string, args ...any) Say { return Say{bad, fmt.Sprintf(format, args...)} }

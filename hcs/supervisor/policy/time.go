@@ -59,6 +59,9 @@ func (m *Machine) watch(now time.Time, c *child) []Output {
 
 // startAt is when a waiting daemon may be started; zero while it waits for its predecessor.
 func (m *Machine) startAt(c *child) time.Time {
+	if c.isIdle() {
+		return time.Time{}
+	}
 	if !c.again.IsZero() || c.After == "" {
 		if c.again.IsZero() {
 			return time.Unix(0, 1)

@@ -26,7 +26,7 @@ func Software() (*lab.Layer, error) {
 	for _, p := range programs {
 		layer.File("/usr/sbin/"+filepath.Base(p), p)
 	}
-	for _, daemon := range []string{"corosyncd", "crmd", "fenced"} {
+	for _, daemon := range []string{"corosyncd", "cpgd", "crmd", "fenced"} {
 		layer.Link("/usr/libexec/holdfast/"+daemon, "/usr/sbin/"+daemon)
 	}
 	return layer, errors.Join(err, names(layer, "/usr/sbin/", "/usr/lib/pacemaker/"))
