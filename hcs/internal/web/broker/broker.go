@@ -1,0 +1,179 @@
+// Package broker is the privileged half of the web interface: it checks secrets, and runs hcs as their owners.
+//
+// The web server is not trusted. It cannot name a user or a command line, only present a secret with a task.
+package broker
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/hcs/internal/web/logins"
+	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
+	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/paths"
+)
+
+// Runner performs a task with the rights of an account, and returns its JSON document.
+type Runner func(ctx context.Context, account Account, task protocol.Task) (json.RawMessage, error)
+
+// Config is what a broker is made with.
+type Config struct {
+	Dirs   paths.Dirs
+	Logins *logins.Store
+	Run    Runner
+	// Lookup returns the current account behind a login, or an error if that may no longer use the cluster.
+	Lookup func(protocol.Login) (Account, error)
+	Log    *slog.Logger
+}
+
+// Broker serves the web server and the "hcs web" commands.
+type Broker struct {
+	cfg     Config
+	site    atomic.Pointer[protocol.Site]
+	monitor *monitor
+	cache   cache
+	actions chan struct{} // semaphore
+}
+
+const (
+	maxActions = 4
+	// actionTimeout exceeds the time for which any of the commands waits by itself.
+	actionTimeout = 25 * time.Minute
+	// pulseTimeout is how long a request for a pulse waits for a change.
+	pulseTimeout = 2 * time.Second
+	maxRequest   = 16 << 20
+)
+
+// New makes a broker.
+func New(cfg Config) *Broker {
+	b := &Broker{cfg: cfg, monitor: newMonitor(cfg.Dirs), actions: make(chan struct{}, maxActions),
+		cache: cache{entries: map[cacheKey]*cacheEntry{}, running: make(chan struct{}, maxQueries)}}
+	b.site.Store(&protocol.Site{})
+	return b
+}
+
+// SetSite changes what the broker says about this node's web interface.
+func (b *Broker) SetSite(site protocol.Site) { b.site.Store(&site) }
+
+// ExpireCache drops the documents that are too old to be served.
+func (b *Broker) ExpireCache() { b.cache.expire(time.Now()) }
+
+// Handler serves the web server. Commands run until ctx ends, even if their browser has left.
+func (b *Broker) Handler(ctx context.Context) http.Handler {
+	mux := http.NewServeMux()
+	handle(mux, protocol.PathRedeem, b.redeem)
+	handle(mux, protocol.PathIdentify, b.identify)
+	handle(mux, protocol.PathLogout, b.logout)
+	handle(mux, protocol.PathPulse, b.awaitPulse)
+	handle(mux, protocol.PathTask, func(request context.Context, req protocol.Request) (json.RawMessage, error) {
+		return b.perform(ctx, request, req)
+	})
+	return mux
+}
+
+func handle[T any](mux *http.ServeMux, path string, serve func(context.Context, protocol.Request) (T, error)) {
+	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
+		var req protocol.Request
+		r.Body = http.MaxBytesReader(w, r.Body, maxRequest)
+		if err := ipc.Read(r, &req); err != nil {
+			ipc.Fail(w, err)
+			return
+		}
+		reply, err := serve(r.Context(), req)
+		finish(w, reply, err)
+	})
+}
+
+func finish[T any](w http.ResponseWriter, reply T, err error) {
+	if err != nil {
+		ipc.Fail(w, err)
+		return
+	}
+	ipc.Reply(w, reply)
+}
+
+func (b *Broker) authenticate(secret string) (protocol.Login, Account, error) {
+	login, err := b.cfg.Logins.Find(time.Now(), secret)
+	if err != nil {
+		return login, Account{}, err
+	}
+	account, err := b.cfg.Lookup(login)
+	return login, account, err
+}
+
+func (b *Broker) redeem(_ context.Context, req protocol.Request) (protocol.Grant, error) {
+	grant, err := b.cfg.Logins.Redeem(time.Now(), req.Secret)
+	if err == nil {
+		b.cfg.Log.Info("logged in", "user", grant.User, "login", grant.ID, "read_only", grant.ReadOnly)
+	}
+	return grant, err
+}
+
+func (b *Broker) identify(_ context.Context, req protocol.Request) (protocol.Identity, error) {
+	login, _, err := b.authenticate(req.Secret)
+	if err != nil {
+		return protocol.Identity{}, err
+	}
+	return protocol.Identity{Login: login, Site: *b.site.Load(), Pulse: b.monitor.read(pollInterval)}, nil
+}
+
+func (b *Broker) logout(_ context.Context, req protocol.Request) ([]protocol.Login, error) {
+	login, err := b.cfg.Logins.Find(time.Now(), req.Secret)
+	if err != nil {
+		return nil, err
+	}
+	b.cfg.Log.Info("logged out", "user", login.User, "login", login.ID)
+	return b.cfg.Logins.Revoke(time.Now(), func(l protocol.Login) bool { return l.ID == login.ID })
+}
+
+func (b *Broker) awaitPulse(ctx context.Context, req protocol.Request) (protocol.Pulse, error) {
+	if _, _, err := b.authenticate(req.Secret); err != nil {
+		return protocol.Pulse{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, pulseTimeout)
+	defer cancel()
+	return b.monitor.await(ctx, req.After), nil
+}
+
+func (b *Broker) perform(ctx, request context.Context, req protocol.Request) (json.RawMessage, error) {
+	login, account, err := b.authenticate(req.Secret)
+	if err != nil {
+		return nil, err
+	}
+	if q := req.Task.Query; q != nil {
+		pulse := b.monitor.read(pollInterval)
+		if pulse.Down { // hcs would wait for half a minute
+			return nil, ipc.Errorf(api.CodeNotConnected, "%s", pulse.Stale)
+		}
+		return b.cache.get(request, account, *q, pulse, func() (json.RawMessage, error) {
+			ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+			defer cancel()
+			return b.cfg.Run(ctx, account, protocol.Task{Query: q}) // never the rest of the task
+		})
+	}
+	if login.ReadOnly { // a plan counts too: it runs agents with the parameters that it is given
+		return nil, ipc.Errorf(api.CodePermission, "Permission denied: this login is read-only")
+	}
+	select {
+	case b.actions <- struct{}{}:
+		defer func() { <-b.actions }()
+	default:
+		return nil, ipc.Errorf(api.CodeNotConnected, "cannot start the action: %d others are running; retry later",
+			maxActions)
+	}
+	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
+	defer cancel()
+	reply, err := b.cfg.Run(ctx, account, req.Task)
+	if a := req.Task.Run; a != nil {
+		b.cfg.Log.Info("ran an action", "user", login.User, "login", login.ID, "verb", a.Verb, "resource", a.Resource,
+			"node", a.Node, "ok", err == nil)
+		b.cache.clear()
+		b.monitor.read(0)
+	}
+	return reply, err
+}

@@ -1,0 +1,175 @@
+// Package logins keeps the links, sessions and tokens of one node's web interface.
+package logins
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
+	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/ipc"
+)
+
+const (
+	// LinkLifetime is how long a link can be opened.
+	LinkLifetime = 5 * time.Minute
+	// MaxLifetime bounds sessions and tokens.
+	MaxLifetime = 366 * 24 * time.Hour
+	maxPerUser  = 200
+)
+
+// ErrUnauthenticated does not say which case applies, so that it tells nothing about other secrets.
+var ErrUnauthenticated = ipc.Errorf(protocol.CodeUnauthenticated,
+	"not logged in: the link, session or token is unknown, used, expired or revoked. For a new link: hcs web login")
+
+// record is a stored login. Secrets have 130 random bits, so an unsalted hash is enough.
+type record struct {
+	protocol.Login
+	Hash string `json:"hash"`
+	// Lifetime is that of the session which a link becomes.
+	Lifetime time.Duration `json:"lifetime,omitempty"`
+}
+
+// Store is safe for concurrent use. A change is on disk before it takes effect.
+type Store struct {
+	path    string
+	mu      sync.Mutex
+	records []record
+}
+
+// Open reads a store. With an empty path it is kept in memory.
+func Open(path string) (*Store, error) {
+	s := &Store{path: path}
+	raw, err := os.ReadFile(path)
+	if path == "" || errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(raw, &s.records)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the logins in %s: %w; delete the file to revoke them all", path, err)
+	}
+	return s, nil
+}
+
+func hashSecret(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
+}
+
+func (s *Store) listUnexpired(now time.Time) []record {
+	return slices.DeleteFunc(slices.Clone(s.records), func(r record) bool { return !now.Before(r.Expires) })
+}
+
+func (s *Store) save(records []record) error {
+	raw, err := json.Marshal(records)
+	if err == nil && s.path != "" {
+		err = atomicfile.Write(s.path, raw, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot store the logins: %w", err)
+	}
+	s.records = records
+	return nil
+}
+
+// Create adds a link or a token. It fills in the id and the times of the login.
+func (s *Store) Create(now time.Time, login protocol.Login, lifetime time.Duration) (protocol.Grant, error) {
+	if login.Kind != protocol.Link && login.Kind != protocol.Token {
+		return protocol.Grant{}, ipc.Errorf(api.CodeUsage, "invalid kind of login %q: use link or token", login.Kind)
+	}
+	if lifetime <= 0 || lifetime > MaxLifetime {
+		return protocol.Grant{}, ipc.Errorf(api.CodeUsage, "invalid --ttl %s: use a time of up to 366 days", lifetime)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	records, owned := s.listUnexpired(now), 0
+	for _, r := range records {
+		if r.UID == login.UID {
+			owned++
+		}
+	}
+	if owned >= maxPerUser {
+		return protocol.Grant{}, ipc.Errorf(api.CodeError,
+			"cannot create a login: %s has %d already; remove some with hcs web revoke", login.User, owned)
+	}
+	login.ID, login.Created, login.Expires = strings.ToLower(rand.Text()[:8]), now, now.Add(lifetime)
+	if login.Kind == protocol.Link {
+		login.Expires = now.Add(LinkLifetime)
+	}
+	secret := rand.Text()
+	if err := s.save(append(records, record{login, hashSecret(secret), lifetime})); err != nil {
+		return protocol.Grant{}, err
+	}
+	return protocol.Grant{Login: login, Secret: secret}, nil
+}
+
+// Redeem turns a link into a session with a new secret. It succeeds once.
+func (s *Store) Redeem(now time.Time, link string) (protocol.Grant, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	records, hash := s.listUnexpired(now), hashSecret(link)
+	i := slices.IndexFunc(records, func(r record) bool { return r.Hash == hash && r.Kind == protocol.Link })
+	if i < 0 {
+		return protocol.Grant{}, ErrUnauthenticated
+	}
+	r, secret := &records[i], rand.Text()
+	r.Kind, r.Hash, r.Expires = protocol.Session, hashSecret(secret), now.Add(r.Lifetime)
+	if err := s.save(records); err != nil {
+		return protocol.Grant{}, err
+	}
+	return protocol.Grant{Login: r.Login, Secret: secret}, nil
+}
+
+// Find returns the session or token that has a secret.
+func (s *Store) Find(now time.Time, secret string) (protocol.Login, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	hash := hashSecret(secret)
+	for _, r := range s.records {
+		if r.Hash == hash && r.Kind != protocol.Link && now.Before(r.Expires) {
+			return r.Login, nil
+		}
+	}
+	return protocol.Login{}, ErrUnauthenticated
+}
+
+// List returns the valid logins that match, oldest first.
+func (s *Store) List(now time.Time, matches func(protocol.Login) bool) []protocol.Login {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := []protocol.Login{}
+	for _, r := range s.listUnexpired(now) {
+		if matches(r.Login) {
+			list = append(list, r.Login)
+		}
+	}
+	return list
+}
+
+// Revoke removes the logins that match, and returns them.
+func (s *Store) Revoke(now time.Time, matches func(protocol.Login) bool) ([]protocol.Login, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	revoked := []protocol.Login{}
+	kept := slices.DeleteFunc(s.listUnexpired(now), func(r record) bool {
+		if matches(r.Login) {
+			revoked = append(revoked, r.Login)
+			return true
+		}
+		return false
+	})
+	return revoked, s.save(kept)
+}

@@ -1,0 +1,131 @@
+// Logs in, keeps a page current, and asks before actions. Text from the cluster is only ever set as textContent.
+"use strict";
+const $ = (selector) => document.querySelector(selector);
+const root = document.documentElement;
+if (localStorage.theme) root.dataset.theme = localStorage.theme;
+
+async function post(path, body) {
+  const response = await fetch(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+  const reply = await response.json();
+  if (!response.ok) throw new Error(reply.error.message);
+  return reply;
+}
+
+function logIn() {
+  const secret = location.hash.slice(1);
+  if (!secret || location.pathname !== "/login") return;
+  history.replaceState(null, "", "/login");
+  post("/login", { secret }).then(() => location.replace("/"), (error) => ($("#login-error").textContent = error.message));
+}
+
+// morph updates a tree in place, so that focus, scrolling, open details and edits survive a refresh.
+function morph(old, next) {
+  if (old.isEqualNode(next)) return;
+  if (old.nodeName !== next.nodeName || old.nodeType !== Node.ELEMENT_NODE) return old.replaceWith(next);
+  if (old.matches("[data-keep]") && next.matches("[data-keep]")) return;
+  if (old.id === "file" && old.value !== old.defaultValue) return;
+  for (const name of old.getAttributeNames()) if (name !== "open" && !next.hasAttribute(name)) old.removeAttribute(name);
+  for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+  const before = [...old.childNodes], after = [...next.childNodes];
+  after.forEach((child, i) => (before[i] ? morph(before[i], child) : old.append(child)));
+  before.slice(after.length).forEach((child) => child.remove());
+}
+
+let loading = null, again = false, refreshed = Date.now();
+async function refresh() {
+  if (loading) return void (again = true);
+  loading = new AbortController();
+  try {
+    const response = await fetch(location.href, { signal: loading.signal });
+    if (response.status === 401) return location.reload();
+    morph($("main"), new DOMParser().parseFromString(await response.text(), "text/html").querySelector("main"));
+  } catch { /* the watchdog of follow() reports a node that does not answer */ }
+  loading = null;
+  refreshed = Date.now();
+  if (again) { again = false; refresh(); }
+}
+
+function showStale(text) {
+  $("#stale").hidden = !text;
+  $("#stale-text").textContent = text || "";
+  Object.assign($("#live"), { className: text ? "badge bad" : "badge good", textContent: text ? "stale" : "live" });
+}
+
+function follow() {
+  let events, last = {}, heard = Date.now(), opened = 0;
+  const connect = () => {
+    events?.close();
+    opened = Date.now();
+    events = new EventSource("/api/v1/events");
+    events.onerror = refresh;
+    events.onmessage = ({ data }) => {
+      const pulse = JSON.parse(data);
+      heard = Date.now();
+      showStale(pulse.stale);
+      if (pulse.view !== last.view) loading?.abort(); // that request may wait for a lost node
+      if (pulse.change !== last.change || pulse.settled !== last.settled || heard - refreshed > 4000) refresh();
+      last = pulse;
+    };
+  };
+  connect();
+  setInterval(() => {
+    if (document.hidden || Date.now() - heard < 6000) return;
+    showStale(`This node has not answered since ${new Date(heard).toLocaleTimeString()}.`);
+    if (Date.now() - opened > 5000) connect();
+  }, 500);
+  document.addEventListener("visibilitychange", () => (document.hidden ? events.close() : connect()));
+}
+
+function show(title, tag, lines) {
+  if (!lines.length) return;
+  const create = (name, textContent) => Object.assign(document.createElement(name), { textContent });
+  $("#dialog-body").append(create("h3", title), ...lines.map((line) => create(tag, line)));
+}
+
+let asked = 0;
+async function ask(button) {
+  const { resource, node, revision } = { ...button.parentElement.dataset, ...button.dataset };
+  const action = { verb: button.dataset.verb, resource, node, revision }, turn = ++asked;
+  if (action.verb === "move") action.node = $("#target").value;
+  if (action.verb === "apply") Object.assign(action, { text: $("#file").value, base: $("#file").dataset.base });
+  const step = async (waiting, path, present) => {
+    $("#run").hidden = true;
+    $("#dialog-body").textContent = waiting;
+    const reply = await post(path, action).catch((error) => error);
+    if (turn !== asked) return;
+    $("#dialog-body").textContent = "";
+    reply instanceof Error ? show("Failed", "pre", [reply.message]) : present(reply);
+  };
+  $("#dialog-title").textContent = [button.textContent, resource || node || revision].filter(Boolean).join(": ");
+  $("dialog").showModal();
+  await step("Planning…", "/api/v1/plan", (plan) => {
+    action.plan = plan.digest;
+    show("What the cluster would do", "p", plan.steps.length ? plan.steps : ["Nothing is started or stopped."]);
+    show("Warnings", "p", plan.warnings);
+    show("Changes", "pre", plan.changes.map((c) => [`${c.op} ${c.kind} ${c.id || ""}`,
+      ...(c.settings || []).map((s) => `  ${s.key}: ${s.old || "(unset)"} → ${s.new || "(unset)"}`)].join("\n")));
+    show("Equivalent command", "pre", [plan.command]);
+    $("#run").hidden = false;
+  });
+  if (turn === asked) $("#run").onclick = () => step("Running… It continues if you close this.", "/api/v1/actions", (result) => {
+    show("Done", "pre", [result.output || result.command]);
+    if (action.verb === "apply") $("dialog").onclose = () => location.reload(); // the editor needs the new base
+    refresh();
+  });
+}
+
+if ($("#login-error")) {
+  logIn();
+  addEventListener("hashchange", logIn);
+} else {
+  const section = "/" + location.pathname.split("/")[1];
+  for (const link of document.querySelectorAll("header nav a")) if (link.pathname === section) link.ariaCurrent = "page";
+  $("#theme").onclick = () => {
+    const dark = root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+    localStorage.theme = root.dataset.theme = dark ? "light" : "dark";
+  };
+  $("#cancel").onclick = () => $("dialog").close();
+  $("#logout")?.addEventListener("click", () => post("/api/v1/logout", {}).finally(() => location.replace("/login")));
+  document.addEventListener("click", ({ target }) => target.dataset?.verb && ask(target));
+  if ("live" in document.body.dataset) follow();
+}
