@@ -1,7 +1,6 @@
 package clusterfile
 
 import (
-	"net"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -98,5 +97,8 @@ func (w Web) URL(n *Node) string {
 	case everyNode && len(n.Links) > 0:
 		host = n.Links[0].String()
 	}
-	return "https://" + net.JoinHostPort(host, strconv.Itoa(w.Port))
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
+	}
+	return "https://" + host + ":" + strconv.Itoa(w.Port)
 }

@@ -1,4 +1,4 @@
-// Package web is the command "web": the cluster in a browser. DESIGN.md describes its processes and their privileges.
+// Package web is the command "web": the cluster in a browser. docs/web.md describes its processes and their privileges.
 package web
 
 import (
@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/hcs/internal/fileedit"
-	"github.com/holdfast-ha/holdfast/hcs/internal/web/helper"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/service"
+	"github.com/holdfast-ha/holdfast/hcs/internal/web/tasks"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
@@ -33,7 +33,7 @@ const (
 )
 
 // Command is "web". main runs other commands of hcs, from which the pages get everything that they show.
-func Command(s *session.Session, main helper.Main) *cobra.Command {
+func Command(s *session.Session, main tasks.Main) *cobra.Command {
 	return verb.Default(verb.Noun("web", "Show and operate the cluster in a browser",
 		"Every node serves the web interface and its JSON API over HTTPS. A login has the rights of the user who "+
 			"created it, and is valid on one node. The settings are section [web] of the cluster file.",
@@ -218,13 +218,13 @@ func httpsCommand(s *session.Session) *cobra.Command {
 	})
 }
 
-func helperCommand(s *session.Session, main helper.Main) *cobra.Command {
+func helperCommand(s *session.Session, main tasks.Main) *cobra.Command {
 	return newHidden("helper", "Perform one task of the web interface", func(ctx context.Context) error {
 		var task protocol.Task
 		if err := json.NewDecoder(s.In).Decode(&task); err != nil {
 			return session.Fail(api.CodeBadData, "invalid task: %v", err)
 		}
-		document, err := helper.Perform(ctx, s, main, task)
+		document, err := tasks.Perform(ctx, s, main, task)
 		if err == nil {
 			_, err = s.Out.Write(document)
 		}

@@ -82,7 +82,7 @@ func tokenCommand(s *session.Session) *cobra.Command {
 	req := protocol.LoginRequest{Kind: protocol.Token}
 	return verb.New(verb.Verb{
 		Use: "token", Short: "Print a token with your rights for the JSON API",
-		Long: `Send it as the header "Authorization: Bearer TOKEN". It is valid on this node, which stores only its hash.
+		Long: `Send it as the header "Authorization: Bearer TOKEN". It is valid on this node only.
 /api/v1/openapi.json describes the API.`,
 		Examples: "  hcs web token --read-only --label monitoring",
 		Flags: func(f *pflag.FlagSet) {

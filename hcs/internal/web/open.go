@@ -11,15 +11,15 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/bundle"
-	"github.com/holdfast-ha/holdfast/hcs/internal/web/helper"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/logins"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/site"
+	"github.com/holdfast-ha/holdfast/hcs/internal/web/tasks"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 )
 
-func openCommand(s *session.Session, main helper.Main) *cobra.Command {
+func openCommand(s *session.Session, main tasks.Main) *cobra.Command {
 	var port uint16
 	return verb.New(verb.Verb{
 		Use: "open BUNDLE", Short: "Show a support bundle in a browser, without a cluster", Min: 1, Max: 1,

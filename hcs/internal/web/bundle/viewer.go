@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/broker"
-	"github.com/holdfast-ha/holdfast/hcs/internal/web/helper"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/logins"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
+	"github.com/holdfast-ha/holdfast/hcs/internal/web/tasks"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
@@ -24,7 +24,7 @@ import (
 
 // Serve runs the stand-in daemons and a broker for them in a private directory, until show returns. show gets the
 // broker's socket.
-func (b *Bundle) Serve(ctx context.Context, s session.Session, main helper.Main, store *logins.Store,
+func (b *Bundle) Serve(ctx context.Context, s session.Session, main tasks.Main, store *logins.Store,
 	show func(ctx context.Context, socket string) error) error {
 	dir, err := os.MkdirTemp("", "holdfast-")
 	if err != nil {
@@ -39,7 +39,7 @@ func (b *Bundle) Serve(ctx context.Context, s session.Session, main helper.Main,
 		Run: func(ctx context.Context, _ broker.Account, task protocol.Task) (json.RawMessage, error) {
 			oneCommand.Lock()
 			defer oneCommand.Unlock()
-			return helper.Perform(ctx, &s, main, task)
+			return tasks.Perform(ctx, &s, main, task)
 		}})
 	mediator.SetSite(protocol.Site{Cluster: b.Status.View.Cluster, Node: b.Status.Node, BundleTime: b.Time})
 	ctx, cancel := context.WithCancel(ctx)

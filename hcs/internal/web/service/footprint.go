@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	niceness = 10
+	niceness = 5
 	// oomScore makes the kernel kill the web interface before a resource.
 	oomScore = "500"
 	idleTime = 5 * time.Second

@@ -1,4 +1,4 @@
-package helper
+package tasks
 
 import (
 	"bytes"

@@ -1,6 +1,6 @@
-// Package helper performs the tasks of the web interface with the commands of hcs, and hides the secrets in their
+// Package tasks performs the tasks of the web interface with the commands of hcs, and hides the secrets in their
 // output. It runs as the logged-in user.
-package helper
+package tasks
 
 import (
 	"bytes"
