@@ -1,0 +1,280 @@
+// Package web tests the web interface on a lab cluster, with an HTTP client and with Chromium.
+package web
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/cookiejar"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
+	"github.com/holdfast-ha/holdfast/tests/lab/power"
+	"github.com/holdfast-ha/holdfast/tests/lab/room"
+	"github.com/holdfast-ha/holdfast/tests/lab/trial"
+)
+
+func TestMain(m *testing.M) { holdfast.Main(m.Run) }
+
+const password = "correct-horse"
+
+const resources = `
+[[stonith]]
+id = "power"
+agent = "fence_lab"
+params = { pcmk_host_list = "n1 n2 n3", pcmk_host_check = "static-list" }
+
+[[resource]]
+id = "app"
+agent = "ocf:lab:journal"
+description = "<marquee>markup</marquee>"
+params = { password = "` + password + `" }
+meta = { resource-stickiness = 100 }
+
+[[resource]]
+id = "queue"
+agent = "ocf:lab:journal"
+`
+
+type world struct {
+	*trial.Trial
+	n1     *lab.Node
+	url    string
+	client *http.Client
+}
+
+func (w *world) sh(script string) string {
+	w.T.Helper()
+	out, err := w.n1.Exec(w.Ctx, "sh", "-ec", script)
+	w.Must(err)
+	return strings.TrimSpace(out)
+}
+
+func (w *world) request(token, route, body string, header ...string) (int, string) {
+	w.T.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	req, err := http.NewRequestWithContext(w.Ctx, method, w.url+path, strings.NewReader(body))
+	w.Must(err)
+	req.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+	if header != nil {
+		req.Header.Set(header[0], header[1])
+	}
+	resp, err := w.client.Do(req)
+	w.Must(err)
+	defer resp.Body.Close()
+	if !strings.HasPrefix(resp.Header.Get("Content-Security-Policy"), "default-src 'none'") {
+		w.T.Errorf("%s has no content security policy", route)
+	}
+	if resp.Header.Get("Content-Type") == "text/event-stream" {
+		return resp.StatusCode, ""
+	}
+	text, err := io.ReadAll(resp.Body)
+	w.Must(err)
+	if strings.Contains(string(text), password) || strings.Contains(string(text), "<marquee") {
+		w.T.Errorf("%s shows a secret or markup: %s", route, text)
+	}
+	return resp.StatusCode, string(text)
+}
+
+func (w *world) want(status int, token, route, body string, header ...string) string {
+	w.T.Helper()
+	got, text := w.request(token, route, body, header...)
+	if got != status {
+		w.T.Errorf("%s %v: status %d, want %d: %.600s", route, header, got, status, text)
+	}
+	return text
+}
+
+func TestWeb(t *testing.T) {
+	chromium := findChromium(t)
+	x := trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3},
+		Before: `grep -q ^haclient: /etc/group || echo haclient:x:4200: >>/etc/group
+			while :; do hcs web serve; sleep 1; done &`})
+	w := &world{Trial: x, n1: x.Node("n1"), url: fmt.Sprintf("https://%s:5443", x.Node("n1").Addr(0))}
+	x.Power.Behave("", power.Behaviour{KeepOff: true})
+	x.Must(w.n1.WriteFile("/tmp/shop.toml", []byte(x.File+resources), 0o600))
+	w.sh(`hcs apply --yes --no-agents /tmp/shop.toml; hcs constraint order app then queue; hcs web enable`)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(w.sh("cat /etc/holdfast/pki/ca.crt")))
+	w.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	w.checkRoutes()
+	if !room.Mapped() {
+		w.checkPrivileges()
+	}
+	w.checkBrowser(startBrowser(x, chromium))
+}
+
+// checkRoutes takes the API's routes from its OpenAPI description, so that none can be left out.
+func (w *world) checkRoutes() {
+	admin, reader := w.sh("hcs web token"), w.sh("hcs web token --read-only")
+	var description struct {
+		Paths map[string]map[string]json.RawMessage
+	}
+	w.Must(json.Unmarshal([]byte(w.want(200, reader, "GET /api/v1/openapi.json", "")), &description))
+	routes := []string{"GET /", "GET /resources", "GET /explain/app", "GET /explain/n1", "GET /incidents",
+		"GET /incidents/{id}", "GET /what-if", "GET /config", "GET /config/{id}"}
+	for _, path := range slices.Sorted(maps.Keys(description.Paths)) {
+		for method := range description.Paths[path] {
+			routes = append(routes, strings.ToUpper(method)+" "+path)
+		}
+	}
+	var incidents []struct{ ID string }
+	w.Until("an incident", func(context.Context) (bool, error) {
+		err := json.Unmarshal([]byte(w.sh("hcs --json incidents")), &incidents)
+		return len(incidents) > 0, err
+	})
+	revision := strings.Fields(w.sh("hcs config history | grep ^revision | tail -n 3"))[1]
+	ids := strings.NewReplacer("explain/{id}", "explain/app", "incidents/{id}", "incidents/"+incidents[0].ID,
+		"{id}", revision)
+	const standby = `{"verb":"standby","node":"n3"}`
+	for _, route := range routes {
+		route = ids.Replace(route)
+		if text := w.want(401, "", route, standby); strings.Contains(text, "n1") {
+			w.T.Errorf("%s shows the cluster without a login: %s", route, text)
+		}
+		w.want(403, admin, route, standby, "Sec-Fetch-Site", "cross-site")
+		w.want(403, admin, route, standby, "Origin", "https://other.invalid")
+		if strings.HasPrefix(route, "GET") {
+			w.want(200, reader, route, "")
+		} else if route != "POST /api/v1/logout" {
+			w.want(403, reader, route, standby)
+		}
+	}
+	if strings.Contains(w.sh("hcs config history"), "standby") {
+		w.T.Error("a refused request changed the cluster")
+	}
+	for _, action := range []string{standby, `{"verb":"fence","node":"n3"}`, `{"verb":"cleanup","resource":"app"}`,
+		`{"verb":"resource-maintenance","resource":"app"}`, `{"verb":"maintenance"}`,
+		`{"verb":"rollback","revision":"` + revision + `"}`} {
+		w.want(200, admin, "POST /api/v1/plan", action)
+	}
+	w.want(400, admin, "POST /api/v1/actions", `{"verb":"standby","node":"--all"}`)
+	w.want(409, admin, "POST /api/v1/actions", `{"verb":"standby","node":"n3","plan":"outdated"}`)
+	var file struct{ Text, Base string }
+	w.Must(json.Unmarshal([]byte(w.want(200, admin, "GET /api/v1/config", "")), &file))
+	edit, _ := json.Marshal(map[string]string{"verb": "apply", "base": file.Base,
+		"text": strings.Replace(file.Text, "markup", "edited", 1)})
+	w.want(200, admin, "POST /api/v1/actions", string(edit))
+	if cib := w.sh("cibadmin -Q"); !strings.Contains(cib, "edited") || !strings.Contains(cib, password) {
+		w.T.Errorf("the edit or the secret is lost: %s", cib)
+	}
+	if strings.Contains(w.sh("cat /var/lib/holdfast/web/logins.json"), admin) {
+		w.T.Error("a token is stored in clear")
+	}
+	w.sh("hcs web revoke --all")
+	w.want(401, admin, "GET /api/v1/overview", "")
+}
+
+func (w *world) checkPrivileges() {
+	got := w.sh(`p=$(pgrep -f 'hcs web https$'); echo $(ps -o uid= $p) $(ls /proc/$p/root)`)
+	if got != "65534 broker.sock" {
+		w.T.Errorf("uid and root directory of the web server: %s", got)
+	}
+	token := w.sh(`g=$(getent group haclient | cut -d: -f3); echo "alice:x:4201:$g::/:/bin/sh" >>/etc/passwd
+		{ hcs acl role create operator read xpath /cib write id queue; hcs acl user create alice operator
+		hcs acl enable; } >&2; setpriv --reuid 4201 --regid $g --clear-groups hcs web token`)
+	w.want(200, token, "GET /", "")
+	w.want(403, token, "POST /api/v1/actions", `{"verb":"disable","resource":"app"}`)
+	w.want(200, token, "POST /api/v1/actions", `{"verb":"resource-maintenance","resource":"queue"}`)
+	w.want(200, token, "POST /api/v1/actions", `{"verb":"resource-unmaintenance","resource":"queue"}`)
+	w.Until("alice in the history", func(context.Context) (bool, error) {
+		return strings.Contains(w.sh("hcs config history --limit 1"), "alice"), nil
+	})
+	w.sh("sed -i /^alice:/d /etc/passwd")
+	w.want(401, token, "GET /", "")
+}
+
+func (w *world) checkBrowser(b *browser) {
+	var link struct{ URL, Secret string }
+	w.Must(json.Unmarshal([]byte(w.sh("hcs --json web login")), &link))
+	b.open(link.URL)
+	b.await("#live.good")
+	w.want(401, "", "POST /login", `{"secret":"`+link.Secret+`"}`)
+	b.inspect("overview")
+
+	w.AllRun(2)
+	target := "n3"
+	if w.Running(w.Ctx)["app"] == target {
+		target = "n2"
+	}
+	b.open(w.url + "/explain/app")
+	b.run(`document.querySelector("#target").value = "` + target + `"`)
+	b.click(`[data-verb=move]`)
+	b.await("#run:not([hidden])")
+	b.inspect("move")
+	b.click("#run")
+	b.awaitTrue(`/Done|Failed/.test(document.querySelector("#dialog-body").textContent)`)
+	if got := w.Running(w.Ctx)["app"]; got != target {
+		w.T.Fatalf("app runs on %s: %s", got, b.run(`document.querySelector("#dialog-body").textContent`))
+	}
+	for _, page := range []string{"resources", "what-if", "config"} {
+		b.open(w.url + "/" + page)
+		b.inspect(page)
+	}
+
+	b.open(w.url)
+	b.await("#live.good")
+	w.Must(w.Node(target).PowerOff())
+	b.await(`[data-node=` + target + `]:not([data-state=online])`)
+	seen := time.Now()
+	view, err := holdfast.View(w.Ctx, w.n1)
+	w.Must(err)
+	w.T.Logf("the page showed the loss %s after the new view", seen.Sub(time.UnixMilli(view.At)))
+	b.run(`document.querySelector("#theme").click()`)
+	b.click(`a[data-kind=node-lost]`)
+	b.await(".timeline .chart path")
+	b.inspect("incident")
+
+	w.Must(chromedp.Do(b.ctx, chromedp.EmulateViewport(390, 800)))
+	b.open(w.url)
+	b.await("#live.good")
+	b.inspect("phone")
+	if b.run("document.documentElement.scrollWidth > innerWidth") == "true" {
+		w.T.Error("the overview is wider than a phone")
+	}
+	w.checkBundle()
+	w.Must(w.n1.PowerOff())
+	b.await(`#stale:not([hidden]) a[href^=https]`)
+}
+
+func (w *world) checkBundle() {
+	w.sh("hcs incidents bundle --no-logs --to /tmp/bundle.tar.gz")
+	laptop := w.openBundle()
+	for _, page := range []string{"", "resources", "explain/app", "incidents", "what-if", "config"} {
+		laptop.want(200, "", "GET /"+page, "")
+	}
+}
+
+// openBundle opens n1's /tmp/bundle.tar.gz on the machine of the test, where no cluster runs.
+func (w *world) openBundle() *world {
+	raw, err := w.n1.ReadFile("/tmp/bundle.tar.gz")
+	w.Must(err)
+	path := w.T.TempDir() + "/bundle.tar.gz"
+	w.Must(os.WriteFile(path, raw, 0o600))
+	cmd := exec.CommandContext(w.Ctx, "../../bin/lab/programs/hcs", "--json", "web", "open", path)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	out, err := cmd.StdoutPipe()
+	w.Must(errors.Join(err, cmd.Start()))
+	w.T.Cleanup(func() { _ = cmd.Wait() })
+	var link struct{ URL, Secret string }
+	w.Must(json.NewDecoder(out).Decode(&link))
+	jar, _ := cookiejar.New(nil)
+	url, _, _ := strings.Cut(link.URL, "/login")
+	laptop := &world{Trial: w.Trial, url: url, client: &http.Client{Jar: jar}}
+	laptop.want(200, "", "POST /login", `{"secret":"`+link.Secret+`"}`)
+	return laptop
+}
