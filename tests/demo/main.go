@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/tests/internal/hostlink"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/room"
 )
@@ -20,12 +22,26 @@ import (
 // limit bounds the whole demo.
 const limit = 85 * time.Second
 
-func main() { holdfast.Main(work) }
+func main() {
+	if isKept() {
+		hostlink.Open()
+	}
+	holdfast.Main(work)
+}
+
+func isKept() bool { return slices.Contains(os.Args[1:], "-keep") }
 
 func work() int {
 	if why := room.Missing(); why != "" {
 		fmt.Fprintln(os.Stderr, "The demo needs namespaces, and this machine gives it none:", why)
 		return 1
+	}
+	if isKept() {
+		if err := keepCluster(context.Background()); err != nil {
+			fmt.Fprintln(os.Stderr, "The demo FAILED:", err)
+			return 1
+		}
+		return 0
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/holdfast-ha/holdfast/tests/internal/hostlink"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/pacemaker"
@@ -56,6 +57,9 @@ func main() {
 		}
 		return 0
 	}
+	if *bare || *systemd {
+		hostlink.Open()
+	}
 	if *systemd {
 		holdfast.MainWithPackages(work)
 	}
@@ -88,6 +92,9 @@ func run(nodes, links int, k kind) error {
 	}
 	fmt.Printf("%s %s.\n`n1# COMMAND` runs a command on n1. Their power hangs on the fence agent fence_lab; %s is a free address. `help` lists what else can be done.\n",
 		strings.Join(names, ", "), k.what, c.Net.Float(0))
+	if link := hostlink.Serve(c); link != "" {
+		fmt.Println("Once there is a cluster, this link shows it in your browser:", link)
+	}
 	d := desk{c: c, out: os.Stdout}
 	var interrupts interruptGuard
 	if isTerminal(os.Stdin) {
