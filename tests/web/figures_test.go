@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -42,7 +41,7 @@ func TestFigures(t *testing.T) {
 	t.Log("memory when idle:", w.sh("sleep 12; "+memory))
 	for range 3 {
 		for _, pages := range []int{0, 50} {
-			t.Logf("failover with %d pages: %d ms from the view to the last start",
+			t.Logf("failover with %d pages: %d ms from the loss to the recovery",
 				pages, w.measureFailover(token, pages))
 		}
 	}
@@ -81,8 +80,7 @@ func (w *world) measureFailover(token string, pages int) int64 {
 		return err == nil && json.Unmarshal(raw, &list) == nil && len(list) > 0 && list[0].Started > cut &&
 			list[0].State == api.IncidentRecovered, err
 	})
-	last := slices.MaxFunc(list[0].Actions, func(a, b api.IncidentAction) int { return int(a.Done - b.Done) })
-	return last.Done - list[0].Started
+	return list[0].Ended - list[0].Started
 }
 
 // followOverview loads the page again for each event, as a browser does.
