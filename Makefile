@@ -86,9 +86,9 @@ $(APIDIFF):
 	@tests/deps.sh demo
 	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 
-demo: ## fail over a web server on this machine, and print the timeline
+demo: ## fail over a web server on this machine, and print the timeline; KEEP=1 keeps the cluster up for a browser
 	@tests/deps.sh demo
-	@$(RELEASE) $(GO) run ./tests/demo
+	@$(RELEASE) $(GO) run ./tests/demo $(if $(KEEP),-keep)
 
 play: ## three machines in namespaces and a prompt, to try the README
 	@tests/deps.sh demo

@@ -28,6 +28,8 @@ type File struct {
 	Metrics Metrics
 	// HealthCheck is for load balancers.
 	HealthCheck HealthCheck
+	// Web is the web interface.
+	Web Web
 	// Rest contains the sections that corosyncd does not use, such as resource and stonith. The readers for the CRM's
 	// sections start from it, and add to the same list of problems.
 	Rest *Section
@@ -44,7 +46,7 @@ type Ignored struct {
 
 // Own are the top-level sections that do not become part of the CIB. Their settings exist only in the cluster file.
 var Own = []string{"cluster", "totem", "quorum", "logging", "fencing", "system", "throttle", "detector", "vitals", "monitor", "supervise", "metrics",
-	"health_check"}
+	"health_check", "web"}
 
 // restSections are the top-level keys that belong to the CRM.
 var restSections = []string{
@@ -79,6 +81,7 @@ func Parse(name string, text []byte, more ...func(*File)) (*File, error) {
 	f.System = readSystem(root)
 	f.Metrics = readMetrics(root, f.Cluster)
 	f.HealthCheck = readHealthCheck(root, f.Cluster, f.Metrics)
+	f.Web = readWeb(root, f)
 	for _, key := range restSections {
 		root.use(key)
 	}

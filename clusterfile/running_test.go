@@ -16,6 +16,7 @@ const (
 	crmd      = "crmd follows"
 	fenced    = "fenced follows"
 	everyone  = "every daemon follows"
+	web       = "hcs web serve follows"
 	restart   = "needs a restart"
 	refused   = "is refused"
 )
@@ -44,6 +45,7 @@ var inForce = map[string]string{
 
 	"system.sched_rr": restart, "system.priority": restart,
 
+	"web.listen": web, "web.port": web, "web.certificate": web, "web.key": web, "web.name": web,
 	"metrics.listen": everyone, "metrics.crmd_port": crmd, "metrics.corosyncd_port": corosyncd, "metrics.fenced_port": fenced,
 
 	"health_check.listen": crmd, "health_check.port": crmd, "health_check.resource": crmd,

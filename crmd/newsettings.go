@@ -17,6 +17,9 @@ func listNewSettings(f *clusterfile.File) (names []string) {
 	if f.HealthCheck.Configured {
 		names = append(names, "health_check")
 	}
+	if f.Web.Configured {
+		names = append(names, "web")
+	}
 	for _, key := range []string{"mode", "cluster_limit"} {
 		isOnNode := func(n clusterfile.Node) bool { return n.Rest.Table("throttle").Has(key) }
 		if f.Rest.Table("throttle").Has(key) || slices.ContainsFunc(f.Nodes, isOnNode) {

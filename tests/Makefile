@@ -12,7 +12,7 @@ SIMFUZZ  ?= 2000
 SEED     ?= 1
 RUNS     ?= 50
 
-.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm pictures
+.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm pictures web
 
 lab: deps ## only the tests with real clusters
 	$(SUITE) lab -race ./tests/lab/... ./tests/demo ./tests/bench
@@ -35,6 +35,9 @@ pictures: ## the chart of failover times and the recording of the demo in docs/i
 	$(GO) run ./tests/bench failover-3 failover-2 | bin/lab/pictures chart >bin/lab/failover.svg
 	$(RELEASE) $(GO) run ./tests/demo | bin/lab/pictures recording >bin/lab/demo.svg
 	mv bin/lab/failover.svg bin/lab/demo.svg docs/images/
+
+web: ## figures of the web interface: idle memory, failovers with 50 open pages, the overview of 2,000 resources
+	HOLDFAST_WEB=1 $(SUITE) -v web -run TestFigures ./tests/web
 
 stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRESS_LOADS, STRESS_CLASSES, STRESS_FAILURES, STRESS_NICE
 	@tests/deps.sh bench

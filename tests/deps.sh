@@ -91,6 +91,8 @@ if [ "$what" = all ]; then
 	need groff groff-base
 	need bzip2 bzip2
 	need python3 python3
+	have chromium || need chromium-headless-shell chromium-headless-shell
+	need /usr/share/fonts/truetype/dejavu fonts-dejavu-core
 fi
 case $what in lab | all)
 	need haproxy haproxy
@@ -173,6 +175,14 @@ if [ "$packages" ]; then
 		echo "missing, and only root can install it:$packages" >&2
 		echo "  apt-get install --no-install-recommends$packages" >&2
 	fi
+fi
+
+# Debian has no axe-core, with which tests/web checks accessibility.
+if [ "$what" = all ] && ! [ -e .tools/axe/axe.min.js ] && have npm; then
+	mkdir -p .tools/axe
+	(cd .tools/axe && npm pack --silent axe-core@4.14.1 >/dev/null &&
+		echo "e6b0ce02b84d892e2e33e403485e7f3d6c29e2be6df65daf44d89ba564139745  axe-core-4.14.1.tgz" | sha256sum -c --quiet &&
+		tar -xzf axe-core-4.14.1.tgz --strip-components=1 package/axe.min.js) || echo "cannot fetch axe-core: its checks are skipped" >&2
 fi
 
 # PostgreSQL's package would make a database, and start it with this machine.

@@ -10,9 +10,10 @@ systemctl daemon-reload
 case "$1-$2" in
 configure-?* | [2-9]-*)
 	# The new daemons take over from the old ones within the token. Resources go on; the guard stays until the next boot.
-	for unit in corosyncd fenced crmd qdevice; do
+	for unit in corosyncd fenced crmd qdevice web; do
 		systemctl try-restart holdfast-$unit.service
 	done
+	if systemctl is-active --quiet holdfast.service; then systemctl start holdfast-web.path 2>/dev/null || true; fi
 	# It starts only on a cluster node, and not if it is masked.
 	systemctl start holdfast-control.socket 2>/dev/null || true
 	;;

@@ -99,7 +99,8 @@ func checkMember(ctx context.Context, client *ipc.Client, conn *tls.Conn, r Requ
 		return nil, fmt.Errorf("%s is not the cluster that the token is for: its CA has %s, expected %s", r.Addr, got, r.CAHash)
 	}
 	leaf := conn.ConnectionState().PeerCertificates[0]
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: ca.Pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}); err != nil {
+	// Only a node's certificate has the usage ClientAuth. That of a web server must not receive the token.
+	if _, err := leaf.Verify(x509.VerifyOptions{Roots: ca.Pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 		return nil, fmt.Errorf("%s shows a certificate that the cluster's CA did not sign, or that has ended: %w", r.Addr, mesh.Explain(err, "that node"))
 	}
 	return []byte(reply.CA), nil

@@ -202,6 +202,13 @@ var sections = []section{
 		{"port", "The TCP port. Default: 8008, as with Patroni."},
 		{"resource", "The resource that paths without /resource/ID refer to. Default: the only promotable clone."},
 	}},
+	{"[web]", "Where the nodes serve the web interface over HTTPS.", [][2]string{
+		{"listen", "An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. " +
+			"Without this key the interface is off."},
+		{"port", "The TCP port. Default: 5443."},
+		{"certificate, key", "PEM files on every node. Default: a certificate of the cluster's CA for the node's addresses."},
+		{"name", "One more DNS name or address for that certificate. It cannot be the name of a node."},
+	}},
 	{"[[resource]]", "Something that the cluster runs.", [][2]string{
 		{"id, agent, description", "Its name and its agent: ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME."},
 		{"group", "The group that it is a member of. Members run on one node and start in the order of the file."},

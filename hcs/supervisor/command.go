@@ -48,7 +48,7 @@ command no longer waits for them. It can be process 1 of a container, because it
 				defer f.Close()
 				out = f
 			}
-			return New(Config{Dirs: s.Dirs, BinDir: binDir(s, bin), Drain: drain, Out: out, Hurry: s.Hurry, Notify: sdnotify.Notify}).Run(ctx)
+			return New(Config{Dirs: s.Dirs, BinDir: binDir(s, bin), Program: s.Program, Drain: drain, Out: out, Hurry: s.Hurry, Notify: sdnotify.Notify}).Run(ctx)
 		},
 	})
 }

@@ -42,6 +42,8 @@ type Config struct {
 	Dirs paths.Dirs
 	// BinDir is where the programs are, "" finds them in PATH.
 	BinDir string
+	// Program is the path of hcs, which also serves the web interface. With "" that is never started.
+	Program string
 	// Daemons and CRM are those of a node unless set; tests have others.
 	Daemons []policy.Daemon
 	CRM     string
@@ -106,6 +108,9 @@ func (s *Supervisor) Run(ctx context.Context) error {
 		}
 		s.sockets[d.Name] = n
 		s.tasks.Go(func() { n.run(inner, d.Name, s.post(inner)) })
+	}
+	if s.cfg.Program != "" {
+		s.tasks.Go(func() { s.superviseWeb(inner) })
 	}
 	if os.Getpid() == 1 {
 		s.tasks.Go(func() { s.reap(inner) })
