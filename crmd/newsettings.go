@@ -19,6 +19,9 @@ func listNewSettings(f *clusterfile.File) (names []string) {
 	if f.CPG.Configured {
 		names = append(names, "cpg")
 	}
+	if f.Web.Configured {
+		names = append(names, "web")
+	}
 	for _, key := range []string{"mode", "cluster_limit"} {
 		isOnNode := func(n clusterfile.Node) bool { return n.Rest.Table("throttle").Has(key) }
 		if f.Rest.Table("throttle").Has(key) || slices.ContainsFunc(f.Nodes, isOnNode) {

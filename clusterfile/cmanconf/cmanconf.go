@@ -75,10 +75,9 @@ var known = []string{"cman", "totem", "clusternodes", "clusternode", "fencedevic
 
 // daemons are elements for daemons that there are none of here.
 var daemons = map[string]string{
-	"logging": "logs go to the journal", "dlm": "Holdfast has no lock manager (DLM)",
-	"gfs_controld": "Holdfast has no " +
-		"lock manager (DLM)",
-	"group": "all nodes run the same daemons", "clvmd": "Holdfast has no lock manager (DLM)",
+	"logging": "logs go to the journal", "dlm": "the lock manager (DLM) is not imported",
+	"gfs_controld": "the lock manager (DLM) is not imported",
+	"group":        "all nodes run the same daemons", "clvmd": "the lock manager (DLM) is not imported",
 	"rrp": "links are monitored " +
 		"with heartbeats",
 }

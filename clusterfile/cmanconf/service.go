@@ -124,7 +124,7 @@ func (c *converter) resource(rm, e *cibxml.Element, in []*cibxml.Element) []*cib
 	case e.Name == "action":
 		c.report(e, corosyncconf.Left, "set intervals and timeouts in the resource's op.monitor, op.start and op.stop")
 	case e.Name == "clusterfs":
-		c.report(e, corosyncconf.Left, "GFS needs a lock manager (DLM), which Holdfast lacks")
+		c.report(e, corosyncconf.Left, "GFS needs a lock manager (DLM), which is not imported")
 	case e.Name == "drbd":
 		c.report(e, corosyncconf.Left, "create a promotable clone of ocf:linbit:drbd, and colocate and order the "+
 			"service with its promoted instance")

@@ -101,7 +101,8 @@ func checkMember(ctx context.Context, client *ipc.Client, conn *tls.Conn, r Requ
 			r.Addr, got, r.CAHash)
 	}
 	leaf := conn.ConnectionState().PeerCertificates[0]
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: ca.Pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}); err != nil {
+	// Only a node's certificate has the usage ClientAuth. That of a web server must not receive the token.
+	if _, err := leaf.Verify(x509.VerifyOptions{Roots: ca.Pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 		return nil, fmt.Errorf("%s presented a certificate that has expired or was not signed by the cluster's CA: %w",
 			r.Addr, mesh.Explain(err, "that node"))
 	}

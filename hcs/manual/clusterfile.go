@@ -265,6 +265,13 @@ var sections = []section{
 		{"port", "The TCP port. Default: 8008, as with Patroni."},
 		{"resource", "The resource that paths without /resource/ID refer to. Default: the only promotable clone."},
 	}},
+	{"[web]", "Where the nodes serve the web interface over HTTPS.", [][2]string{
+		{"listen", "An address such as \"0.0.0.0\", or \"node\" for each node's own address on its first link. " +
+			"Without this key the interface is off."},
+		{"port", "The TCP port. Default: 5443."},
+		{"certificate, key", "PEM files on every node. Default: a certificate of the cluster's CA for the node's addresses."},
+		{"name", "One more DNS name or address for that certificate. It cannot be the name of a node."},
+	}},
 	{"[cpg]", "cpgd, which serves Corosync's client libraries to DLM and other programs.", [][2]string{
 		{"enabled", "Run cpgd even if no controld resource needs it. Default: false."},
 		{"port", "The TCP port between the nodes. Default: 5422. It changes only while all nodes are stopped."},

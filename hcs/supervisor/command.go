@@ -50,7 +50,7 @@ can be PID 1 of a container, because it also reaps orphaned processes.`,
 				defer f.Close()
 				out = f
 			}
-			return New(Config{Dirs: s.Dirs, BinDir: binDir(s, bin), Drain: drain, Out: out, Hurry: s.Hurry, Notify: sdnotify.Notify}).Run(ctx)
+			return New(Config{Dirs: s.Dirs, BinDir: binDir(s, bin), Program: s.Program, Drain: drain, Out: out, Hurry: s.Hurry, Notify: sdnotify.Notify}).Run(ctx)
 		},
 	})
 }

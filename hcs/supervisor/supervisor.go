@@ -43,6 +43,8 @@ type Config struct {
 	Dirs paths.Dirs
 	// BinDir is where the programs are, "" finds them in PATH.
 	BinDir string
+	// Program is the path of hcs, which also serves the web interface. With "" that is never started.
+	Program string
 	// Daemons and CRM are those of a node unless set; tests have others.
 	Daemons []policy.Daemon
 	CRM     string
@@ -110,6 +112,9 @@ func (s *Supervisor) Run(ctx context.Context) error {
 		if d.OnDemand {
 			s.tasks.Go(func() { s.pollDemand(inner, d.Name) })
 		}
+	}
+	if s.cfg.Program != "" {
+		s.tasks.Go(func() { s.superviseWeb(inner) })
 	}
 	if os.Getpid() == 1 {
 		s.tasks.Go(func() { s.reap(inner) })
