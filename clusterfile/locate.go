@@ -27,7 +27,8 @@ func bare(c byte) bool {
 // locate finds the line of every key and table in a TOML text. The text has been parsed already, so the scanner skips what
 // it does not understand.
 func locate(text string) map[string]int {
-	s := &scanner{text: text, line: 1, lines: make(map[string]int), tables: make(map[string]int)}
+	s := &scanner{text: text, line: 1, tables: make(map[string]int)}
+	s.lines = make(map[string]int, strings.Count(text, "="))
 	table := ""
 	for s.more() {
 		s.blank()

@@ -71,6 +71,9 @@ func (s *Section) Has(key string) bool { _, ok := s.use(key); return ok }
 
 // Keys are the section's keys in the order of the file.
 func (s *Section) Keys() []string {
+	if len(s.keys) < 2 {
+		return slices.Collect(maps.Keys(s.keys))
+	}
 	lines := make(map[string]int, len(s.keys))
 	for key := range s.keys {
 		lines[key] = s.Line(key)
@@ -266,6 +269,9 @@ func (s *Section) Tables(key string) []*Section {
 
 // Done reports the keys that no reader has asked for.
 func (s *Section) Done() {
+	if s.allKnown() {
+		return
+	}
 	for _, key := range s.Keys() {
 		if s.known[key] {
 			continue
@@ -276,6 +282,15 @@ func (s *Section) Done() {
 		}
 		s.Problem(key, "%s", unknown(key, slices.Sorted(maps.Keys(s.known))))
 	}
+}
+
+func (s *Section) allKnown() bool {
+	for key := range s.keys {
+		if !s.known[key] {
+			return false
+		}
+	}
+	return true
 }
 
 // Leave accepts those of the keys that no reader has asked for, and says that they have no effect. It is for keys that earlier

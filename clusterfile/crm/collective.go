@@ -27,23 +27,25 @@ func (r *reader) readGroups() {
 		g.meta = r.options(s, "meta", option.Resource)
 		g.cloneMeta, g.clone = r.clone(s, g.id)
 		s.Done()
-		r.groups = append(r.groups, g)
+		r.addGroup(g)
 	}
+}
+
+func (r *reader) addGroup(g *group) {
+	if r.groupByID == nil {
+		r.groupByID = map[string]*group{}
+	}
+	r.groups, r.groupByID[g.id] = append(r.groups, g), g
 }
 
 // join adds a resource to its group. The first member creates the group, and gets the group's element, which finishGroup fills.
 // For the others the result is nil.
 func (r *reader) join(s *clusterfile.Section, id string, e *cibxml.Element) *cibxml.Element {
-	var g *group
-	for _, x := range r.groups {
-		if x.id == id {
-			g = x
-		}
-	}
+	g := r.groupByID[id]
 	if g == nil {
 		r.define(id, kindResource, s, "group")
 		g = &group{id: id}
-		r.groups = append(r.groups, g)
+		r.addGroup(g)
 	}
 	if g.clone != "" {
 		o := r.objects[e.ID()]
@@ -59,7 +61,7 @@ func (r *reader) join(s *clusterfile.Section, id string, e *cibxml.Element) *cib
 }
 
 // finishGroup puts the complete group in its place.
-func (r *reader) finishGroup(g *group, list *cibxml.Element) {
+func (r *reader) finishGroup(g *group) {
 	if g.place == nil {
 		g.section.Problem("id", "group %q has no members; write group = %q in the resources that belong to it", g.id, g.id)
 		return
@@ -68,12 +70,7 @@ func (r *reader) finishGroup(g *group, list *cibxml.Element) {
 	if g.clone != "" {
 		e = build.Clone(g.clone, g.cloneMeta, e)
 	}
-	for i, c := range list.Children {
-		if c == g.place {
-			list.Children[i] = e
-			r.lines[e] = r.lines[c]
-		}
-	}
+	*g.place = *e
 }
 
 // clone reads the key clone. Its value is true, or a table with the clone's meta attributes and, if wanted, its id. The

@@ -106,6 +106,7 @@ type reader struct {
 	refs      []reference
 	lines     map[*cibxml.Element]int // of resources and constraints
 	groups    []*group
+	groupByID map[string]*group
 	devices   []*device
 	databases []build.Database
 	told      bool // the longest possible time for fencing has been shown

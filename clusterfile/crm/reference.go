@@ -62,9 +62,13 @@ func (r *reader) refer(s *clusterfile.Section, key, id string, kinds ...string) 
 // resolve reports references to objects that do not exist.
 func (r *reader) resolve(conf *cibxml.Element) {
 	r.knowXML(conf)
+	nodes := RemoteNodes(conf)
+	for _, n := range r.file.Nodes {
+		nodes = append(nodes, n.Name)
+	}
 	for _, ref := range r.refs {
 		if ref.kinds[0] == kindNode {
-			r.resolveNode(ref, conf)
+			r.resolveNode(ref, nodes)
 			continue
 		}
 		o, ok := r.objects[ref.id]
@@ -93,11 +97,7 @@ func (r *reader) dangling(ref reference) {
 }
 
 // resolveNode checks that a node is in the file, or that a resource creates it.
-func (r *reader) resolveNode(ref reference, conf *cibxml.Element) {
-	names := RemoteNodes(conf)
-	for _, n := range r.file.Nodes {
-		names = append(names, n.Name)
-	}
+func (r *reader) resolveNode(ref reference, names []string) {
 	if slices.Contains(names, ref.id) {
 		return
 	}
@@ -144,10 +144,11 @@ func replicas(bundle *cibxml.Element) int {
 
 // knowXML records the objects in [[xml]] sections.
 func (r *reader) knowXML(conf *cibxml.Element) {
+	kinds := map[string]string{"primitive": kindResource, "group": kindResource, "clone": kindResource,
+		"master": kindResource, "bundle": kindResource, "template": kindResource, "tag": kindTag, "acl_role": kindRole}
 	for _, s := range []string{"resources", "tags", "acls"} {
 		conf.Child(s).Walk(func(e *cibxml.Element) bool {
-			kind := map[string]string{"primitive": kindResource, "group": kindResource, "clone": kindResource, "master": kindResource,
-				"bundle": kindResource, "template": kindResource, "tag": kindTag, "acl_role": kindRole}[e.Name]
+			kind := kinds[e.Name]
 			if e.IsTag("primitive") && e.Get("class") == "stonith" {
 				kind = kindDevice
 			}

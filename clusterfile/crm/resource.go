@@ -33,7 +33,7 @@ func (r *reader) resources() *cibxml.Element {
 		}
 	}
 	for _, g := range r.groups {
-		r.finishGroup(g, list)
+		r.finishGroup(g)
 	}
 	r.readDatabases(list)
 	return list

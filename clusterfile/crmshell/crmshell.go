@@ -25,6 +25,9 @@ var verbs = map[string]func(*reader, *object){
 
 // Like reports whether a text looks like one: its first object begins with a word of crmsh, and is no section of another format.
 func Like(text string) bool {
+	if strings.HasPrefix(text, "<cib ") || strings.HasPrefix(text, "<?xml ") { // splitting a large CIB is slow
+		return false
+	}
 	objects, err := split("", text)
 	if err != nil || len(objects) == 0 {
 		return false

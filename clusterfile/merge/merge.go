@@ -105,40 +105,26 @@ func (m *merger) section(name string, live, file *cibxml.Element) *cibxml.Elemen
 	}
 	out := cibxml.New(name)
 	out.Attrs = live.Attrs
-	for _, e := range inOrderOf(live, file) {
-		if was := counterpart(live, e); was != nil {
-			e = m.object(was, e, counterpart(m.in.Base.Child(name), e))
+	inLive, inBase := indexChildren(live), indexChildren(m.in.Base.Child(name))
+	for _, e := range inOrderOf(inLive, indexChildren(file)) {
+		if was := inLive.counterpart(e); was != nil {
+			e = m.object(was, e, inBase.counterpart(e))
 		}
 		out.Append(e)
 	}
 	return out
 }
 
-// counterpart finds the element with the same name and id. A node is found by its name.
-func counterpart(section, e *cibxml.Element) *cibxml.Element {
-	if found := section.Find(e.Name, e.ID()); found != nil {
-		return found
-	}
-	if e.Name == "node" {
-		for n := range section.Tags("node") {
-			if strings.EqualFold(n.Get("uname"), e.Get("uname")) {
-				return n
-			}
-		}
-	}
-	return nil
-}
-
 // inOrderOf sorts the children of file in the order of those of live. New children come last.
-func inOrderOf(live, file *cibxml.Element) []*cibxml.Element {
+func inOrderOf(live, file childIndex) []*cibxml.Element {
 	var list []*cibxml.Element
-	for l := range live.Tags() {
-		if e := counterpart(file, l); e != nil {
+	for l := range live.parent.Tags() {
+		if e := file.counterpart(l); e != nil {
 			list = append(list, e)
 		}
 	}
-	for e := range file.Tags() {
-		if counterpart(live, e) == nil {
+	for e := range file.parent.Tags() {
+		if live.counterpart(e) == nil {
 			list = append(list, e)
 		}
 	}
@@ -154,6 +140,7 @@ func (m *merger) object(live, file, base *cibxml.Element) *cibxml.Element {
 		file = file.WithChildren(sameIDs(live, file).Children)
 	}
 	out := adoptSets(live, file)
+	inLive, inBase := indexChildren(live), indexChildren(base)
 	for i, c := range out.Children {
 		switch c.Name {
 		case "operations":
@@ -163,8 +150,8 @@ func (m *merger) object(live, file, base *cibxml.Element) *cibxml.Element {
 				out.Children[i] = was
 			}
 		case "primitive", "group":
-			if was := live.Find(c.Name, c.ID()); was != nil {
-				out.Children[i] = m.object(was, c, base.Find(c.Name, c.ID()))
+			if was := inLive.find(c); was != nil {
+				out.Children[i] = m.object(was, c, inBase.find(c))
 			}
 		}
 	}
@@ -225,12 +212,24 @@ func (m *merger) properties(live, file *cibxml.Element) *cibxml.Element {
 // sameIDs gives elements the ids of live elements with the same content.
 func sameIDs(live, file *cibxml.Element) *cibxml.Element {
 	out := cibxml.New(file.Name)
+	inLive, inFile := indexChildren(live), indexChildren(file)
+	unmatched := map[string][]*cibxml.Element{} // by meaning: live elements whose ids are not in the file
+	for l := range live.Tags() {
+		if inFile.find(l) == nil {
+			key := meaning(l)
+			unmatched[key] = append(unmatched[key], l)
+		}
+	}
 	taken := map[string]bool{}
 	for e := range file.Tags() {
-		for l := range live.Tags(e.Name) {
-			if !taken[l.ID()] && live.Find(e.Name, e.ID()) == nil && file.Find(l.Name, l.ID()) == nil && meaning(l) == meaning(e) {
-				e = l
-				break
+		if len(unmatched) > 0 && inLive.find(e) == nil {
+			key := meaning(e)
+			candidates := unmatched[key]
+			for len(candidates) > 0 && taken[candidates[0].ID()] {
+				candidates = candidates[1:]
+			}
+			if len(candidates) > 0 {
+				e, unmatched[key] = candidates[0], candidates
 			}
 		}
 		taken[e.ID()] = true
@@ -242,8 +241,9 @@ func sameIDs(live, file *cibxml.Element) *cibxml.Element {
 // withTemporary keeps the constraints that were made by moving and banning resources.
 func (m *merger) withTemporary(live, file *cibxml.Element) *cibxml.Element {
 	out := file.WithChildren(append([]*cibxml.Element{}, file.Children...))
+	inFile, resources := indexChildren(file), collectIDs(m.in.File.Child("resources"))
 	for l := range live.Tags("rsc_location") {
-		if !Temporary(l) || file.Find(l.Name, l.ID()) != nil || !exists(m.in.File.Child("resources"), l.Get("rsc")) {
+		if !Temporary(l) || inFile.find(l) != nil || !resources[l.Get("rsc")] {
 			continue
 		}
 		m.keep("constraint " + l.ID() + ", created by moving or banning " + l.Get("rsc"))
@@ -257,20 +257,11 @@ func Temporary(e *cibxml.Element) bool {
 	return strings.HasPrefix(e.ID(), "cli-prefer-") || strings.HasPrefix(e.ID(), "cli-ban-")
 }
 
-func exists(resources *cibxml.Element, id string) bool {
-	found := false
-	resources.Walk(func(e *cibxml.Element) bool {
-		found = found || e.ID() == id
-		return !found
-	})
-	return found
-}
-
 // otherNodes keeps the entries of remote and guest nodes, which are not in the file.
 func (m *merger) otherNodes(live, file *cibxml.Element) *cibxml.Element {
-	out := file.Clone()
+	out, inFile := file.Clone(), indexChildren(file)
 	for l := range live.Tags("node") {
-		if l.Get("type") == "remote" && counterpart(file, l) == nil {
+		if l.Get("type") == "remote" && inFile.counterpart(l) == nil {
 			out.Append(l)
 		}
 	}

@@ -22,9 +22,13 @@ func contains(list []string, s string) bool { return slices.Contains(list, s) }
 func arranged(live *cibxml.Element, children []*cibxml.Element) []*cibxml.Element {
 	placed := make([]bool, len(children))
 	var out []*cibxml.Element
+	first := 0 // all children before it are placed
 	take := func(fits func(c *cibxml.Element) bool) {
-		for i, c := range children {
-			if !placed[i] && fits(c) {
+		for first < len(children) && placed[first] {
+			first++
+		}
+		for i := first; i < len(children); i++ {
+			if c := children[i]; !placed[i] && fits(c) {
 				placed[i] = true
 				out = append(out, c)
 				return

@@ -1,6 +1,10 @@
 package outline
 
-import "github.com/holdfast-ha/holdfast/cib/cibxml"
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+)
 
 // Op says how an object differs.
 type Op string
@@ -33,19 +37,20 @@ type SettingChange struct {
 // order of the new configuration. The ids of an object's parts do not count. Neither does the order, where it has no
 // meaning.
 func Diff(old, new *cibxml.Element) []Change {
-	before, after := Read(old), Read(new)
+	before, after := Read(withoutShared(old, new)), Read(withoutShared(new, old))
+	inBefore, inAfter := indexObjects(before), indexObjects(after)
 	var changes []Change
 	for i := range before {
-		if find(after, &before[i]) == nil {
+		if inAfter[before[i].key()] == nil {
 			changes = append(changes, change(Removed, &before[i], nil))
 		}
 	}
 	for i := range after {
-		was := find(before, &after[i])
+		was := inBefore[after[i].key()]
 		switch {
 		case was == nil:
 			changes = append(changes, change(Added, nil, &after[i]))
-		default:
+		case !slices.Equal(was.Settings, after[i].Settings):
 			if c := change(Changed, was, &after[i]); len(c.Settings) > 0 {
 				changes = append(changes, c)
 			}
@@ -54,13 +59,35 @@ func Diff(old, new *cibxml.Element) []Change {
 	return changes
 }
 
-func find(list []Object, o *Object) *Object {
-	for i := range list {
-		if list[i].Kind == o.Kind && list[i].ID == o.ID {
-			return &list[i]
+// withoutShared drops the resources and constraints that conf shares with other. An edit copies only the elements that
+// it changes, so this leaves little to compare.
+func withoutShared(conf, other *cibxml.Element) *cibxml.Element {
+	for _, name := range []string{"resources", "constraints"} {
+		section := conf.Child(name)
+		if section == nil || other.Child(name) == nil {
+			continue
 		}
+		shared := make(map[*cibxml.Element]bool, len(section.Children))
+		for e := range other.Child(name).Tags() {
+			shared[e] = true
+		}
+		own := slices.DeleteFunc(slices.Clone(section.Children), func(e *cibxml.Element) bool { return shared[e] })
+		conf = conf.WithChild(section, section.WithChildren(own))
 	}
-	return nil
+	return conf
+}
+
+type objectKey struct{ kind, id string }
+
+func (o *Object) key() objectKey { return objectKey{o.Kind, o.ID} }
+
+// indexObjects maps each kind and id to the first object that has them.
+func indexObjects(list []Object) map[objectKey]*Object {
+	index := make(map[objectKey]*Object, len(list))
+	for i := len(list) - 1; i >= 0; i-- {
+		index[list[i].key()] = &list[i]
+	}
+	return index
 }
 
 // change compares the settings of an object; nil stands for an object that does not exist.

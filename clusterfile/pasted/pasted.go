@@ -52,7 +52,10 @@ func Lines(text string) string {
 	if escaped.MatchString(text) {
 		text = escape.ReplaceAllString(frame.ReplaceAllString(text, ""), "$1")
 	}
-	return withoutNumbers(fence.ReplaceAllString(text, ""))
+	if strings.ContainsAny(text, "`~") {
+		text = fence.ReplaceAllString(text, "")
+	}
+	return withoutNumbers(text)
 }
 
 // withoutNumbers takes the numbers off where at least three lines count on.

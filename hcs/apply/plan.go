@@ -151,12 +151,14 @@ func (p *Plan) foresee(s *session.Session) {
 		return
 	}
 	p.Foreseen = true
-	var already []session.Effect
+	already := map[session.Effect]bool{}
 	if now := s.Foresee(p.doc); now != nil {
-		already = now.Effects
+		for _, e := range now.Effects {
+			already[e] = true
+		}
 	}
 	for _, e := range after.Effects {
-		if !slices.Contains(already, e) {
+		if !already[e] {
 			p.Effects = append(p.Effects, e)
 		}
 	}
@@ -168,15 +170,22 @@ const secretText = "(secret)"
 // hidden replaces the values of secret parameters.
 func hidden(ctx context.Context, s *session.Session, conf *cibxml.Element, c *crm.Config, changes []outline.Change) []outline.Change {
 	catalogue := agents.New(ctx, s.Getenv)
+	refs := agentRefs(conf)
+	fromFile := map[[2]string]bool{}
+	for _, x := range c.Secrets {
+		fromFile[[2]string{x.Resource, x.Param}] = true
+	}
 	for i := range changes {
 		ch := &changes[i]
 		if ch.Kind != "resource" && ch.Kind != outline.FenceDevice {
 			continue
 		}
-		a := describe(catalogue, conf, ch.ID)
+		var a *metadata.Agent // nil when the agent is not installed
+		if ref, ok := refs[ch.ID]; ok {
+			a, _ = catalogue.Describe(ref)
+		}
 		isSecret := func(param string) bool {
-			return agent.IsSecret(a, param) ||
-				slices.ContainsFunc(c.Secrets, func(x crm.Secret) bool { return x.Resource == ch.ID && x.Param == param })
+			return agent.IsSecret(a, param) || fromFile[[2]string{ch.ID, param}]
 		}
 		for j := range ch.Settings {
 			name, isParam := strings.CutPrefix(ch.Settings[j].Key, "params.")
@@ -193,13 +202,14 @@ func hidden(ctx context.Context, s *session.Session, conf *cibxml.Element, c *cr
 	return changes
 }
 
-// describe is the metadata of a resource's agent, nil when the agent is not there.
-func describe(c agent.Catalogue, conf *cibxml.Element, id string) (a *metadata.Agent) {
+// agentRefs returns the agent of each primitive by the primitive's id.
+func agentRefs(conf *cibxml.Element) map[string]agent.Ref {
+	refs := map[string]agent.Ref{}
 	conf.Child("resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("primitive") && e.ID() == id {
-			a, _ = c.Describe(agent.Ref{Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type")})
+		if e.IsTag("primitive") {
+			refs[e.ID()] = agent.Ref{Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type")}
 		}
-		return a == nil
+		return true
 	})
-	return a
+	return refs
 }

@@ -18,7 +18,20 @@ func checksum(text string) string {
 	return fmt.Sprintf("%x", sum[:6])
 }
 
-func unseal(text string) string { return sealLine.ReplaceAllString(text, "") }
+// splitAtSeal splits a text before the first line that may be a seal, because sealLine is slow on a large file.
+func splitAtSeal(text string) (head, tail string) {
+	i := strings.Index(text, "# Exported by hcs")
+	if i < 0 {
+		return text, ""
+	}
+	i = strings.LastIndexByte(text[:i], '\n') + 1
+	return text[:i], text[i:]
+}
+
+func unseal(text string) string {
+	head, tail := splitAtSeal(text)
+	return head + sealLine.ReplaceAllString(tail, "")
+}
 
 func seal(text string) string {
 	return strings.TrimRight(unseal(text), "\n") + "\n\n# Exported by hcs, checksum " + checksum(text) + "\n"
@@ -26,6 +39,7 @@ func seal(text string) string {
 
 // isSealed reports whether a text is an export that nobody has edited.
 func isSealed(text string) bool {
-	m := sealLine.FindStringSubmatch(text)
+	_, tail := splitAtSeal(text)
+	m := sealLine.FindStringSubmatch(tail)
 	return m != nil && m[1] == checksum(text)
 }

@@ -50,8 +50,8 @@ func newest(path, text string, doc *cibxml.Element) (*cibxml.Element, error) {
 
 // lines finds the line of an element by its location in the CIB, of which the text may have only the configuration.
 func lines(text string) func(location string) int {
-	at := cibxml.Lines(text)
-	return func(location string) int { return cmp.Or(at[location], at[strings.TrimPrefix(location, "/cib")]) }
+	at := sync.OnceValue(func() map[string]int { return cibxml.Lines(text) })
+	return func(location string) int { return cmp.Or(at()[location], at()[strings.TrimPrefix(location, "/cib")]) }
 }
 
 // completed adds what people leave out of a CIB that they write or publish, and what says nothing of the configuration.
@@ -127,7 +127,7 @@ func obsolete(path, text string, doc, upgraded *cibxml.Element) (notes []string)
 		kept[e.ID()] = true
 		return true
 	})
-	line := sync.OnceValue(func() func(string) int { return lines(text) })
+	line := lines(text)
 	var visit func(at []*cibxml.Element)
 	visit = func(at []*cibxml.Element) {
 		for e := range at[len(at)-1].Tags() {
@@ -136,7 +136,7 @@ func obsolete(path, text string, doc, upgraded *cibxml.Element) (notes []string)
 			case e.Name != "nvpair":
 				visit(here)
 			case !kept[e.ID()] && e.Get("name") != "" && !slices.Contains(recorded, e.Get("name")):
-				notes = append(notes, fmt.Sprintf("%s:%d: %s=%s is left out. It has had no effect since Pacemaker 2.0.", path, line()(cibxml.Location(here)), e.Get("name"), e.Get("value")))
+				notes = append(notes, fmt.Sprintf("%s:%d: %s=%s is left out. It has had no effect since Pacemaker 2.0.", path, line(cibxml.Location(here)), e.Get("name"), e.Get("value")))
 			}
 		}
 	}

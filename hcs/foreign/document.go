@@ -47,6 +47,9 @@ func blank(text string) string { return strings.Repeat("\n", strings.Count(text,
 // cut is the line of a configuration at which somebody has left a part out, 0 when there is none.
 func cut(text string) int {
 	text, _, _ = strings.Cut(text, "</configuration>")
+	if !strings.Contains(text, "..") && !strings.Contains(text, "…") && !strings.Contains(text, ">.") {
+		return 0
+	}
 	text = comment.ReplaceAllStringFunc(text, blank)
 	if at := omission.FindStringIndex(text); at != nil {
 		return 1 + strings.Count(text[:at[0]], "\n")
