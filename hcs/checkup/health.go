@@ -44,14 +44,15 @@ func isUnavailable(f Facts) bool {
 	if len(f.Diagnosis.Unpromoted) > 0 {
 		return true
 	}
+	resources := f.Cluster.Index()
 	return slices.ContainsFunc(f.Diagnosis.Conditions, func(c account.Condition) bool {
-		return c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged && isDown(f, c)
+		return c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged &&
+			isDown(resources[c.Resource])
 	})
 }
 
 // isDown reports whether a service has no instance that works. A fence device is no service.
-func isDown(f Facts, c account.Condition) bool {
-	r := f.Cluster.Find(c.Resource)
+func isDown(r *state.Resource) bool {
 	if r == nil || r.Kind == "fence" {
 		return false
 	}

@@ -16,9 +16,14 @@ func (c *checker) resources() {
 		source string
 		ofNode bool
 	}
-	said := map[setting]bool{}
+	said, resources := map[setting]bool{}, c.Cluster.Index()
+	bySetting := map[setting][]*account.Condition{}
+	for i, x := range c.Diagnosis.Conditions {
+		key := setting{x.Cause, x.Source, x.OfNode}
+		bySetting[key] = append(bySetting[key], &c.Diagnosis.Conditions[i])
+	}
 	for _, x := range causesFirst(c.Diagnosis.Conditions) {
-		if r := c.Cluster.Find(x.Resource); r != nil && r.Lacks != "" {
+		if r := resources[x.Resource]; r != nil && r.Lacks != "" {
 			c.add(Attention, "", "%s %s", r.ID, r.Lacks)
 			if len(x.On) == 0 {
 				continue
@@ -28,7 +33,7 @@ func (c *checker) resources() {
 		case account.Disabled, account.Maintenance, account.Unmanaged, account.Inquorate:
 			if !said[key] {
 				said[key] = true
-				c.together(x)
+				c.together(x, bySetting[key])
 			}
 		default:
 			c.alone(x)
@@ -194,13 +199,10 @@ func (c *checker) moved(constraint, otherwise string) string {
 }
 
 // together is about all resources that one setting, or one lack, concerns.
-func (c *checker) together(x account.Condition) {
+func (c *checker) together(x account.Condition, affected []*account.Condition) {
 	var covered, down []string
 	held := ""
-	for _, o := range c.Diagnosis.Conditions {
-		if o.Cause != x.Cause || o.Source != x.Source || o.OfNode != x.OfNode {
-			continue
-		}
+	for _, o := range affected {
 		covered = append(covered, o.Resource)
 		if o.Held != "" {
 			held = o.Resource + " still runs, because " + o.Why

@@ -34,15 +34,17 @@ func overruled(old, e *cibxml.Element, c *rule.Context) error {
 			return err
 		}
 	}
+	previous := make(map[[2]string]*cibxml.Element, len(old.Children)) // by name and id
+	for o := range old.Tags() {
+		previous[[2]string{o.Name, o.ID()}] = o
+	}
 	for child := range e.Tags() {
 		if slices.Contains(setTags, child.Name) {
 			continue
 		}
-		was := &cibxml.Element{}
-		for o := range old.Tags(child.Name) {
-			if o.ID() == child.ID() {
-				was = o
-			}
+		was := previous[[2]string{child.Name, child.ID()}]
+		if was == nil {
+			was = &cibxml.Element{}
 		}
 		if err := overruled(was, child, c); err != nil {
 			return err

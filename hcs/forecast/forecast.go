@@ -70,11 +70,14 @@ func blockUnfenceable(f *session.Forecast, d *whatif.Decision) {
 		if route.Problem == "" || len(survivors) == 0 { // the last node fences itself
 			continue
 		}
-		waiting := d.WaitingForFence(e.From)
+		waiting := map[string]bool{}
+		for _, name := range d.WaitingForFence(e.From) {
+			waiting[name] = true
+		}
 		for i, x := range f.Effects {
 			if x == e {
 				f.Effects[i].Blocked, f.Effects[i].Reason = true, route.Problem
-			} else if slices.Contains(waiting, x.Resource) && (x.From == "" || x.From == e.From || x.Verb == "Promote") {
+			} else if waiting[x.Resource] && (x.From == "" || x.From == e.From || x.Verb == "Promote") {
 				f.Effects[i].Blocked, f.Effects[i].Reason = true, e.From+" cannot be fenced"
 			}
 		}
@@ -104,7 +107,11 @@ type NodeScore struct {
 
 // Scores are the scores of a resource on each node, the best first.
 func Scores(doc *cibxml.Element, now time.Time, id string) []NodeScore {
-	res := plan(doc, now, sched.Options{Explain: true}).Result
+	return ScoresIn(plan(doc, now, sched.Options{Explain: true}).Result, id)
+}
+
+// ScoresIn is Scores for a plan that was made with Options.Explain.
+func ScoresIn(res *sched.Result, id string) []NodeScore {
 	var list []NodeScore
 	for _, s := range account.Scores(res, id) {
 		n := NodeScore{Node: s.Node, Score: s.Total.String()}
@@ -119,6 +126,10 @@ func Scores(doc *cibxml.Element, now time.Time, id string) []NodeScore {
 // Decisions are the notes of the scheduler about a resource: how it found it, where that is going to be and why,
 // and what its actions wait for. Schedule and Scores have the rest.
 func Decisions(doc *cibxml.Element, now time.Time, id string) []api.Note {
-	res := plan(doc, now, sched.Options{Explain: true}).Result
+	return DecisionsIn(plan(doc, now, sched.Options{Explain: true}).Result, id)
+}
+
+// DecisionsIn is Decisions for a plan that was made with Options.Explain.
+func DecisionsIn(res *sched.Result, id string) []api.Note {
 	return slices.DeleteFunc(account.Resource(res, id), func(n api.Note) bool { return n.Stage == "score" || n.Stage == "action" })
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -24,9 +25,10 @@ func (s *Session) idle(e *Edited) {
 
 // unpromoted are the constraints that wait for a promotion that never comes, each with the resource.
 func unpromoted(conf *cibxml.Element) (list [][2]string) {
+	never := sync.OnceValue(func() map[string]bool { return neverPromoted(conf) })
 	note := func(constraint, rsc, role, action string) {
 		wanted := model.ParseRole(role) == model.Promoted || action == "promote" || action == "demote"
-		if pair := [2]string{constraint, rsc}; wanted && !promotable(conf, rsc) && !slices.Contains(list, pair) {
+		if pair := [2]string{constraint, rsc}; wanted && never()[rsc] && !slices.Contains(list, pair) {
 			list = append(list, pair)
 		}
 	}
@@ -44,15 +46,25 @@ func unpromoted(conf *cibxml.Element) (list [][2]string) {
 	return list
 }
 
-// promotable reports whether a resource can have promoted instances. What is no resource, such as a tag, may name some.
-func promotable(conf *cibxml.Element, id string) bool {
-	e := edit.Find(conf, id)
-	if e == nil {
-		return true
+// neverPromoted returns the ids of the resources that cannot have promoted instances.
+func neverPromoted(conf *cibxml.Element) map[string]bool {
+	ids := map[string]bool{}
+	for top := range conf.Child("resources").Tags() {
+		if promotable(top) {
+			continue
+		}
+		top.Walk(func(e *cibxml.Element) bool {
+			if slices.Contains(edit.ResourceTags, e.Name) {
+				ids[e.ID()] = true
+			}
+			return true
+		})
 	}
-	for p := edit.Parent(conf, e.ID()); p != nil; p = edit.Parent(conf, e.ID()) {
-		e = p
-	}
+	return ids
+}
+
+// promotable reports whether a top-level resource can have promoted instances.
+func promotable(e *cibxml.Element) bool {
 	if e.Name != "clone" {
 		return e.Name == "master" || e.Name == "bundle"
 	}

@@ -13,8 +13,12 @@ func (s *Session) Contradictions(e *Edited) {
 	if e.After.Child("configuration").Child("constraints").Child("rsc_order") == nil || len(e.Changes) == 0 {
 		return
 	}
+	now := loops(s, e.After)
+	if len(now) == 0 {
+		return
+	}
 	was := loops(s, e.Before)
-	for _, l := range loops(s, e.After) {
+	for _, l := range now {
 		if !slices.Contains(was, l) {
 			s.Warn("order constraints contradict each other now. Resources that are stopped will not start again: %s", l)
 		}

@@ -40,9 +40,12 @@ func (s *Session) doubles(e *Edited) {
 		}
 		return list
 	}
-	was, now := names(e.Before), names(e.After)
+	was, now := map[string]bool{}, names(e.After)
+	for _, id := range names(e.Before) {
+		was[id] = true
+	}
 	for _, id := range now {
-		if slices.Contains(was, id) {
+		if was[id] {
 			continue
 		}
 		if i := slices.IndexFunc(now, func(x string) bool { return x != id && strings.EqualFold(x, id) }); i >= 0 {

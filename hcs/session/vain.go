@@ -21,10 +21,13 @@ var actions = []string{"monitor", "start", "stop", "promote", "demote", "notify"
 // vain warns of rules that a change has brought in and that will never be true: their time is over, or they ask for a node that is not there,
 // or for an attribute or an action that looks like a mistyped one. The cluster passes over them without a word.
 func (s *Session) vain(e *Edited) {
-	was := rules(e.Before)
+	was := map[string][]*cibxml.Element{} // by id
+	for _, r := range rules(e.Before) {
+		was[r.ID()] = append(was[r.ID()], r)
+	}
 	known := slices.Concat(builtIn, attributes(e.After))
 	for _, r := range rules(e.After) {
-		if slices.ContainsFunc(was, r.Equal) {
+		if slices.ContainsFunc(was[r.ID()], r.Equal) {
 			continue
 		}
 		if over(r, s.Now()) {

@@ -23,6 +23,10 @@ type Diagnosis struct {
 	Loops []order.Loop
 	// Plan is what the conditions were judged by.
 	Plan *sched.Result
+
+	// Indexes by id, built at the first lookup.
+	conditionIndex map[string]int
+	resourceIndex  map[string][]*model.Resource
 }
 
 // Diagnose judges the resources of a CIB with its status section.
@@ -42,7 +46,10 @@ func Diagnose(doc *cibxml.Element, now time.Time) (d *Diagnosis, err error) {
 
 // spellRules adds to each obstacle that is a rule what the rule says.
 func spellRules(doc *cibxml.Element, list []account.Condition) {
-	constraints := doc.Child("configuration").Child("constraints")
+	locations := map[string]*cibxml.Element{}
+	for l := range doc.Child("configuration").Child("constraints").Tags("rsc_location") {
+		locations[l.ID()] = l
+	}
 	for i := range list {
 		c := &list[i]
 		for k := range c.Obstacles {
@@ -51,7 +58,7 @@ func spellRules(doc *cibxml.Element, list []account.Condition) {
 				continue
 			}
 			id, _, _ := strings.Cut(strings.TrimPrefix(o.Why, "rule "), " ")
-			says := constraints.Find("rsc_location", o.About).Find("rule", id)
+			says := locations[o.About].Find("rule", id)
 			text, _ := rule.Format(says)
 			if text == "" {
 				continue
@@ -82,10 +89,14 @@ func Loops(doc *cibxml.Element, now time.Time) (list []order.Loop) {
 
 // Of is the condition of a resource, nil when nothing is known of it.
 func (d *Diagnosis) Of(id string) *account.Condition {
-	for i := range d.Conditions {
-		if d.Conditions[i].Resource == id {
-			return &d.Conditions[i]
+	if d.conditionIndex == nil {
+		d.conditionIndex = make(map[string]int, len(d.Conditions))
+		for i := len(d.Conditions) - 1; i >= 0; i-- {
+			d.conditionIndex[d.Conditions[i].Resource] = i
 		}
+	}
+	if i, ok := d.conditionIndex[id]; ok {
+		return &d.Conditions[i]
 	}
 	return nil
 }
@@ -96,10 +107,14 @@ func (d *Diagnosis) Members(id string) []string {
 	if d.Plan == nil {
 		return nil
 	}
-	for _, r := range d.Plan.Model.All {
-		if r.XMLID == id {
-			r.Primitives(func(p *model.Resource) { ids = append(ids, p.XMLID) })
+	if d.resourceIndex == nil {
+		d.resourceIndex = map[string][]*model.Resource{}
+		for _, r := range d.Plan.Model.All {
+			d.resourceIndex[r.XMLID] = append(d.resourceIndex[r.XMLID], r)
 		}
+	}
+	for _, r := range d.resourceIndex[id] {
+		r.Primitives(func(p *model.Resource) { ids = append(ids, p.XMLID) })
 	}
 	return ids
 }

@@ -155,6 +155,22 @@ func find(list []Resource, id string) *Resource {
 	return nil
 }
 
+// Index returns what Find returns for each id, for callers that look up many resources.
+func (c *Cluster) Index() map[string]*Resource {
+	index := map[string]*Resource{}
+	var add func(list []Resource)
+	add = func(list []Resource) {
+		for i := range list {
+			if index[list[i].ID] == nil {
+				index[list[i].ID] = &list[i]
+			}
+			add(list[i].Members)
+		}
+	}
+	add(c.Resources)
+	return index
+}
+
 // Node returns the node of that name, nil when there is none.
 func (c *Cluster) Node(name string) *Node {
 	for i := range c.Nodes {

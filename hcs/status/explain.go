@@ -178,9 +178,9 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 			e.Problems = append(e.Problems, p)
 		}
 	}
-	if e.Resource != nil && facts.Cluster != nil {
-		e.Scores = append(e.Scores, forecast.Scores(doc, s.Now(), subject)...)
-		e.Decisions = append(e.Decisions, forecast.Decisions(doc, s.Now(), subject)...)
+	if e.Resource != nil && facts.Cluster != nil && facts.Diagnosis.Plan != nil {
+		e.Scores = append(e.Scores, forecast.ScoresIn(facts.Diagnosis.Plan, subject)...)
+		e.Decisions = append(e.Decisions, forecast.DecisionsIn(facts.Diagnosis.Plan, subject)...)
 	}
 	if f := s.Foresee(doc); f != nil {
 		for _, x := range f.Effects {
