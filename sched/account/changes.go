@@ -30,12 +30,17 @@ func Changes(r *sched.Result) []api.Note {
 	for _, c := range r.Transition.NodeChanges() {
 		notes = append(notes, api.Note{Subject: c.Node.Name, Stage: stageAction, Why: nodeChange(c)})
 	}
+	bySubject := map[string][]api.Note{}
+	for _, n := range notes {
+		bySubject[n.Subject] = append(bySubject[n.Subject], n)
+	}
+	add := func(n api.Note) { notes, bySubject[n.Subject] = append(notes, n), append(bySubject[n.Subject], n) }
 	for _, c := range r.Transition.Changes() {
-		notes = append(notes, api.Note{Subject: c.Resource.Name(), Stage: stageAction, Why: change(c)})
+		add(api.Note{Subject: c.Resource.Name(), Stage: stageAction, Why: change(c)})
 		if c.To == nil && !c.Blocked {
 			note := api.Note{Subject: c.Resource.Name(), Stage: stagePlace, Why: Nowhere(r, c.Resource)}
-			if note.Why != "" && !said(notes, note) {
-				notes = append(notes, note)
+			if note.Why != "" && !said(bySubject[note.Subject], note) {
+				add(note)
 			}
 		}
 	}

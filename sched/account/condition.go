@@ -119,6 +119,7 @@ type judge struct {
 	behind map[string][]string
 	// held are resources that may be others under a new name; nil until they are first needed.
 	held map[string]handover.Withheld
+	lookups
 }
 
 // withheld finds what a resource waits for because that may be the same under its old name.
@@ -208,8 +209,8 @@ func (j *judge) down(p *model.Resource, c *Condition) {
 		c.Cause, c.Source, c.Why = Waiting, w.By.Rsc.XMLID, w.Why()
 		return
 	}
-	for _, x := range j.Transition.Changes() {
-		if x.Resource != p || !x.Blocked || x.Reason == "" {
+	for _, x := range j.changesOf(p) {
+		if !x.Blocked || x.Reason == "" {
 			continue
 		}
 		c.Cause = Waiting

@@ -181,16 +181,11 @@ func against(r *sched.Result, p *model.Resource, n *model.Node) string {
 
 // contributions returns what was added to the scores of a resource, and of everything that contains it.
 func contributions(r *sched.Result, p *model.Resource) []report.Contribution {
-	var list []report.Contribution
-	for _, c := range r.Log.Scores {
-		for x := p; x != nil; x = x.Parent {
-			if c.Resource == x.ID {
-				list = append(list, c)
-				break
-			}
-		}
+	var ids []string
+	for x := p; x != nil; x = x.Parent {
+		ids = append(ids, x.ID)
 	}
-	return list
+	return r.Log.ScoresOf(ids...)
 }
 
 // chosen says why a resource is placed where it is.

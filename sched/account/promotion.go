@@ -51,8 +51,8 @@ func (j *judge) unpromoted(clone *model.Resource) Condition {
 		if first := j.fencedBefore(next); len(first) > 0 {
 			c.Why = "one is promoted on " + c.Source + " once " + strings.Join(first, " and ") + " has been fenced"
 		}
-		for _, x := range j.Transition.Changes() {
-			if x.Resource == next && x.Blocked && x.Reason != "" {
+		for _, x := range j.changesOf(next) {
+			if x.Blocked && x.Reason != "" {
 				c.Cause, c.OfNode = Waiting, false
 				if c.Source, c.Why = j.waitsFor(x.Reason); c.Source == "" {
 					c.Why = "none can be promoted now: " + x.Reason

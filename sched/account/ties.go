@@ -67,7 +67,7 @@ func (j *judge) absent(p *model.Resource) *model.Resource {
 
 // withPromoted reports whether a colocation is with the promoted instance.
 func (j *judge) withPromoted(id string) bool {
-	c := j.Model.Doc.Child("configuration").Child("constraints").Find("rsc_colocation", id)
+	c := j.findColocation(id)
 	return model.ParseRole(c.Get("with-rsc-role")) == model.Promoted
 }
 
@@ -105,11 +105,9 @@ func (j *judge) waitsFor(reason string) (source, why string) {
 
 // runs reports whether any part of a resource is active.
 func (j *judge) runs(id string) bool {
-	return slices.ContainsFunc(j.Model.All, func(r *model.Resource) bool {
+	return slices.ContainsFunc(j.instancesOf(id), func(r *model.Resource) bool {
 		active := false
-		if r.XMLID == id {
-			r.Primitives(func(p *model.Resource) { active = active || len(j.Model.State.Rsc(p).Running) > 0 })
-		}
+		r.Primitives(func(p *model.Resource) { active = active || len(j.Model.State.Rsc(p).Running) > 0 })
 		return active
 	})
 }

@@ -68,7 +68,13 @@ func (s *Solver) beforeRestart(probe, after *action.Action) {
 	}
 	r := after.Rsc
 	if r != nil && r.Kind == model.Primitive && r != probe.Rsc {
-		down := map[string]string{"start": "stop", "promote": "demote"}[after.Task]
+		down := ""
+		switch after.Task {
+		case "start":
+			down = "stop"
+		case "promote":
+			down = "demote"
+		}
 		if down != "" {
 			for _, then := range s.B.All(r, down, nil) {
 				if !then.Is(action.Pseudo) {

@@ -83,11 +83,12 @@ func (d *Decision) Online() []string { return onlineMembers(d.Model) }
 
 // WaitingForFence names the resources whose stop, start or promotion waits for the fence of a node.
 func (d *Decision) WaitingForFence(node string) (names []string) {
-	plan := newSteps(d)
+	plan, seen := newSteps(d), map[string]bool{}
 	for i, waits := range plan.waitFor(node) {
 		if a := plan.actions[i]; waits && a.Rsc != nil &&
-			slices.Contains([]string{"stop", "start", "promote"}, a.Task) {
-			names = addOnce(names, a.Rsc.Name())
+			slices.Contains([]string{"stop", "start", "promote"}, a.Task) && !seen[a.Rsc.Name()] {
+			seen[a.Rsc.Name()] = true
+			names = append(names, a.Rsc.Name())
 		}
 	}
 	return names

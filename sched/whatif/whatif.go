@@ -333,17 +333,19 @@ func addOnce(list []string, s string) []string {
 
 // disturbed finds the changes on other nodes that happen only because of the failure.
 func (c *comparison) disturbed() {
-	var anyway []Disturbance
+	anyway, lost := map[Disturbance]bool{}, map[string]bool{}
+	for _, l := range c.out.Lost {
+		lost[l.Resource] = true
+	}
 	for _, x := range c.base.Transition.Changes() {
-		anyway = append(anyway, disturbance(x))
+		anyway[disturbance(x)] = true
 	}
 	for _, x := range c.then.Transition.Changes() {
 		d := disturbance(x)
-		if d.From == "" || slices.Contains(c.nodes, d.From) || slices.Contains(anyway, d) {
+		if d.From == "" || slices.Contains(c.nodes, d.From) || anyway[d] {
 			continue
 		}
-		if c.stuck[resourceTask{x.Resource, "stop"}] != "" ||
-			slices.ContainsFunc(c.out.Lost, func(l Loss) bool { return l.Resource == x.Resource.ID }) {
+		if c.stuck[resourceTask{x.Resource, "stop"}] != "" || lost[x.Resource.ID] {
 			continue
 		}
 		if x.Verb == "Promote" {
