@@ -4,7 +4,6 @@ package report
 import (
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -46,11 +45,8 @@ type Log struct {
 	// Shown are the lines for people who want to see scores, in order.
 	Shown []Shown
 	once  map[string]bool
-
-	mu sync.Mutex // guards the index, because several goroutines may read a finished Log
-	// scoreIndex has the positions in Scores[:indexed] of each resource's contributions.
+	// scoreIndex has the positions in Scores of each resource's contributions.
 	scoreIndex map[string][]int
-	indexed    int
 }
 
 func (l *Log) add(s Severity, config bool, format string, args []any) {
@@ -96,21 +92,16 @@ type Contribution struct {
 // Scored records a contribution to a score.
 func (l *Log) Scored(rsc, node string, score scalar.Score, why string) {
 	if l != nil && l.Explain {
+		if l.scoreIndex == nil {
+			l.scoreIndex = map[string][]int{}
+		}
+		l.scoreIndex[rsc] = append(l.scoreIndex[rsc], len(l.Scores))
 		l.Scores = append(l.Scores, Contribution{rsc, node, score, why})
 	}
 }
 
 // ScoresOf returns the contributions to the scores of the given resources, in the order of Scores.
 func (l *Log) ScoresOf(resources ...string) []Contribution {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.scoreIndex == nil {
-		l.scoreIndex = map[string][]int{}
-	}
-	for ; l.indexed < len(l.Scores); l.indexed++ {
-		id := l.Scores[l.indexed].Resource
-		l.scoreIndex[id] = append(l.scoreIndex[id], l.indexed)
-	}
 	var positions []int
 	for _, id := range resources {
 		positions = append(positions, l.scoreIndex[id]...)
