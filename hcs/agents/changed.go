@@ -31,13 +31,14 @@ func (r Remark) String() string {
 // parameters than before. What an agent refused of the old ones too does not count. unsure is what could not be checked here.
 func (c *Catalogue) Changed(ctx context.Context, s *session.Session, before, after *cibxml.Element) (refused, unsure []Remark, err error) {
 	var now, old []Subject
+	inBefore, inAfter := edit.IndexResources(before), edit.IndexResources(after)
 	for _, id := range edit.Resources(after) {
-		e := edit.Find(after, id)
+		e := inAfter[id]
 		subject, ok := subjectOf(e)
 		if !ok {
 			continue
 		}
-		was := edit.Find(before, id)
+		was := inBefore[id]
 		earlier, had := subjectOf(was)
 		if had = had && earlier.Ref == subject.Ref; had && maps.Equal(earlier.Params, subject.Params) {
 			continue

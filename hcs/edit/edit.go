@@ -63,6 +63,18 @@ func Find(conf *cibxml.Element, id string) *cibxml.Element {
 	return found
 }
 
+// IndexResources returns what Find returns for each id, for callers that look up many resources.
+func IndexResources(conf *cibxml.Element) map[string]*cibxml.Element {
+	index := map[string]*cibxml.Element{}
+	conf.Child("resources").Walk(func(e *cibxml.Element) bool {
+		if slices.Contains(ResourceTags, e.Name) && index[e.ID()] == nil {
+			index[e.ID()] = e
+		}
+		return true
+	})
+	return index
+}
+
 // Parent returns the group, clone or bundle around a resource, nil for one at the top.
 func Parent(conf *cibxml.Element, id string) *cibxml.Element {
 	var found *cibxml.Element

@@ -47,6 +47,7 @@ func blank(text string) string { return strings.Repeat("\n", strings.Count(text,
 // cut is the line of a configuration at which somebody has left a part out, 0 when there is none.
 func cut(text string) int {
 	text, _, _ = strings.Cut(text, "</configuration>")
+	// Skip the slow expressions if there is no ellipsis, not even one that a comment splits.
 	if !strings.Contains(text, "..") && !strings.Contains(text, "…") && !strings.Contains(text, ">.") {
 		return 0
 	}

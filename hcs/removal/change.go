@@ -13,8 +13,9 @@ import (
 // missing are the primitives of a configuration that another one does not have.
 func missing(before, after *cibxml.Element) []string {
 	var ids []string
+	was, now := edit.IndexResources(before), edit.IndexResources(after)
 	for _, id := range edit.Resources(before) {
-		if edit.Find(before, id).Name == "primitive" && edit.Find(after, id) == nil {
+		if was[id].Name == "primitive" && now[id] == nil {
 			ids = append(ids, id)
 		}
 	}

@@ -18,7 +18,11 @@ func stuck(s *session.Session, doc *cibxml.Element, ids []string) string {
 	if f == nil {
 		return ""
 	}
-	c := state.Read(doc, s.Now())
+	return explainStuck(state.Read(doc, s.Now()), f, ids)
+}
+
+// explainStuck is stuck for a state and a forecast that the caller already has.
+func explainStuck(c *state.Cluster, f *session.Forecast, ids []string) string {
 	for _, id := range ids {
 		r := c.Find(id)
 		if r == nil {
@@ -109,8 +113,9 @@ func Risks(s *session.Session, doc, next *cibxml.Element) []string {
 	if others := meanwhile(already, ids, before, after); len(others) > 0 {
 		risks = append(risks, fmt.Sprintf("%s stops too until %s is removed, and starts again after that", strings.Join(others, ", "), strings.Join(ids, ", ")))
 	}
+	disabled := state.Read(doc, s.Now())
 	for _, id := range ids {
-		if why := stuck(s, doc, []string{id}); why != "" {
+		if why := explainStuck(disabled, already, []string{id}); why != "" {
 			risks = append(risks, fmt.Sprintf("%s cannot be removed: %s", id, why))
 			continue
 		}
