@@ -17,7 +17,8 @@ var (
 
 // mail returns the text of a mail as it was written, from the file that a mail program or an archive has of it.
 func mail(text string) string {
-	if plainPart.MatchString(text) {
+	// The literal search spares a large file the much slower regular expression.
+	if strings.Contains(strings.ToLower(text), "content-type:") && plainPart.MatchString(text) {
 		text = htmlPart.ReplaceAllStringFunc(text, func(part string) string { return strings.Repeat("\n", strings.Count(part, "\n")) })
 	}
 	if !printable.MatchString(text) {
