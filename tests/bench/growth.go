@@ -1,0 +1,119 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/tests/bench/internal/growth"
+	"github.com/holdfast-ha/holdfast/tests/lab/room"
+)
+
+const (
+	fewResources, manyResources = 500, 5000
+	// maxGrowth limits the CPU time with manyResources, as a multiple of the time with fewResources.
+	maxGrowth = 12
+)
+
+// measureGrowth reports the CPU time of each command on a small and a large CIB file, and their ratio. BENCH_SHAPES
+// selects shapes by name. It returns the exit status.
+func measureGrowth(ctx context.Context, repeats int, log *slog.Logger) int {
+	if err := compareSizes(ctx, repeats, log); err != nil {
+		log.Error("measurement failed", "what", "growth", "err", err)
+		return 1
+	}
+	return 0
+}
+
+func compareSizes(ctx context.Context, repeats int, log *slog.Logger) error {
+	shapes, err := selectShapes(os.Getenv("BENCH_SHAPES"))
+	if err != nil {
+		return err
+	}
+	const programs = "bin/lab/programs"
+	if err := room.Build(programs, "./cmd/hcs", "./cmd/holdfast-tools"); err != nil {
+		return err
+	}
+	root, err := room.Root()
+	if err != nil {
+		return err
+	}
+	bin, results := filepath.Join(root, programs), newSamples()
+	for _, shape := range shapes {
+		log.Info("measure", "what", "growth", "shape", shape.Name, "load", busy())
+		for range repeats {
+			few, err := timeCommands(ctx, bin, shape.CIB(fewResources))
+			if err != nil {
+				return err
+			}
+			many, err := timeCommands(ctx, bin, shape.CIB(manyResources))
+			if err != nil {
+				return err
+			}
+			for _, c := range append([]growth.Command{growth.Start, growth.Export}, growth.Commands...) {
+				name := "growth-" + shape.Name + "-" + c.Name
+				results.add(fmt.Sprintf("%s:%d", name, fewResources), "ms", few[c.Name])
+				results.add(fmt.Sprintf("%s:%d", name, manyResources), "ms", many[c.Name])
+				results.add(name, "x", many[c.Name]/few[c.Name])
+				promises[name] = promise{most: maxGrowth}
+			}
+		}
+	}
+	return report(os.Stdout, results, newSamples(), "")
+}
+
+func selectShapes(names string) ([]growth.Shape, error) {
+	if names == "" {
+		return growth.Shapes, nil
+	}
+	var shapes []growth.Shape
+	for name := range strings.SplitSeq(names, ",") {
+		i := slices.IndexFunc(growth.Shapes, func(s growth.Shape) bool { return s.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("invalid shape %q in BENCH_SHAPES", name)
+		}
+		shapes = append(shapes, growth.Shapes[i])
+	}
+	return shapes, nil
+}
+
+// timeCommands runs all commands on a CIB and returns their CPU time in ms, by name.
+func timeCommands(ctx context.Context, bin, cib string) (map[string]float64, error) {
+	dir, err := os.MkdirTemp("", "holdfast-bench-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	if err := os.WriteFile(filepath.Join(dir, growth.EmptyCIBFile), []byte(cib), 0o600); err != nil {
+		return nil, err
+	}
+	times := map[string]float64{}
+	for _, c := range append([]growth.Command{growth.Start, growth.Export}, growth.Commands...) {
+		program := "holdfast-tools"
+		if c.Args()[0] == "hcs" {
+			program = "hcs"
+		}
+		var stderr bytes.Buffer
+		cmd := exec.CommandContext(ctx, filepath.Join(bin, program))
+		cmd.Args, cmd.Dir, cmd.Stderr = c.Args(), dir, &stderr
+		cmd.Env = append(os.Environ(), "CIB_file="+growth.CIBFile,
+			"HOLDFAST_ETC_DIR="+dir, "HOLDFAST_VAR_DIR="+dir, "HOLDFAST_RUN_DIR="+dir)
+		out, err := cmd.Output()
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w: %s", c.Line, err, &stderr)
+		}
+		times[c.Name] = 1000 * (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+		if c == growth.Export {
+			if err := os.WriteFile(filepath.Join(dir, growth.ClusterFile), out, 0o600); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return times, nil
+}
