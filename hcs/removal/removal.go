@@ -197,13 +197,19 @@ func (h *holder) back(ctx context.Context, why error) error {
 // a probe, may find or leave them running.
 func running(doc *cibxml.Element, c *state.Cluster, ids []string) []string {
 	var found []string
+	wanted := map[string]bool{} // not found yet
+	for _, id := range ids {
+		wanted[id] = true
+	}
 	note := func(id string) {
-		if slices.Contains(ids, id) && !slices.Contains(found, id) {
+		if wanted[id] {
+			delete(wanted, id)
 			found = append(found, id)
 		}
 	}
 	c.Primitives(func(r *state.Resource) {
-		if r.Kind != "fence" && slices.ContainsFunc(r.Active, func(p state.Place) bool { return !neverRan(doc, r.ID, p.Node) }) {
+		if wanted[r.ID] && r.Kind != "fence" &&
+			slices.ContainsFunc(r.Active, func(p state.Place) bool { return !neverRan(doc, r.ID, p.Node) }) {
 			note(r.ID)
 		}
 	})
