@@ -3,6 +3,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -44,6 +45,8 @@ type Log struct {
 	// Shown are the lines for people who want to see scores, in order.
 	Shown []Shown
 	once  map[string]bool
+	// scoreIndex has the positions in Scores of each resource's contributions.
+	scoreIndex map[string][]int
 }
 
 func (l *Log) add(s Severity, config bool, format string, args []any) {
@@ -89,8 +92,26 @@ type Contribution struct {
 // Scored records a contribution to a score.
 func (l *Log) Scored(rsc, node string, score scalar.Score, why string) {
 	if l != nil && l.Explain {
+		if l.scoreIndex == nil {
+			l.scoreIndex = map[string][]int{}
+		}
+		l.scoreIndex[rsc] = append(l.scoreIndex[rsc], len(l.Scores))
 		l.Scores = append(l.Scores, Contribution{rsc, node, score, why})
 	}
+}
+
+// ScoresOf returns the contributions to the scores of the given resources, in the order of Scores.
+func (l *Log) ScoresOf(resources ...string) []Contribution {
+	var positions []int
+	for _, id := range resources {
+		positions = append(positions, l.scoreIndex[id]...)
+	}
+	slices.Sort(positions)
+	var list []Contribution
+	for _, i := range slices.Compact(positions) {
+		list = append(list, l.Scores[i])
+	}
+	return list
 }
 
 // Shown is a line for people who want to see scores. Fields that are empty do not belong to its kind.
