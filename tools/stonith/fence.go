@@ -32,7 +32,7 @@ func (c *call) unreachable(err error) int {
 func (c *call) fence(ctx context.Context) int {
 	req := api.FenceRequest{
 		Target: c.subject, Action: c.action, Timeout: int64(c.timeout) * 1000, Tolerance: c.tolerance, Client: c.client(),
-		AllowSelf: true, Reason: "requested by " + c.client(), Delay: -1,
+		AllowSelf: true, Reason: "asked for by " + c.client(), Delay: -1,
 	}
 	if c.delay >= 0 {
 		req.Delay = int64(c.delay) * 1000
