@@ -227,7 +227,7 @@ func (d *Daemon) wireHost(file *config) {
 	d.departure = departure{marker: d.cfg.Dirs.Left(), worker: d.worker, snaps: &d.snaps, mirrors: &d.mirrors, raft: &d.raft, corosync: d.corosync,
 		agents: d.agents, tasks: &d.tasks, reset: d.cfg.Reset, dropAddresses: d.operations.dropAddresses, log: d.log, left: make(chan struct{})}
 	d.supervisor = supervision.New(supervision.Config{Node: d.node, Settings: d.file.settings, Doc: d.snaps.doc,
-		ReportDir: d.exec.StateDir(),
+		ReportDir: d.exec.StateDir(), Unwatch: d.exec.Unwatch,
 		Worker: func(ctx context.Context, read func(*worker.Worker)) error {
 			return d.calls.Do(ctx, func(time.Time) { read(d.worker) })
 		},

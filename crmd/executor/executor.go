@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/executor/internal/trigger"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 	"github.com/holdfast-ha/holdfast/crmd/executor/systemd"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
@@ -46,6 +47,9 @@ type Executor struct {
 	repeats repeatFilter
 	fetches singleflight.Group
 
+	triggers  *trigger.Set
+	addresses trigger.Addresses
+
 	wakeStart, wakeReport chan struct{} // capacity 1
 
 	mu      sync.Mutex
@@ -71,6 +75,7 @@ func New(cfg Config) (*Executor, error) {
 	e := &Executor{cfg: cfg, log: cfg.Log, runner: runner, systemd: systemd.New(cfg.Systemd), env: baseEnvironment(os.Environ(), &cfg),
 		wakeStart: make(chan struct{}, 1), wakeReport: make(chan struct{}, 1),
 		runs: map[int]context.CancelFunc{}, killed: map[int]bool{}}
+	e.triggers = trigger.NewSet(e.triggerMonitor, cfg.Log)
 	if err := e.devices.load(filepath.Join(cfg.Dirs.Run, "executor", "devices")); err != nil {
 		return nil, err
 	}
@@ -84,6 +89,7 @@ func (e *Executor) Run(ctx context.Context) error {
 		return err
 	}
 	defer e.systemd.Close()
+	defer e.triggers.Wait()
 	leftovers := e.runner.KillLeftovers()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return e.runner.Run(ctx) })
@@ -159,6 +165,9 @@ func (e *Executor) step(in opqueue.Input) []opqueue.Output {
 			e.begins = append(e.begins, o)
 		case opqueue.Report:
 			e.reports = append(e.reports, o.Result)
+			if rsc := o.Result.Op.Rsc; o.Result.Cancelled && !e.queue.HasMonitor(rsc) {
+				e.triggers.Forget(rsc)
+			}
 		case opqueue.Kill:
 			if cancel := e.runs[o.Run]; cancel != nil {
 				cancel()
@@ -250,6 +259,7 @@ func (e *Executor) run(ctx, runCtx context.Context, b opqueue.Begin) {
 		return
 	}
 	e.step(opqueue.Finished{Run: b.Run, Outcome: out, Stuck: left.reason})
+	e.watchResource(ctx, b.Op, out)
 	if left.gone == nil {
 		return
 	}

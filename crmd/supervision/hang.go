@@ -81,6 +81,9 @@ func (s *Supervisor) checksDisk(rsc string) bool {
 func (s *Supervisor) perform(ctx context.Context, o supervise.Output, reason string, state []api.HungProcess, promoted bool) {
 	switch o := o.(type) {
 	case supervise.Kill:
+		if s.cfg.Unwatch != nil {
+			s.cfg.Unwatch(o.Resource)
+		}
 		for _, p := range o.Processes {
 			if proc.Alive(p.PID, p.Start) {
 				s.cfg.Log.Warn("killing a hung process", "rsc", o.Resource, "pid", p.PID, "because", reason)

@@ -41,6 +41,9 @@ type Config struct {
 	Hang func(reason string, processes []api.HungProcess) *api.Hang
 	// Fail makes the monitor of a resource fail.
 	Fail func(worker.Hang)
+	// Unwatch, if set, is called before the processes of a resource are killed, so that their exit triggers no
+	// monitor. Its result would count as a second failure, and replace the hang in the history.
+	Unwatch func(resource string)
 	// Next is closed when there is a new sample of the vitals, which Last returns then; nil before the first.
 	Next     func() <-chan struct{}
 	Last     func() *api.Vitals

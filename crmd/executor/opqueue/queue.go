@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
-// Input is an event: Submit, Cancel, Unregister, Finished, Hold, Release, Freeze or Wake.
+// Input is an event: Submit, Cancel, Unregister, Finished, Hold, Release, Freeze, Trigger or Wake.
 type Input interface{ input() }
 
 type (
@@ -117,6 +117,7 @@ type operation struct {
 	cancelled  bool // it is being killed
 	deleted    bool // its resource was unregistered while it ran
 	again      bool // run it again at once, because the present run has outdated parameters
+	triggered  bool // skip the next interval, because an event came during the present run
 }
 
 // Step takes one input and returns what has to be done, in order.
@@ -138,6 +139,8 @@ func (q *Queue) Step(now time.Time, in Input) []Output {
 		q.resource(in.Rsc).hold = ""
 	case Freeze:
 		q.frozen = in.On
+	case Trigger:
+		q.trigger(now, in.Rsc)
 	case Wake:
 	}
 	q.advance(now)

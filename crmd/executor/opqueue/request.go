@@ -151,6 +151,9 @@ func (q *Queue) conclude(now time.Time, r *resource, o *operation, out Outcome) 
 	if !o.reported {
 		wait -= phase(o.op, wait)
 	}
+	if o.triggered {
+		o.triggered, wait = false, 0
+	}
 	o.reported, o.last = true, out
 	o.notBefore = now.Add(wait)
 	r.waiting = append(r.waiting, o)

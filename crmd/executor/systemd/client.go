@@ -35,6 +35,7 @@ type Client struct {
 	open   context.Context // the lifetime of connections, which is longer than that of the operation that opened them
 	cancel context.CancelFunc
 	dials  singleflight.Group
+	events atomic.Pointer[unitEvents]
 
 	mu   sync.Mutex
 	conn *dbus.Conn

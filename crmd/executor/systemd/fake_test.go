@@ -49,8 +49,11 @@ func dialer(address string) func(context.Context) (*godbus.Conn, error) {
 type fakeSystemd struct {
 	mu      sync.Mutex
 	units   map[string]*fakeUnit
+	bus     *godbus.Conn
 	reloads atomic.Int32
-	hang    chan struct{} // when set, StartUnit waits for it
+	// subscribed is set by Subscribe. Like systemd, the fake sends no signals before.
+	subscribed atomic.Bool
+	hang       chan struct{} // when set, StartUnit waits for it
 	// slowReload, when set, makes a reload wait for a value.
 	slowReload chan struct{}
 	// shutdown, when set, is the directory of the drop-ins. If a unit has a drop-in, its stop waits for the units that
@@ -78,6 +81,7 @@ func (f *fakeSystemd) serve(t *testing.T) *Client {
 	t.Helper()
 	address := startBus(t)
 	conn, err := godbus.Connect(address)
+	f.bus = conn
 	if err != nil {
 		t.Fatal(err)
 	}
