@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -116,9 +117,14 @@ func (w *wire) file() (*os.File, error) {
 // AnnounceFlag makes this program announce an address to the neighbours. Announce reads the arguments after it.
 const AnnounceFlag = "--announce"
 
-// announceLater continues the announcements in a separate process, so that the start does not have to wait for them. That
-// process also gets the socket. So it is the last one to close it, which takes the kernel about 10 ms.
+// announceLater continues the announcements in a separate process, so that the start does not have to wait for them.
 func announceLater(w *wire, l link, ip netip.Addr, n int, gap time.Duration) error {
+	return w.startBackground(nil, strconv.Itoa(l.Attrs().Index), ip.String(), strconv.Itoa(n), gap.String())
+}
+
+// startBackground runs Announce in a process that outlives the action. That process also gets the socket. So it is the
+// last one to close it, which takes the kernel about 10 ms.
+func (w *wire) startBackground(stdin io.Reader, args ...string) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -128,7 +134,8 @@ func announceLater(w *wire, l link, ip netip.Addr, n int, gap time.Duration) err
 		return err
 	}
 	defer socket.Close()
-	cmd := exec.Command(self, AnnounceFlag, strconv.Itoa(l.Attrs().Index), ip.String(), strconv.Itoa(n), gap.String())
+	cmd := exec.Command(self, append([]string{AnnounceFlag}, args...)...)
+	cmd.Stdin = stdin
 	cmd.Dir, cmd.Env, cmd.ExtraFiles = "/", []string{}, []*os.File{socket}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
@@ -145,6 +152,9 @@ const maxAnnouncing = time.Minute
 func Announce(args []string) error {
 	if len(args) != 4 {
 		return errors.New("announce: want interface index, address, count and gap")
+	}
+	if args[0] == handoverArg {
+		return serveHandover(args[1], args[2], args[3])
 	}
 	index, err1 := strconv.Atoi(args[0])
 	ip, err2 := netip.ParseAddr(args[1])
@@ -178,14 +188,15 @@ func Announce(args []string) error {
 }
 
 // probe asks the network who has the address, for the given time. It returns at the first answer, or nil if there is none.
-// An InfiniBand network is not asked.
+// A release message of the previous holder ends the check early. An InfiniBand network is not asked.
 func (w *wire) probe(ctx context.Context, ip netip.Addr, within time.Duration) (net.HardwareAddr, error) {
 	if w == nil || w.everybody != nil || within == 0 {
 		return nil, nil
 	}
 	end := time.Now().Add(within)
 	buf := make([]byte, 2048)
-	for i := range probes {
+	released := false
+	for i := 0; i < probes && !released; i++ {
 		if err := w.send(question(w.mac, ip)); err != nil {
 			return nil, err
 		}
@@ -203,6 +214,12 @@ func (w *wire) probe(ctx context.Context, ip netip.Addr, within time.Duration) (
 			}
 			if who := claims(buf[:n], w.mac, ip); who != nil {
 				return who, nil
+			}
+			if !released && isRelease(buf[:n], w.mac, ip, within) {
+				released = true
+				if err := w.conn.SetReadDeadline(time.Now().Add(handoverGrace)); err != nil {
+					return nil, err
+				}
 			}
 		}
 		if ctx.Err() != nil {

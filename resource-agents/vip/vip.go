@@ -132,7 +132,7 @@ func start(ctx context.Context, c *ocf.Call) error {
 	return nil
 }
 
-func stop(_ context.Context, c *ocf.Call) error {
+func stop(ctx context.Context, c *ocf.Call) error {
 	s, err := address(c)
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func stop(_ context.Context, c *ocf.Call) error {
 		if err != nil || at == nil {
 			return err
 		}
-		if err := remove(at, s); err != nil {
+		if err := removeWithHandover(ctx, c, at, s); err != nil {
 			return err
 		}
 		c.Logf("removed %s from %s", s.ip, at.Attrs().Name)
