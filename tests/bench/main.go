@@ -5,6 +5,7 @@
 //
 // The name "stress" loads the machine instead, and counts members that are lost although nothing failed (stress.go).
 // The name "databases" compares replicated databases, and prints a table (databases.go); its stacks are others.
+// The name "vrrp" compares a floating address with keepalived (vrrp.go).
 // Without a name it measures everything else; BENCH in the environment names one too. BENCH_REPEATS or RUNS says how often
 // (5), BENCH_STACKS which stacks (holdfast,pacemaker), BENCH_LOAD for how long "overload" loads the machine (5m). Progress goes to standard error. Exit status 1 tells
 // that a measurement failed or broke its promise; what was measured is printed all the same.
@@ -109,6 +110,10 @@ func work() int {
 	}
 	all := len(names) == 0
 	code := 0
+	if all || slices.Contains(names, "vrrp") {
+		names = slices.DeleteFunc(names, func(name string) bool { return name == "vrrp" })
+		code = inClusters([]string{"holdfast"}, log, func([]stack) error { return compareVRRP(ctx, repeats, log) })
+	}
 	for _, what := range []string{"scheduler", "first-start"} {
 		i := slices.Index(names, what)
 		if i < 0 && !all {
@@ -189,7 +194,7 @@ func choose(names []string) ([]scenario, error) {
 					known = append(known, s.name)
 				}
 			}
-			return nil, fmt.Errorf("there is no measurement %q; there are %s, scheduler, first-start, and stress and databases each for itself", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("there is no measurement %q; there are %s, vrrp, scheduler, first-start, and stress and databases each for itself", name, strings.Join(known, ", "))
 		}
 		chosen = append(chosen, found...)
 	}
