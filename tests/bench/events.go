@@ -2,11 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/probe"
 )
 
@@ -37,8 +40,13 @@ func (b *bench) killProcess(ctx context.Context, id string) error {
 		return err
 	}
 	defer o.stop()
+	all, err := lab.ProcessesOf(s.pid(node))
+	at := slices.IndexFunc(all, func(p lab.Process) bool { return p.Name == "tail" })
+	if at < 0 {
+		return errors.Join(fmt.Errorf("cannot find the process of %s on %s", id, node), err)
+	}
 	killed := time.Now()
-	if err := signalDaemon(s, node, "tail", syscall.SIGKILL); err != nil {
+	if err := syscall.Kill(all[at].PID, syscall.SIGKILL); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, moveTimeout)

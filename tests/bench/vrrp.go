@@ -112,7 +112,9 @@ type pause struct {
 }
 
 // measurePause pings an address while a fault takes it from its holder to another node.
-func measurePause(ctx context.Context, c *lab.Cluster, vip netip.Addr, holder string, fault func() error) (pause, error) {
+func measurePause(
+	ctx context.Context, c *lab.Cluster, vip netip.Addr, holder string, fault func() error,
+) (pause, error) {
 	ctx, cancel := context.WithTimeout(ctx, recoverTimeout)
 	o := &observation{seen: probe.NewRecord(), cancel: cancel}
 	defer o.stop()
@@ -122,6 +124,9 @@ func measurePause(ctx context.Context, c *lab.Cluster, vip netip.Addr, holder st
 	}
 	o.work.Go(func() { o.pinger.Run(ctx) })
 	for _, n := range c.Nodes() {
+		if !n.Powered() {
+			return pause{}, fmt.Errorf("%s was fenced without a fault: this machine is too busy for the token", n.Name)
+		}
 		wait, err := probe.WatchAddresses(ctx, o.seen, n.Name, n.PID())
 		if err != nil {
 			return pause{}, err
