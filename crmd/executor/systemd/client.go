@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/dbus"
 	godbus "github.com/godbus/dbus/v5"
@@ -40,6 +41,9 @@ type Client struct {
 	mu   sync.Mutex
 	conn *dbus.Conn
 
+	removals                      removals
+	removalDelay, fastStopTimeout time.Duration // tests change them
+
 	reloads   atomic.Uint64 // number of reloads that have begun
 	reloading chan struct{} // capacity 1: the goroutine that reloads has put a value in
 	reloadErr error         // result of the last reload; only the goroutine that reloads may use it
@@ -56,13 +60,14 @@ func New(o Options) *Client {
 	if o.Dial == nil {
 		o.Dial = dialSystemBus
 	}
-	c := &Client{o: o, reloading: make(chan struct{}, 1)}
+	c := &Client{o: o, reloading: make(chan struct{}, 1), removalDelay: removalDelay, fastStopTimeout: fastStopTimeout}
 	c.open, c.cancel = context.WithCancel(context.Background())
 	return c
 }
 
-// Close ends the connection.
+// Close removes the drop-ins of stopped units, and ends the connection.
 func (c *Client) Close() {
+	c.removals.flush()
 	c.cancel()
 	c.mu.Lock()
 	defer c.mu.Unlock()

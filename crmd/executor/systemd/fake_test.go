@@ -145,6 +145,7 @@ func (f *fakeSystemd) StopUnit(name, mode string) (godbus.ObjectPath, *godbus.Er
 		return f.job(name, func(u *fakeUnit) { u.job = 7 })
 	}
 	return f.job(name, func(u *fakeUnit) {
+		u.job = 0 // a stop job that was waiting is merged with this one
 		if !u.stays {
 			u.active = "inactive"
 		}

@@ -32,6 +32,7 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 		if err := exists(ctx, conn, unit); err != nil {
 			return Answer{}, err
 		}
+		c.removals.cancel(unit)
 		// With /run full, the drop-in cannot be written and systemd refuses to reload. The unit can still run.
 		if err := c.claim(ctx, conn, unit); err != nil && ctx.Err() == nil {
 			c.o.Log.Warn("starting a unit without the cluster's drop-in; systemd may restart it by itself",
@@ -49,6 +50,10 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 // Stop stops a unit and waits until it is inactive. A unit that does not exist counts as stopped.
 func (c *Client) Stop(ctx context.Context, typ string) Answer {
 	a := c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
+		c.removals.cancel(unit)
+		if c.stopDeadUnit(ctx, conn, unit) {
+			return answerOK, nil
+		}
 		// This has to come before the stop. Otherwise, while the machine shuts down, systemd would begin the stop only
 		// after the cluster stack has ended, and the cluster stack waits for the stop.
 		if err := c.disown(ctx, conn, unit); err != nil && ctx.Err() == nil {

@@ -1,0 +1,97 @@
+package systemd
+
+import (
+	"context"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/dbus"
+)
+
+// The recovery of a dead unit is a stop and a start. Each would reload systemd, only to remove a drop-in and write it
+// again. So the stop of a unit that is already down leaves the drop-in for a moment, in case a start follows.
+const (
+	// removalDelay is how long the drop-in stays.
+	removalDelay = time.Second
+	// fastStopTimeout bounds the stop with the drop-in in place. During a shutdown, the drop-in blocks the stop job.
+	fastStopTimeout = 100 * time.Millisecond
+	// removalTimeout bounds the reload after a delayed removal.
+	removalTimeout = 5 * time.Second
+)
+
+// removals has the delayed removals of drop-ins, by unit.
+type removals struct {
+	mu      sync.Mutex
+	pending map[string]*removal
+}
+
+type removal struct {
+	timer *time.Timer
+	run   func()
+	done  chan struct{}
+}
+
+// stopDeadUnit stops a unit that is already down, without a reload. If it returns false, the full stop has to follow.
+func (c *Client) stopDeadUnit(ctx context.Context, conn *dbus.Conn, unit string) bool {
+	if _, err := os.Stat(c.dropIn(unit)); err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.fastStopTimeout)
+	defer cancel()
+	if state, err := property(ctx, conn, unit, "ActiveState"); err != nil || !isDown(state) {
+		return false
+	}
+	// The job is still needed: it cancels a queued start, and stops the units that require this one.
+	if state, err := c.job(ctx, conn, unit, conn.StopUnitContext); err != nil || !isDown(state) {
+		return false
+	}
+	c.removals.schedule(unit, c.removalDelay, func() {
+		ctx, cancel := context.WithTimeout(c.open, removalTimeout)
+		defer cancel()
+		if err := c.disown(ctx, conn, unit); err != nil {
+			c.o.Log.Warn("cannot remove the cluster's drop-in of a stopped unit", "unit", unit, "err", err)
+		}
+	})
+	return true
+}
+
+// schedule delays a removal. The unit must have none pending.
+func (r *removals) schedule(unit string, delay time.Duration, remove func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	x := &removal{done: make(chan struct{})}
+	x.run = func() { remove(); close(x.done) }
+	x.timer = time.AfterFunc(delay, x.run)
+	if r.pending == nil {
+		r.pending = map[string]*removal{}
+	}
+	r.pending[unit] = x
+}
+
+// cancel keeps the drop-in of a unit. If its removal has begun, cancel waits for it.
+func (r *removals) cancel(unit string) {
+	r.mu.Lock()
+	x := r.pending[unit]
+	delete(r.pending, unit)
+	r.mu.Unlock()
+	if x != nil && !x.timer.Stop() {
+		<-x.done
+	}
+}
+
+// flush runs all pending removals now, and waits for them.
+func (r *removals) flush() {
+	r.mu.Lock()
+	pending := r.pending
+	r.pending = nil
+	r.mu.Unlock()
+	for _, x := range pending {
+		if x.timer.Stop() {
+			go x.run() // concurrent removals share reloads
+		}
+	}
+	for _, x := range pending {
+		<-x.done
+	}
+}
