@@ -103,6 +103,7 @@ test | all) database=yes ;;
 lab) database=yes unpacked=yes ;;
 esac
 if [ "$what" = bench ]; then
+	case ${BENCH:-vrrp} in *vrrp*) need keepalived keepalived ;; esac
 	case ${BENCH:-} in *databases*)
 		database=yes unpacked=yes
 		need haproxy haproxy
