@@ -258,7 +258,7 @@ func (c *converter) link(s *Section, i int, totem string) string {
 			c.below(sub, Mapped, "[[node]] links, position 1")
 		default:
 			c.below(sub, Mapped, fmt.Sprintf(
-				"[[node]] links, position %d, of the node at the same position in the first list", place(s, i)+1))
+				"[[node]] links, position %d; members are matched to nodes by their order", place(s, i)+1))
 		}
 	}
 	return b.String()

@@ -231,8 +231,8 @@ func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File, 
 		}
 	}
 	if (was.Quorum.Device == nil) != (file.Quorum.Device == nil) {
-		return session.Fail(api.CodeConfig, "only one of %s and %s has a quorum device; correct the first file on "+
-			"every node", path, s.Dirs.ClusterFile())
+		return session.Fail(api.CodeConfig, "only one of %s and %s has a quorum device; "+
+			"make %[1]s match on every node", path, s.Dirs.ClusterFile())
 	}
 	if len(was.Nodes) != len(file.Nodes) {
 		return session.Fail(api.CodeConfig,

@@ -29,7 +29,8 @@ func path(s *session.Session, args []string) string {
 
 // AgentFlag adds --no-agents.
 func AgentFlag(f *pflag.FlagSet, skip *bool) {
-	f.BoolVar(skip, "no-agents", false, "do not check agents and their parameters; for agents that are not installed here or wrongly refuse a parameter")
+	f.BoolVar(skip, "no-agents", false, "skip the validation of agents and their parameters, for example if an "+
+		"agent is not installed on this node")
 }
 
 // PlanCommand is "plan".

@@ -34,7 +34,7 @@ func CheckName(name string) error {
 		return fmt.Errorf("invalid setting name %q: use a form such as work_mem or auto_explain.log_format", name)
 	}
 	if strings.HasPrefix(name, "recovery_target") {
-		return fmt.Errorf("cannot set %s: every server of the cluster replays all WAL", name)
+		return fmt.Errorf("cannot set %s: a recovery target would stop a standby, which normally replays all WAL", name)
 	}
 	for _, r := range reserved {
 		if slices.Contains(strings.Fields(r.names), name) {

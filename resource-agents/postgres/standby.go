@@ -149,7 +149,8 @@ func (x postgreSQL) stalled(ctx context.Context, f facts) error {
 	if more == nil {
 		return nil
 	}
-	return ocf.Errorf(ocf.ErrGeneric, "the replica cannot continue, because the primary has larger settings; "+
+	return ocf.Errorf(ocf.ErrGeneric, "the replica cannot replay WAL, because limits such as max_connections are "+
+		"higher on the primary; "+
 		"restarting it with %s", strings.Join(more, " "))
 }
 
