@@ -94,7 +94,11 @@ func (b *browser) inspect(name string) {
 		t.Errorf("%s: axe-core found %s", name, found)
 	}
 	if *update {
-		picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+		capture := chromedp.FullScreenshot(100)
+		if name == "move" || name == "phone" { // a dialog's backdrop covers only the viewport
+			capture = chromedp.CaptureScreenshot()
+		}
+		picture, err := chromedp.Run(b.ctx, capture)
 		b.x.Must(err)
 		b.x.Must(os.WriteFile("../../docs/images/web-"+name+".png", picture, 0o644))
 	}

@@ -15,9 +15,9 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -41,13 +41,41 @@ params = { pcmk_host_list = "n1 n2 n3", pcmk_host_check = "static-list" }
 [[resource]]
 id = "app"
 agent = "ocf:lab:journal"
-description = "<marquee>markup</marquee>"
+description = "shop backend"
 params = { password = "` + password + `" }
 meta = { resource-stickiness = 100 }
+op.monitor = { interval = "30s", timeout = "120s" }
 
 [[resource]]
 id = "queue"
 agent = "ocf:lab:journal"
+meta = { resource-stickiness = 100 }
+op.monitor = { interval = "30s", timeout = "120s" }
+`
+
+// scenery fills the screenshots.
+const scenery = `
+[[group]]
+id = "frontend"
+meta = { resource-stickiness = 100 }
+
+[[resource]]
+id = "vip"
+agent = "ocf:lab:journal"
+group = "frontend"
+op.monitor = { interval = "30s" }
+
+[[resource]]
+id = "proxy"
+agent = "ocf:lab:journal"
+group = "frontend"
+op.monitor = { interval = "30s" }
+`
+
+// idleHost hides the load of the machine that makes the screenshots from the nodes.
+const idleHost = `echo 0.42 0.40 0.38 1/200 1000 >/tmp/loadavg; mount --bind /tmp/loadavg /proc/loadavg
+	mkdir -p /tmp/pressure; mount --bind /tmp/pressure /proc/pressure
+	for kind in cpu memory io; do echo some avg10=1.50 avg60=1.50 avg300=1.50 total=1000 >/tmp/pressure/$kind; done
 `
 
 type world struct {
@@ -101,16 +129,28 @@ func (w *world) want(status int, token, route, body string, header ...string) st
 
 func TestWeb(t *testing.T) {
 	chromium := findChromium(t)
+	before, file := "", resources
+	if *update {
+		before, file = idleHost, resources+scenery
+	}
 	x := trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3},
-		Before: `grep -q ^haclient: /etc/group || echo haclient:x:4200: >>/etc/group
+		Before: before + `grep -q ^haclient: /etc/group || echo haclient:x:4200: >>/etc/group
 			while :; do hcs web serve; sleep 1; done &`})
 	w := &world{Trial: x, n1: x.Node("n1"), url: fmt.Sprintf("https://%s:5443", x.Node("n1").Addr(0))}
 	x.Power.Behave("", power.Behaviour{KeepOff: true})
-	x.Must(w.n1.WriteFile("/tmp/shop.toml", []byte(x.File+resources), 0o600))
+	x.Must(w.n1.WriteFile("/tmp/shop.toml", []byte(x.File+file), 0o600))
 	w.sh(`hcs apply --yes --no-agents /tmp/shop.toml; hcs constraint order app then queue; hcs web enable`)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(w.sh("cat /etc/holdfast/pki/ca.crt")))
 	w.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	x.AllRun(strings.Count(file, "[[resource]]"))
+	x.Idle()
+	if *update {
+		w.sh("hcs constraint order app then frontend")
+	} else { // their failures and markup do not belong in the screenshots
+		w.checkActions()
+		w.checkMarkup()
+	}
 	w.checkRoutes()
 	if !room.Mapped() {
 		w.checkPrivileges()
@@ -154,7 +194,7 @@ func (w *world) checkRoutes() {
 			w.want(403, reader, route, standby)
 		}
 	}
-	if strings.Contains(w.sh("hcs config history"), "standby") {
+	if !strings.Contains(w.sh("crm_standby -G -N n3"), "value=off") {
 		w.T.Error("a refused request changed the cluster")
 	}
 	for _, action := range []string{standby, `{"verb":"fence","node":"n3"}`, `{"verb":"cleanup","resource":"app"}`,
@@ -167,7 +207,7 @@ func (w *world) checkRoutes() {
 	var file struct{ Text, Base string }
 	w.Must(json.Unmarshal([]byte(w.want(200, admin, "GET /api/v1/config", "")), &file))
 	edit, _ := json.Marshal(map[string]string{"verb": "apply", "base": file.Base,
-		"text": strings.Replace(file.Text, "markup", "edited", 1)})
+		"text": strings.Replace(file.Text, "shop backend", "edited backend", 1)})
 	w.want(200, admin, "POST /api/v1/actions", string(edit))
 	if cib := w.sh("cibadmin -Q"); !strings.Contains(cib, "edited") || !strings.Contains(cib, password) {
 		w.T.Errorf("the edit or the secret is lost: %s", cib)
@@ -204,9 +244,12 @@ func (w *world) checkBrowser(b *browser) {
 	b.open(link.URL)
 	b.await("#live.good")
 	w.want(401, "", "POST /login", `{"secret":"`+link.Secret+`"}`)
+	if *update { // the forecast appears when the cluster has settled
+		b.await(`.node a[href^="/what-if"]`)
+	}
 	b.inspect("overview")
 
-	w.AllRun(2)
+	w.Idle()
 	target := "n3"
 	if w.Running(w.Ctx)["app"] == target {
 		target = "n2"
@@ -223,17 +266,27 @@ func (w *world) checkBrowser(b *browser) {
 	}
 	for _, page := range []string{"resources", "what-if", "config"} {
 		b.open(w.url + "/" + page)
+		b.await("#live.good")
 		b.inspect(page)
+	}
+	b.run(`document.querySelector("#file").value += "# unsaved"`)
+	b.run(`(history.replaceState(null, "", "/explain/missing"), loading = null, refresh())`)
+	if b.run(`document.querySelector("#file")?.value.endsWith("# unsaved")`) != "true" {
+		w.T.Error("an error page replaced the unsaved edits")
 	}
 
 	b.open(w.url)
 	b.await("#live.good")
+	lost := `[data-node=` + target + `]:not([data-state=online])`
+	b.run("new MutationObserver(() => { if (document.querySelector(`" + lost + "`)) window.seen ??= Date.now() })" +
+		".observe(document.body, {subtree: true, attributes: true, childList: true})")
 	w.Must(w.Node(target).PowerOff())
-	b.await(`[data-node=` + target + `]:not([data-state=online])`)
-	seen := time.Now()
+	b.await(lost)
+	seen, err := strconv.ParseInt(b.run("window.seen"), 10, 64)
+	w.Must(err)
 	view, err := holdfast.View(w.Ctx, w.n1)
 	w.Must(err)
-	w.T.Logf("the page showed the loss %s after the new view", seen.Sub(time.UnixMilli(view.At)))
+	w.T.Logf("the page showed the loss %d ms after the new view", seen-view.At)
 	b.run(`document.querySelector("#theme").click()`)
 	b.click(`a[data-kind=node-lost]`)
 	b.await(".timeline .chart path")
@@ -252,7 +305,7 @@ func (w *world) checkBrowser(b *browser) {
 }
 
 func (w *world) checkBundle() {
-	w.sh("hcs incidents bundle --no-logs --to /tmp/bundle.tar.gz")
+	w.sh("rm -f /tmp/bundle.tar.gz; hcs incidents bundle --no-logs --to /tmp/bundle.tar.gz")
 	laptop := w.openBundle()
 	for _, page := range []string{"", "resources", "explain/app", "incidents", "what-if", "config"} {
 		laptop.want(200, "", "GET /"+page, "")

@@ -60,6 +60,9 @@ func New(cfg Config) *Broker {
 // SetSite changes what the broker says about this node's web interface.
 func (b *Broker) SetSite(site protocol.Site) { b.site.Store(&site) }
 
+// FollowViews passes corosyncd's membership to the pages until ctx ends.
+func (b *Broker) FollowViews(ctx context.Context) { b.monitor.followViews(ctx) }
+
 // ExpireCache drops the documents that are too old to be served.
 func (b *Broker) ExpireCache() { b.cache.expire(time.Now()) }
 

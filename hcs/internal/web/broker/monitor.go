@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -20,22 +22,65 @@ const (
 	pollTimeout  = 3 * time.Second
 	// settleTime is how long nothing must change before expensive queries run again.
 	settleTime = time.Second
+	// reconnectInterval is the backoff after corosyncd's stream of views has ended.
+	reconnectInterval = time.Second
 )
 
 // monitor polls crmd's status while somebody asks for it. Unlike a CIB watch, polling costs crmd the same during a
-// failover as when idle, whatever the number of pages, and it notices a crmd that hangs.
+// failover as when idle, whatever the number of pages, and it notices a crmd that hangs. Membership is not polled:
+// corosyncd pushes it.
 type monitor struct {
-	crm *ipc.Client
+	crm, corosync *ipc.Client
+	membership    atomic.Pointer[membership]
 
 	mu              sync.Mutex // held during a poll
 	pulse           protocol.Pulse
 	polled, changed time.Time
 }
 
-func newMonitor(dirs paths.Dirs) *monitor { return &monitor{crm: ipc.NewClient(dirs.Socket("crmd"))} }
+// membership is one view of corosyncd.
+type membership struct {
+	members  string // as in protocol.Pulse
+	replaced chan struct{}
+}
 
-// read returns a pulse that is at most maxAge old.
+func newMonitor(dirs paths.Dirs) *monitor {
+	m := &monitor{crm: ipc.NewClient(dirs.Socket("crmd")), corosync: ipc.NewClient(dirs.Socket("corosyncd"))}
+	m.membership.Store(&membership{replaced: make(chan struct{})})
+	return m
+}
+
+func (m *monitor) setMembers(members []api.Member) {
+	var ids []string
+	for _, member := range members {
+		ids = append(ids, member.ID.String())
+	}
+	close(m.membership.Swap(&membership{strings.Join(ids, " "), make(chan struct{})}).replaced)
+}
+
+// followViews wakes the waiters at each new view, until ctx ends.
+func (m *monitor) followViews(ctx context.Context) {
+	for ctx.Err() == nil {
+		_ = ipc.Watch(ctx, m.corosync, api.PathViews, func(v api.View) error { // crmd reports a missing corosyncd
+			m.setMembers(v.Members)
+			return nil
+		})
+		m.setMembers(nil)
+		select {
+		case <-time.After(reconnectInterval):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// read returns a pulse with the current members, and a status of crmd that is at most maxAge old.
 func (m *monitor) read(maxAge time.Duration) protocol.Pulse {
+	pulse := m.poll(maxAge)
+	pulse.Members = m.membership.Load().members
+	return pulse
+}
+
+func (m *monitor) poll(maxAge time.Duration) protocol.Pulse {
 	asked := time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -58,14 +103,17 @@ func (m *monitor) read(maxAge time.Duration) protocol.Pulse {
 
 // await returns as soon as the key of the pulse differs from after, or when ctx ends.
 func (m *monitor) await(ctx context.Context, after string) protocol.Pulse {
+	pulse := m.poll(pollInterval / 2)
 	for {
-		pulse := m.read(pollInterval / 2)
-		if pulse.Key() != after {
+		view := m.membership.Load()
+		if pulse.Members = view.members; pulse.Key() != after {
 			return pulse
 		}
 		// All waiters wake at the same instants, so that they share one poll.
 		select {
 		case <-time.After(time.Until(time.Now().Truncate(pollInterval).Add(pollInterval))):
+			pulse = m.poll(pollInterval / 2)
+		case <-view.replaced:
 		case <-ctx.Done():
 			return pulse
 		}

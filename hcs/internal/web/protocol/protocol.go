@@ -148,6 +148,9 @@ type Pulse struct {
 	// View changes with the membership, and Change with anything that crmd reports.
 	View   string `json:"view"`
 	Change string `json:"change"`
+	// Members are the ids of corosyncd's members, separated by spaces; "" if they are unknown. A page marks a lost
+	// node from them, without waiting for a query.
+	Members string `json:"members,omitempty"`
 	// Settled is set when nothing has changed for a moment.
 	Settled bool `json:"settled"`
 	// Stale says why this node's view of the cluster may be wrong. Down is set when crmd does not answer at all.
@@ -157,8 +160,9 @@ type Pulse struct {
 
 // Key differs whenever a page has to be told.
 func (p Pulse) Key() string {
+	key := p.Change + " " + p.Members
 	if p.Settled {
-		return p.Change + " settled"
+		return key + " settled"
 	}
-	return p.Change
+	return key
 }

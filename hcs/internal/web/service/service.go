@@ -1,7 +1,7 @@
 // Package service runs the web interface of a node: the broker as root, and the web server in a jail.
 //
 // Goroutines, all joined before Run returns: the loop, which follows the cluster file and the certificate, the two
-// socket servers, and one that waits for the web server's process.
+// socket servers, the reader of views, the idle timer, the watchdog, and one that waits for the web server's process.
 package service
 
 import (
@@ -82,6 +82,10 @@ func (s *Service) Run(ctx context.Context) error {
 	alive := make(chan struct{})
 	group.Go(func() error { return ipc.Serve(ctx, admins, activity.track(s.broker.AdminHandler()), s.Log) })
 	group.Go(func() error { return ipc.Serve(ctx, jailed, activity.track(s.broker.Handler(ctx)), s.Log) })
+	group.Go(func() error {
+		s.broker.FollowViews(ctx)
+		return nil
+	})
 	group.Go(func() error {
 		activity.releaseWhenIdle(ctx, s.broker.ExpireCache)
 		return nil

@@ -42,7 +42,8 @@ func loadOverview(r *request) (p overviewPage, err error) {
 		return p, err
 	}
 	var forecast api.Readiness
-	if !slices.ContainsFunc(p.Cluster.Nodes, func(n state.Node) bool { return n.Unclean }) && r.Pulse.Settled {
+	isRecovering := slices.ContainsFunc(p.Cluster.Nodes, func(n state.Node) bool { return n.Unclean })
+	if !isRecovering && r.Pulse.Settled && r.Site.BundleTime.IsZero() { // a bundle has no crmd to forecast
 		forecast, _ = ask[api.Readiness](r, protocol.Query{Topic: protocol.TopicForecast}) // shown if there is one
 	}
 	chips := map[string][]chip{}

@@ -3,6 +3,7 @@ package site
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -131,7 +132,16 @@ func loadIncident(r *request) (p incidentsPage, err error) {
 	from, to := p.Incident.Started-90_000, min(r.now().UnixMilli(), max(p.Incident.Ended, p.Incident.Started)+30_000)
 	window := r.now().Sub(time.UnixMilli(from)).Truncate(5*time.Minute) + 5*time.Minute // so that it can be cached
 	vitals, _ := ask[protocol.Vitals](r, protocol.Query{Topic: protocol.TopicVitals, Window: window})
-	p.Timeline = drawTimeline(from, to, []api.Incident{p.Incident}, vitals)
+	first := p.Incident.Started - 10_000 // the charts begin where the vitals do
+	for _, n := range vitals.Nodes {
+		for _, s := range n.Samples {
+			first = min(first, s.At)
+		}
+	}
+	sort.SliceStable(p.Incident.Evidence, func(i, j int) bool {
+		return p.Incident.Evidence[i].At < p.Incident.Evidence[j].At
+	})
+	p.Timeline = drawTimeline(max(from, first), to, []api.Incident{p.Incident}, vitals)
 	return p, nil
 }
 
@@ -142,8 +152,12 @@ type whatIfPage struct {
 
 func loadWhatIf(r *request) (p whatIfPage, err error) {
 	p.Readiness, err = ask[api.Readiness](r, protocol.Query{Topic: protocol.TopicReadiness})
-	for i, x := range p.Scenarios {
-		if i == 0 || string(x.Kind) == r.URL.Query().Get("kind") && x.Subject == r.URL.Query().Get("subject") {
+	for i, x := range p.Scenarios { // by default, the failure that moves most
+		if string(x.Kind) == r.URL.Query().Get("kind") && x.Subject == r.URL.Query().Get("subject") {
+			p.Chosen = &p.Scenarios[i]
+			break
+		}
+		if i == 0 || len(x.Moves) > len(p.Chosen.Moves) {
 			p.Chosen = &p.Scenarios[i]
 		}
 	}

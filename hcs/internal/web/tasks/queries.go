@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -66,7 +67,14 @@ func (h *helper) query(ctx context.Context, q protocol.Query) (json.RawMessage, 
 }
 
 func (h *helper) readOverview(ctx context.Context) (*protocol.Overview, error) {
+	// A role may deny the alarms and the incidents, which are then left out.
+	var alarms api.AlarmStatus
+	var recent []api.Incident
+	var extras sync.WaitGroup
+	extras.Go(func() { alarms, _ = get[api.AlarmStatus](ctx, h.s.CRM(), api.PathAlarms) })
+	extras.Go(func() { recent, _ = incidents.List(ctx, h.s, incidents.Query{Since: h.s.Now().Add(-week)}) })
 	st, err := readJSON[status.Overview](ctx, h, "status")
+	extras.Wait()
 	if err != nil {
 		return nil, err
 	}
@@ -77,14 +85,15 @@ func (h *helper) readOverview(ctx context.Context) (*protocol.Overview, error) {
 		h.secrets.hideAttributes(&st.Cluster.Nodes[i])
 	}
 	o := &protocol.Overview{Overview: st, Fencing: h.listFenceRoutes(ctx, st.Cluster), Digests: []api.Digest{}}
-	// A role may deny the rest, which is then left out.
-	alarms, _ := get[api.AlarmStatus](ctx, h.s.CRM(), api.PathAlarms)
 	for _, n := range alarms.Nodes {
 		if n.Digest != nil {
 			o.Digests = append(o.Digests, *n.Digest)
 		}
 	}
-	recent, _ := incidents.List(ctx, h.s, incidents.Query{Since: h.s.Now().Add(-week)})
+	// Overload raises several of these on each node, which would push the failover that it caused off the list.
+	recent = slices.DeleteFunc(recent, func(in api.Incident) bool {
+		return in.Kind == api.IncidentAlarm || in.Kind == api.IncidentThrottle || in.Kind == api.IncidentMonitor
+	})
 	o.Incidents = append([]api.Incident{}, recent[:min(len(recent), recentIncidents)]...)
 	return o, nil
 }

@@ -23,12 +23,22 @@ function morph(old, next) {
   if (old.isEqualNode(next)) return;
   if (old.nodeName !== next.nodeName || old.nodeType !== Node.ELEMENT_NODE) return old.replaceWith(next);
   if (old.matches("[data-keep]") && next.matches("[data-keep]")) return;
-  if (old.id === "file" && old.value !== old.defaultValue) return;
   for (const name of old.getAttributeNames()) if (name !== "open" && !next.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of next.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   const before = [...old.childNodes], after = [...next.childNodes];
   after.forEach((child, i) => (before[i] ? morph(before[i], child) : old.append(child)));
   before.slice(after.length).forEach((child) => child.remove());
+}
+
+// markLostNodes applies the membership of the last event, which is ahead of any page that the server renders.
+let members;
+function markLostNodes() {
+  for (const card of members ? document.querySelectorAll(".node[data-member]") : []) {
+    if (members.includes(card.dataset.member) || card.dataset.state === "lost") continue;
+    card.dataset.state = "lost";
+    card.className = "card node bad";
+    Object.assign(card.querySelector(".row > .badge"), { className: "badge bad", textContent: "lost" });
+  }
 }
 
 let loading = null, again = false, refreshed = Date.now();
@@ -37,8 +47,12 @@ async function refresh() {
   loading = new AbortController();
   try {
     const response = await fetch(location.href, { signal: loading.signal });
-    if (response.status === 401) return location.reload();
-    morph($("main"), new DOMParser().parseFromString(await response.text(), "text/html").querySelector("main"));
+    const text = await response.text();
+    if ($("#file")?.value === $("#file")?.defaultValue) { // an error or login page must not replace unsaved edits
+      if (response.status === 401) return location.reload();
+      morph($("main"), new DOMParser().parseFromString(text, "text/html").querySelector("main"));
+      markLostNodes();
+    }
   } catch { /* the watchdog of follow() reports a node that does not answer */ }
   loading = null;
   refreshed = Date.now();
@@ -52,7 +66,7 @@ function showStale(text) {
 }
 
 function follow() {
-  let events, last = {}, heard = Date.now(), opened = 0;
+  let events, last = {}, heard = Date.now(), opened = 0, shown = 0;
   const connect = () => {
     events?.close();
     opened = Date.now();
@@ -62,6 +76,8 @@ function follow() {
       const pulse = JSON.parse(data);
       heard = Date.now();
       showStale(pulse.stale);
+      members = pulse.members?.split(" ");
+      markLostNodes();
       if (pulse.view !== last.view) loading?.abort(); // that request may wait for a lost node
       if (pulse.change !== last.change || pulse.settled !== last.settled || heard - refreshed > 4000) refresh();
       last = pulse;
@@ -69,11 +85,14 @@ function follow() {
   };
   connect();
   setInterval(() => {
-    if (document.hidden || Date.now() - heard < 6000) return;
+    if (document.hidden || Date.now() - heard < 6000 || Date.now() - shown < 1000) return;
     showStale(`This node has not answered since ${new Date(heard).toLocaleTimeString()}.`);
     if (Date.now() - opened > 5000) connect();
   }, 500);
-  document.addEventListener("visibilitychange", () => (document.hidden ? events.close() : connect()));
+  document.addEventListener("visibilitychange", () => {
+    shown = Date.now(); // a tab that was hidden has heard nothing, although its node is up
+    document.hidden ? events.close() : connect();
+  });
 }
 
 function show(title, tag, lines) {
@@ -103,7 +122,7 @@ async function ask(button) {
     show("What the cluster would do", "p", plan.steps.length ? plan.steps : ["Nothing is started or stopped."]);
     show("Warnings", "p", plan.warnings);
     show("Changes", "pre", plan.changes.map((c) => [`${c.op} ${c.kind} ${c.id || ""}`,
-      ...(c.settings || []).map((s) => `  ${s.key}: ${s.old || "(unset)"} → ${s.new || "(unset)"}`)].join("\n")));
+      ...(c.settings || []).map((s) => `  ${s.key}: ${s.old ? s.old + " → " : ""}${s.new || "(unset)"}`)].join("\n")));
     show("Equivalent command", "pre", [plan.command]);
     $("#run").hidden = false;
   });
