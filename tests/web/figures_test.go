@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -98,7 +99,7 @@ func (w *world) followOverview(ctx context.Context, token string, loaded func())
 	events := get("/api/v1/events")
 	defer events.Close()
 	for lines := bufio.NewScanner(events); lines.Scan(); {
-		if lines.Text() != "" {
+		if strings.HasPrefix(lines.Text(), "data:") {
 			page := get("/")
 			_, _ = io.Copy(io.Discard, page)
 			page.Close()

@@ -290,6 +290,9 @@ func (w *world) checkBrowser(b *browser) {
 	b.run(`document.querySelector("#theme").click()`)
 	b.click(`a[data-kind=node-lost]`)
 	b.await(".timeline .chart path")
+	if *update { // the vitals are read again when the cluster has settled
+		b.awaitTrue(`/peak 100 %/.test(document.querySelector(".timeline").textContent)`)
+	}
 	b.inspect("incident")
 
 	w.Must(chromedp.Do(b.ctx, chromedp.EmulateViewport(390, 800)))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/hcs/checkup"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 )
@@ -31,6 +32,7 @@ type nodeCard struct {
 type overviewPage struct {
 	protocol.Overview
 	Cards                  []nodeCard
+	Notes                  []checkup.Problem
 	Stopped                []string
 	Online, Running, Total int
 	Fenceable              int
@@ -46,6 +48,12 @@ func loadOverview(r *request) (p overviewPage, err error) {
 	if !isRecovering && r.Pulse.Settled && r.Site.BundleTime.IsZero() { // a bundle has no crmd to forecast
 		forecast, _ = ask[api.Readiness](r, protocol.Query{Topic: protocol.TopicForecast}) // shown if there is one
 	}
+	for _, problem := range p.Problems { // notes need no action, so they go below the nodes
+		if problem.Severity == checkup.Note {
+			p.Notes = append(p.Notes, problem)
+		}
+	}
+	p.Problems = slices.DeleteFunc(p.Problems, func(x checkup.Problem) bool { return x.Severity == checkup.Note })
 	chips := map[string][]chip{}
 	p.Cluster.Primitives(func(rsc *state.Resource) {
 		if p.Total++; rsc.Runs() {

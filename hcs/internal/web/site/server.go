@@ -29,6 +29,7 @@ const (
 	maxConnections = 512
 	maxStreams     = 128
 	maxBody        = 8 << 20
+	reconnectDelay = 250 * time.Millisecond
 	contentPolicy  = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 		"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 )
@@ -210,6 +211,8 @@ func streamPulses(w http.ResponseWriter, r *request) error {
 		return ipc.Errorf(api.CodeNotConnected, "cannot follow the cluster: %d pages are open already", maxStreams)
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
+	// A browser drops the stream whenever its host's network changes, and by default reconnects after 3 s.
+	fmt.Fprintf(w, "retry: %d\n", reconnectDelay.Milliseconds())
 	stream := http.NewResponseController(w)
 	for pulse, err := r.Pulse, error(nil); err == nil; {
 		raw, _ := json.Marshal(pulse) // of plain values
