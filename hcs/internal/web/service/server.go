@@ -152,7 +152,7 @@ func enterJail(jail string, log *slog.Logger) (socket string, err error) {
 	if os.Geteuid() != 0 {
 		return filepath.Join(jail, brokerSocket), nil
 	}
-	time.Now().Zone() // loads the time zone while its file can be read
+	_ = time.Local.String() // loads the time zone while its file can be read
 	if err := errors.Join(syscall.Chroot(jail), os.Chdir("/")); err != nil {
 		return "", err
 	}
