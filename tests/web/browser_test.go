@@ -46,7 +46,17 @@ func startBrowser(x *trial.Trial, program string) *browser {
 	return &browser{x, ctx}
 }
 
-func (b *browser) open(url string) { b.x.Must(chromedp.Do(b.ctx, chromedp.Navigate(url))) }
+// open retries, because Chromium aborts all requests when the interface of a dead node disappears.
+func (b *browser) open(url string) {
+	b.x.T.Helper()
+	b.x.Until(url, func(context.Context) (bool, error) {
+		if err := chromedp.Do(b.ctx, chromedp.Navigate(url)); err != nil {
+			return false, err
+		}
+		loaded, err := b.evaluate(`typeof follow == "function" && document.styleSheets[0].cssRules.length > 0`)
+		return loaded == "true", err
+	})
+}
 
 func (b *browser) evaluate(script string) (string, error) {
 	return chromedp.Run(b.ctx, chromedp.Evaluate[string]("Promise.resolve("+script+").then(String)",

@@ -241,7 +241,7 @@ func (w *world) checkPrivileges() {
 func (w *world) checkBrowser(b *browser) {
 	var link struct{ URL, Secret string }
 	w.Must(json.Unmarshal([]byte(w.sh("hcs --json web login")), &link))
-	b.open(link.URL)
+	w.Must(chromedp.Do(b.ctx, chromedp.Navigate(link.URL))) // a link works once, so it cannot be retried
 	b.await("#live.good")
 	w.want(401, "", "POST /login", `{"secret":"`+link.Secret+`"}`)
 	if *update { // the forecast appears when the cluster has settled
@@ -288,7 +288,8 @@ func (w *world) checkBrowser(b *browser) {
 	w.Must(err)
 	w.T.Logf("the page showed the loss %d ms after the new view", seen-view.At)
 	b.run(`document.querySelector("#theme").click()`)
-	b.click(`a[data-kind=node-lost]`)
+	b.await(`a[data-kind=node-lost]`)
+	b.open(b.run(`document.querySelector("a[data-kind=node-lost]").href`))
 	b.await(".timeline .chart path")
 	if *update { // the vitals are read again when the cluster has settled
 		b.awaitTrue(`/peak 100 %/.test(document.querySelector(".timeline").textContent)`)
