@@ -46,7 +46,17 @@ func startBrowser(x *trial.Trial, program string) *browser {
 	return &browser{x, ctx}
 }
 
-func (b *browser) open(url string) { b.x.Must(chromedp.Do(b.ctx, chromedp.Navigate(url))) }
+// open retries, because Chromium aborts all requests when the interface of a dead node disappears.
+func (b *browser) open(url string) {
+	b.x.T.Helper()
+	b.x.Until(url, func(context.Context) (bool, error) {
+		if err := chromedp.Do(b.ctx, chromedp.Navigate(url)); err != nil {
+			return false, err
+		}
+		loaded, err := b.evaluate(`typeof follow == "function" && document.styleSheets[0].cssRules.length > 0`)
+		return loaded == "true", err
+	})
+}
 
 func (b *browser) evaluate(script string) (string, error) {
 	return chromedp.Run(b.ctx, chromedp.Evaluate[string]("Promise.resolve("+script+").then(String)",
@@ -94,7 +104,11 @@ func (b *browser) inspect(name string) {
 		t.Errorf("%s: axe-core found %s", name, found)
 	}
 	if *update {
-		picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+		capture := chromedp.FullScreenshot(100)
+		if name == "move" || name == "phone" { // a dialog's backdrop covers only the viewport
+			capture = chromedp.CaptureScreenshot()
+		}
+		picture, err := chromedp.Run(b.ctx, capture)
 		b.x.Must(err)
 		b.x.Must(os.WriteFile("../../docs/images/web-"+name+".png", picture, 0o644))
 	}
