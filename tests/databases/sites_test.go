@@ -38,7 +38,7 @@ func TestSite_IsGivenUpAndComesBack(t *testing.T) {
 		v, err := holdfast.View(w.Ctx, south)
 		return err == nil && len(v.Members) == 1 && !v.Quorum.Quorate, err
 	})
-	w.refused(south, "there is north and south", "node", "give-up", "--site", "west", "--yes")
+	w.refused(south, "known sites: north and south", "node", "give-up", "--site", "west", "--yes")
 	w.refused(south, "--yes", "node", "give-up", "--site", "north")
 	w.refused(south, "n2", "node", "give-up", "n1", "--yes")
 
