@@ -36,6 +36,7 @@ compare() { # options of apidiff; prints one change a line, without those below 
 compare -incompatible >"$work/problems"
 compare >"$work/all"
 for package in $(sed -n 's/^- package \(.*\): added$/\1/p' "$work/all"); do
+	[ "$(go list -f '{{.Name}}' "./$package")" != main ] || continue # a program cannot be imported
 	git ls-tree --name-only "$first" "$package/" | grep -q '\.go$' ||
 		echo "- package $package: added; move it below an internal/ folder" >>"$work/problems"
 done

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
-	"github.com/holdfast-ha/holdfast/corosyncd/cpgd"
+	"github.com/holdfast-ha/holdfast/corosyncd"
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
@@ -45,7 +45,7 @@ func run() int {
 	if len(problems) > 0 {
 		log.Warn("cannot protect cpgd from memory pressure", "err", errors.Join(problems...))
 	}
-	if err := cpgd.Run(ctx, paths.FromEnv(), log, restart); errors.Is(err, cpgd.ErrRestart) {
+	if again, err := corosyncd.RunCPGDaemon(ctx, paths.FromEnv(), log, restart); again {
 		return exitcode.Interrupted
 	} else if err != nil {
 		log.Error("cpgd failed", "err", err)

@@ -9,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/holdfast-ha/holdfast/corosyncd"
-	"github.com/holdfast-ha/holdfast/corosyncd/cpgd"
 	"github.com/holdfast-ha/holdfast/crmd"
 	"github.com/holdfast-ha/holdfast/fenced"
 	"github.com/holdfast-ha/holdfast/hcs/qdevice/service"
@@ -103,7 +102,7 @@ func TestRoutes_NeedWhatTheTableSays(t *testing.T) {
 	for _, socket := range []struct {
 		name   string
 		routes []ipc.Route
-	}{{"corosyncd", corosyncd.Routes()}, {"cpgd", cpgd.Routes()}, {"crmd", crmd.Routes()}, {"fenced", fenced.Routes()}, {"qdevice", service.Routes()}} {
+	}{{"corosyncd", corosyncd.Routes()}, {"cpgd", corosyncd.CPGDaemonRoutes()}, {"crmd", crmd.Routes()}, {"fenced", fenced.Routes()}, {"qdevice", service.Routes()}} {
 		for _, r := range socket.routes {
 			method, path, _ := strings.Cut(r.Pattern, " ")
 			fmt.Fprintf(&got, "%-9s %-6s %-24s %v\n", socket.name, method, path, r.Needs)

@@ -106,12 +106,9 @@ var daemons = []string{"corosyncd", "crmd", "fenced"}
 
 // doors are shells of a daemon that a command uses, with the reason.
 var doors = map[string]string{
-	"tools/agent crmd/executor":                   "runs an agent by hand exactly as the cluster would",
-	"hcs/cluster crmd/admission":                  "joins a cluster before there is a daemon",
-	"corosyncd/cpgd corosyncd/internal/qb":        "cpgd is a daemon of its own",
-	"corosyncd/cpgd corosyncd/internal/service":   "cpgd is a daemon of its own",
-	"corosyncd/cpgd corosyncd/internal/transport": "cpgd is a daemon of its own",
-	"hcs/adopt crmd/admission":                    "makes a cluster of nodes that run another one",
+	"tools/agent crmd/executor":  "runs an agent by hand exactly as the cluster would",
+	"hcs/cluster crmd/admission": "joins a cluster before there is a daemon",
+	"hcs/adopt crmd/admission":   "makes a cluster of nodes that run another one",
 }
 
 // rule narrows what a tree of packages may import of this module.
