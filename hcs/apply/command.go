@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -233,7 +234,8 @@ func (p *Plan) commit(ctx context.Context, s *session.Session, within time.Durat
 	defer crm.Close()
 	var reply api.ApplyReply
 	err = crm.Call(ctx, http.MethodPost, api.PathApply, req, &reply)
-	if ipc.IsUnknownRoute(err) {
+	// When this node's crmd relays the answer of an older DC, only its text arrives.
+	if ipc.IsUnknownRoute(err) || err != nil && strings.HasSuffix(err.Error(), ": 404 Not Found") {
 		if within > 0 {
 			return "", session.Fail(api.CodeError, "nothing was changed: the cluster's DC runs an older version of "+
 				"Holdfast, which cannot roll a change back automatically; upgrade every node first, or apply "+
