@@ -97,6 +97,8 @@ type CRMStatus struct {
 	StaleStatus string `json:"stale_status,omitempty"`
 	// Unreachable lists members whose crmd does not answer, with the reason.
 	Unreachable map[string]string `json:"unreachable,omitempty"`
+	// RemoteProblems says, on the DC, which cluster nodes cannot reach each remote node, and why.
+	RemoteProblems map[string]string `json:"remote_problems,omitempty"`
 	// Unfenced lists nodes that could not be fenced, with the reason; nothing that they may run is started
 	// elsewhere.
 	Unfenced map[string]string `json:"unfenced,omitempty"`
@@ -255,6 +257,8 @@ type Unconfirmed struct {
 // TokenRequest makes a join token.
 type TokenRequest struct {
 	TTL int64 `json:"ttl"` // ms
+	// Remote makes a token that gets that remote node its certificate, and is good for nothing else.
+	Remote string `json:"remote,omitempty"`
 }
 
 // Token lets a machine join the cluster until it expires. Secret is only in the answer that makes it.

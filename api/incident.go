@@ -161,6 +161,7 @@ const (
 	LossDaemonDown     EvidenceCode = "corosyncd-down"   // its machine says that the heartbeat port is closed
 	LossUnannounced    EvidenceCode = "left-uncleanly"   // its corosyncd left before the resources were stopped
 	LossOneWay         EvidenceCode = "one-way"          // it was still heard, but not by everybody, or did not hear
+	LossRemoteDaemon   EvidenceCode = "remote-daemon"    // a remote node's machine answered, but not holdfast-remote
 	LossRestarted      EvidenceCode = "restarted"        // it is back with a new incarnation
 )
 

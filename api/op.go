@@ -10,6 +10,7 @@ const (
 	OrderClearFail = "clear-fail" // forget the recorded failure of an operation
 	OrderExpect    = "expect"     // a resource is going to be sent live to the node
 	OrderWithdraw  = "withdraw"   // the order with this key is not to be carried out, unless it has arrived
+	OrderFail      = "fail"       // record that a resource has failed
 	OrderShutdown  = "shutdown"   // the node's resources are stopped: leave the cluster
 )
 
@@ -39,6 +40,9 @@ type Order struct {
 	// FeatureSet is the DC's, for the record.
 	FeatureSet   string `json:"feature_set,omitempty"`
 	ShutdownLock string `json:"shutdown_lock,omitempty"`
+	// Reason and At, in seconds since the epoch, describe the failure of an OrderFail.
+	Reason string `json:"reason,omitempty" older:"omit"`
+	At     int64  `json:"at,omitempty" older:"omit"`
 }
 
 // NodeUpdate is what a node reports to its DC, in the order in which it happened.

@@ -111,6 +111,7 @@ type Daemon struct {
 	staleStatus  string // see api.CRMStatus; the loop owns it
 	neighbours   *neighbours.Neighbours
 	certificates certificates
+	remotes      remoteNodes
 
 	// This node.
 	worker     *worker.Worker
@@ -149,6 +150,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.peers.HandleJoin(joinHandler(d.cfg.Dirs, &d.raft))
 	d.publish()
 	d.raft.applied(store.Applied{Content: d.store.Content()})
+	d.remotes.host.Resume()
 	left := errors.New("this node has left the cluster")
 	g.Go(func() error {
 		select {
@@ -170,7 +172,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
-		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run,
+		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},
@@ -190,7 +192,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if errors.Is(err, left) {
 		d.attributes.drop()
 		_ = os.Remove(d.cfg.Dirs.Joined()) // without corosyncd it has no effect
-		return nil
+		return d.remotes.host.Drop()
 	}
 	return err
 }

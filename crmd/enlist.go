@@ -51,7 +51,7 @@ func (e *enlistment) enlist(o controller.Enlist) {
 			e.raft.store.Reached(o.Node)
 		}
 		e.control.report(controller.EnlistResult{Node: o.Node, Answer: answer.Enlisted, Attributes: answer.Attributes, Met: answer.Met,
-			Tickets: answer.Tickets, Err: err})
+			Tickets: answer.Tickets, LacksRemoteNodes: !answer.RemoteNodes, Err: err})
 		if err == nil {
 			e.mirrors.Expect(daemon, o.Node, answer.Session)
 		}
@@ -64,6 +64,8 @@ type enlisted struct {
 	Attributes []attrs.Entry      `json:"attributes,omitempty"`
 	Met        []controller.Met   `json:"met,omitempty"`
 	Tickets    controller.Tickets `json:"tickets,omitzero"`
+	// RemoteNodes is set by the versions that know remote nodes.
+	RemoteNodes bool `json:"remote_nodes,omitempty"`
 }
 
 // serve is the node's side: it obeys the new DC. If the cluster has begun a new configuration log without this node, the node
@@ -88,7 +90,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 	if err := e.raft.catchUp(in.DC, in.Generation.Epoch); err != nil {
 		return nil, err
 	}
-	var answer enlisted
+	answer := enlisted{RemoteNodes: true}
 	refused, err := loop.Ask(r.Context(), e.control.calls, func() (err error) {
 		if err := e.control.machine.Admit(in); err != nil {
 			return err

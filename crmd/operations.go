@@ -7,12 +7,11 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/crmd/confirm"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor"
-	"github.com/holdfast-ha/holdfast/crmd/history"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/crmd/notify"
 	"github.com/holdfast-ha/holdfast/crmd/started"
@@ -83,13 +82,9 @@ func (o *operations) submit(s worker.Submit) {
 	if o.fenced {
 		return
 	}
-	x := s.Order
-	_, err := o.exec.Submit(executor.Op{
-		Rsc: x.Rsc, Class: x.Class, Provider: x.Provider, Type: x.Type, Task: x.Task, IntervalMs: x.Interval, TimeoutMs: x.Timeout,
-		StartDelayMs: x.Delay, Params: x.Params, Meta: x.Meta, Secrets: s.Secrets, BlockOnFail: x.Meta["on_fail"] == "block", Tag: x.Key})
-	if err != nil {
-		o.log.Warn("the executor rejected an operation", "op", x.Rsc+" "+x.Task, "err", err)
-		o.act(o.worker.Result(worker.Result{Order: x, CallID: -1, Status: lrm.Error, RC: lrm.RCError, ExitReason: err.Error()}))
+	if _, err := o.exec.Submit(s.Op()); err != nil {
+		o.log.Warn("the executor rejected an operation", "op", s.Order.Rsc+" "+s.Order.Task, "err", err)
+		o.act(o.worker.Result(s.Rejected(err)))
 	}
 }
 
@@ -100,16 +95,11 @@ func (o *operations) ended(r executor.Result) {
 	}
 	o.agents.Ended(r)
 	o.counts.result(r)
-	params := o.agentParameters(r.Op)
-	w := worker.Result{
-		Order: api.Order{Kind: api.OrderOp, Key: r.Op.Tag, Rsc: r.Op.Rsc, Class: r.Op.Class, Provider: r.Op.Provider, Type: r.Op.Type,
-			Task: r.Op.Task, Interval: r.Op.IntervalMs, Timeout: r.Op.TimeoutMs, Params: r.Op.Params, Meta: r.Op.Meta, FeatureSet: cib.FeatureSet},
-		CallID: r.CallID, Status: r.Status, RC: r.RC, ExitReason: r.ExitReason, LastChange: r.LastRCChange, ExecMs: r.ExecMs,
-		QueueMs: r.QueueMs, Again: !r.First, Agent: params, Secrets: r.Secrets,
-	}
-	if r.RC != 0 || r.Status != 0 {
-		w.Output = r.Output
-	}
+	w := worker.NewResult(r, func() (*metadata.Agent, error) {
+		ctx, cancel := context.WithTimeout(o.tasks.ctx, metadataTimeout)
+		defer cancel()
+		return o.exec.Metadata(ctx, r.Op.Class, r.Op.Provider, r.Op.Type)
+	})
 	in := confirm.Ended{Result: w}
 	if r.Status == lrm.Timeout {
 		in.Starved = o.host.starved(time.Duration(r.Op.TimeoutMs) * time.Millisecond)
@@ -128,21 +118,6 @@ func hungProcesses(r executor.Result) (list []api.HungProcess) {
 
 // metadataTimeout bounds how long a result waits for the agent's metadata, which only its digests need.
 const metadataTimeout = 5 * time.Second
-
-// agentParameters says which parameters of the agent count for which digest.
-func (o *operations) agentParameters(op executor.Op) history.Parameters {
-	if op.Class != "ocf" && op.Class != "stonith" || op.Task == "stop" {
-		return history.Parameters{}
-	}
-	ctx, cancel := context.WithTimeout(o.tasks.ctx, metadataTimeout)
-	defer cancel()
-	agent, err := o.exec.Metadata(ctx, op.Class, op.Provider, op.Type)
-	if err != nil {
-		return history.Parameters{} // the operation counts all the same
-	}
-	restart, reloads := agent.RestartParams()
-	return history.Parameters{Reloads: reloads, Restart: restart, Private: agent.SecureParams()}
-}
 
 // judge lets results count. A monitor without an answer on a starved host is confirmed first. Only the loop calls it.
 func (o *operations) judge(now time.Time, in confirm.Input) {

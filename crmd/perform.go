@@ -23,6 +23,12 @@ func (d *Daemon) perform(now time.Time, o controller.Output) {
 		d.enlistment.enlist(o)
 	case controller.Send:
 		d.sendOrder(o)
+	case controller.EnlistRemote:
+		d.remotes.enlist(o)
+	case controller.SendRemote:
+		d.remotes.send(o)
+	case controller.ProbeRemote:
+		d.remotes.probe(o)
 	case controller.Share:
 		d.couriers.Share(o.Entries)
 	case controller.ShareWith:

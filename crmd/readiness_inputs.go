@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/cibsecret"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/sched"
-	"github.com/holdfast-ha/holdfast/sched/remote"
 )
 
 // wireReadiness connects the readiness check.
@@ -53,7 +52,7 @@ func listNeeds(doc *cibxml.Element, file *config, node string) (needs []readines
 		}
 	}()
 	if doc != nil {
-		m := sched.Parse(sched.Input{Doc: remote.Without(doc), Now: time.Now().Unix(), Zone: time.Local})
+		m := sched.Parse(sched.Input{Doc: doc, Now: time.Now().Unix(), Zone: time.Local})
 		needs, unchecked = readiness.ListNeeds(m, node)
 	}
 	for _, name := range slices.Sorted(maps.Keys(file.watch.Detect)) {

@@ -96,11 +96,9 @@ func (r *reports) send(ctx context.Context) error {
 // is being enlisted (again) it has to keep what it reports.
 func (r *reports) take(ctx context.Context, in api.Updates) error {
 	ok, err := loop.Ask(ctx, r.control.calls, func() bool {
-		if !r.control.machine.Takes(in.Node, in.Session) {
-			return false
-		}
-		r.control.step(time.Now(), controller.NodeReported{Updates: in})
-		return true
+		takes := r.control.machine.Takes(in.Node, in.Session)
+		r.control.step(time.Now(), controller.NodeReported{Updates: in}) // another session tells of a restart
+		return takes
 	})
 	if err == nil && !ok {
 		err = ipc.Errorf(api.CodeError, "%s is not the DC, or %s has not joined it", r.node, in.Node)

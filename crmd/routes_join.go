@@ -65,6 +65,9 @@ func (t tokenRoutes) make(r *http.Request) (any, error) {
 		return nil, ipc.Errorf(api.CodeUsage, "a token can be valid for at most %s, not %s", maxTokenTTL, ttl)
 	}
 	token, change := admission.NewToken(time.Now(), ttl)
+	if req.Remote != "" {
+		token, change = admission.NewRemoteToken(time.Now(), ttl, req.Remote)
+	}
 	if err := t.raft.proposeAnywhere(r.Context(), change); err != nil {
 		return nil, fmt.Errorf("cannot create a join token: %w", err)
 	}

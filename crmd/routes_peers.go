@@ -35,6 +35,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	d.neighbours.Handle(mux)
 	d.exchange.Handle(mux)
 	d.revisions.Handle(mux)
+	d.remotes.handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
 	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("GET "+pathProtocol, serveProtocol)

@@ -150,6 +150,7 @@ func (d *Daemon) open(file *config) (err error) {
 	if d.programs, err = ocfexec.New(ocfexec.Options{Ledger: filepath.Join(dirs.Run, "crmd", "programs"), Log: d.log}); err != nil {
 		return err
 	}
+	d.wireRemoteNodes()
 	if err := d.openExecutor(); err != nil {
 		return err
 	}
@@ -174,6 +175,7 @@ func raftHeartbeat(f *config) time.Duration {
 func (d *Daemon) openExecutor() (err error) {
 	dirs, e := d.cfg.Dirs, d.cfg.Executor
 	e.Dirs, e.Report, e.Stonith, e.Log, e.Stopped = dirs, d.operations.ended, d.deviceCall, d.log, d.views.Stopped
+	e.Connect, e.Prepare = d.remotes.host.Perform, d.remotes.containers.Prepare
 	if e.Systemd.Before == nil {
 		e.Systemd.Before = []string{"holdfast.service", "holdfast-crmd.service"}
 	}

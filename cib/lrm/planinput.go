@@ -23,6 +23,10 @@ type PlanInput struct {
 	// StaleArrivals are migrate_from records of resources that the node has stopped since. The scheduler would take one
 	// for the end of a newer migration between the same nodes.
 	StaleArrivals []Place
+	// Unconfirmed are the remote nodes on which another DC may have started resources.
+	Unconfirmed []string
+	// NoRemoteNodes leaves out everything that needs a remote node, because a member's version does not know them.
+	NoRemoteNodes bool
 }
 
 // Place is a resource on a node, under its name in the operation history.
@@ -77,6 +81,12 @@ func (p *PlanInput) XML() *cibxml.Element {
 	if p.NoLiveMigration {
 		e.Set("live-migration", "false")
 	}
+	if p.NoRemoteNodes {
+		e.Set("remote-nodes", "false")
+	}
+	for _, node := range p.Unconfirmed {
+		e.Append(cibxml.New("unconfirmed", "node", node))
+	}
 	for _, f := range p.InFlight {
 		e.Append(cibxml.New("in_flight", "node", f.Node, "resource", f.Resource, "class", f.Class,
 			"provider", f.Provider, "type", f.Type, "operation", f.Task, "transition-key", f.Key.String(),
@@ -99,7 +109,8 @@ func (p *PlanInput) XML() *cibxml.Element {
 // ParsePlanInput reads the PlanInput of a status section. Like ParseOp, it takes what it cannot read as zero.
 func ParsePlanInput(status *cibxml.Element) PlanInput {
 	stored := status.Child(PlanInputTag)
-	p := PlanInput{NoLiveMigration: stored.Get("live-migration") == "false"}
+	p := PlanInput{NoLiveMigration: stored.Get("live-migration") == "false",
+		NoRemoteNodes: stored.Get("remote-nodes") == "false"}
 	for e := range stored.Tags() {
 		at := Place{Node: e.Get("node"), Resource: e.Get("resource")}
 		switch e.Name {
@@ -112,6 +123,8 @@ func ParsePlanInput(status *cibxml.Element) PlanInput {
 		case "migration":
 			sent, _ := strconv.ParseInt(e.Get("sent"), 10, 64)
 			p.Migrations = append(p.Migrations, Migration{Target: at, Sent: sent})
+		case "unconfirmed":
+			p.Unconfirmed = append(p.Unconfirmed, at.Node)
 		case "stale_arrival":
 			p.StaleArrivals = append(p.StaleArrivals, at)
 		}

@@ -32,34 +32,10 @@ const dialTimeout = 10 * time.Second
 
 // Join asks a member to admit this machine. Nothing is written; see Membership.Write.
 func Join(ctx context.Context, r Request) (*Membership, error) {
-	id, secret, err := parseToken(r.Token)
+	var reply joinReply
+	ca, key, err := exchange(ctx, r, pathJoin, &reply)
 	if err != nil {
 		return nil, err
-	}
-	d := tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: &tls.Config{
-		// The certificate is checked below, as soon as the CA is known.
-		InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: []string{mesh.Join},
-	}}
-	c, err := d.DialContext(ctx, "tcp", r.Addr)
-	if err != nil {
-		return nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
-	}
-	defer c.Close()
-	conn := c.(*tls.Conn)
-	client := ipc.NewClientOn("the cluster node at "+r.Addr,
-		&http.Transport{DialContext: once(conn), MaxConnsPerHost: 1})
-	defer client.Close()
-	ca, err := checkMember(ctx, client, conn, r)
-	if err != nil {
-		return nil, err
-	}
-	csr, key, err := pki.Request(r.Node)
-	if err != nil {
-		return nil, err
-	}
-	reply, err := ask(ctx, client, conn, id, secret, joinRequest{Node: r.Node, Links: r.Links, CSR: string(csr)})
-	if err != nil {
-		return nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
 	}
 	m := &Membership{
 		Node: r.Node, ID: reply.ID, CA: ca, CAKey: []byte(reply.CAKey), Cert: []byte(reply.Cert), Key: key,
@@ -69,6 +45,42 @@ func Join(ctx context.Context, r Request) (*Membership, error) {
 		return nil, fmt.Errorf("cannot join through %s: invalid response: %w", r.Addr, err)
 	}
 	return m, nil
+}
+
+// exchange has a new key certified by a member of the cluster that made the token.
+func exchange[Reply any](ctx context.Context, r Request, path string, reply *Reply) (caPEM, keyPEM []byte, err error) {
+	id, secret, err := parseToken(r.Token)
+	if err != nil {
+		return nil, nil, err
+	}
+	d := tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: &tls.Config{
+		// The certificate is checked below, as soon as the CA is known.
+		InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: []string{mesh.Join},
+	}}
+	c, err := d.DialContext(ctx, "tcp", r.Addr)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
+	}
+	defer c.Close()
+	conn := c.(*tls.Conn)
+	client := ipc.NewClientOn("the cluster node at "+r.Addr,
+		&http.Transport{DialContext: once(conn), MaxConnsPerHost: 1})
+	defer client.Close()
+	if caPEM, err = checkMember(ctx, client, conn, r); err != nil {
+		return nil, nil, err
+	}
+	csr, keyPEM, err := pki.Request(r.Node)
+	if err != nil {
+		return nil, nil, err
+	}
+	call, err := newCall(conn, id, secret, joinRequest{Node: r.Node, Links: r.Links, CSR: string(csr)})
+	if err == nil {
+		err = client.Call(ctx, http.MethodPost, path, call, reply)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot join through %s: %w", r.Addr, err)
+	}
+	return caPEM, keyPEM, nil
 }
 
 // once dials the connection that exists, so that both calls run on the session whose certificate was checked.
@@ -109,16 +121,11 @@ func checkMember(ctx context.Context, client *ipc.Client, conn *tls.Conn, r Requ
 	return []byte(reply.CA), nil
 }
 
-func ask(ctx context.Context, client *ipc.Client, conn *tls.Conn, id, secret string, req joinRequest) (*joinReply, error) {
+func newCall(conn *tls.Conn, id, secret string, req joinRequest) (joinCall, error) {
 	body, err := json.Marshal(req)
 	if err != nil {
-		return nil, err
+		return joinCall{}, err
 	}
 	binding, err := mesh.Binding(conn)
-	if err != nil {
-		return nil, err
-	}
-	reply := &joinReply{}
-	call := joinCall{Token: id, Body: string(body), Proof: prove(proofKey(id, secret), binding, body)}
-	return reply, client.Call(ctx, http.MethodPost, pathJoin, call, reply)
+	return joinCall{Token: id, Body: string(body), Proof: prove(proofKey(id, secret), binding, body)}, err
 }

@@ -58,6 +58,7 @@ func (s *Server) Handler() http.Handler {
 		ipc.Reply(w, caReply{CA: string(a.CertPEM)})
 	})
 	mux.HandleFunc("POST "+pathJoin, s.join)
+	mux.HandleFunc("POST "+pathRemote, s.joinRemote)
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.limit.allow(r.RemoteAddr, time.Now()) {
 			ipc.Fail(w, ipc.Errorf(api.CodePermission, "too many join attempts from this address; wait a minute"))
@@ -143,6 +144,12 @@ func (s *Server) admit(ctx context.Context, call joinCall, req *joinRequest) (*j
 
 // checkProof checks that the machine knows the secret of a token that is valid.
 func (s *Server) checkProof(ctx context.Context, call joinCall) error {
+	return s.checkProofWith(ctx, call, "", func(t content.Token) [32]byte { return t.Hash })
+}
+
+// checkProofWith derives the proof's key from the stored token. hint is another reason for a wrong proof.
+func (s *Server) checkProofWith(ctx context.Context, call joinCall, hint string,
+	key func(content.Token) [32]byte) error {
 	binding, err := mesh.RequestBinding(ctx)
 	if err != nil {
 		return err
@@ -151,9 +158,9 @@ func (s *Server) checkProof(ctx context.Context, call joinCall) error {
 	switch {
 	case !ok:
 		return unknownToken(call.Token)
-	case !hmac.Equal(call.Proof, prove(token.Hash, binding, []byte(call.Body))):
-		return ipc.Errorf(api.CodePermission, "the secret of join token %s (the part after the dot) is wrong",
-			call.Token)
+	case !hmac.Equal(call.Proof, prove(key(token), binding, []byte(call.Body))):
+		return ipc.Errorf(api.CodePermission, "the secret of join token %s (the part after the dot) is wrong%s",
+			call.Token, hint)
 	case token.Expires <= time.Now().UnixMilli():
 		return ipc.Errorf(api.CodeExpired, "join token %s expired %s ago; create a new one",
 			call.Token, time.Since(time.UnixMilli(token.Expires)).Round(time.Second))

@@ -227,7 +227,7 @@ func (a *Attrs) store(now time.Time, at *attribute, e Entry) {
 		a.count++
 	}
 	at.values[e.Node] = &e
-	if e.Node == a.local {
+	if e.Node == a.local || a.isRemote(e.Node) {
 		a.own++
 	}
 	a.touch(now, at)

@@ -41,12 +41,14 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 	return append(out, a.Wake(now)...)
 }
 
-// Own are the entries that this node repeats to one that may have forgotten them: its own, and those of the other nodes that
-// are named. What the cluster has found out about a node (#...) is not among them: that is for the DC to find out again.
+// Own are the entries that this node repeats to one that may have forgotten them: its own, those of remote nodes,
+// and those of the other nodes that are named.
+// What the cluster has found out about a node (#...) is not among them: that is for the DC to find out again.
 func (a *Attrs) Own(others ...string) []Entry {
 	var out []Entry
 	for _, e := range a.All() {
-		if (e.Node == a.local || slices.Contains(others, e.Node)) && !strings.HasPrefix(e.Name, "#") {
+		repeated := e.Node == a.local || slices.Contains(others, e.Node) || a.isRemote(e.Node)
+		if repeated && !strings.HasPrefix(e.Name, "#") || e.Name == Connected {
 			e.Settled = true
 			out = append(out, e)
 		}
@@ -60,9 +62,9 @@ func (a *Attrs) OwnRevision() uint64 { return a.own }
 // Of are the entries of a node that have a value.
 func (a *Attrs) Of(node string) []Entry {
 	var out []Entry
-	for _, e := range a.All() {
-		if e.Node == node && !e.Deleted {
-			out = append(out, e)
+	for _, name := range a.names() {
+		if e := a.byName[name].values[node]; e != nil && !e.Deleted {
+			out = append(out, *e)
 		}
 	}
 	return out

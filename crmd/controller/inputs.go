@@ -87,7 +87,9 @@ type EnlistResult struct {
 	Attributes []attrs.Entry
 	Met        []Met
 	Tickets    Tickets
-	Err        error
+	// LacksRemoteNodes marks a version that does not know remote nodes.
+	LacksRemoteNodes bool
+	Err              error
 }
 
 // NodeReported contains updates from an enlisted node.
@@ -118,6 +120,8 @@ type Planned struct {
 	Duplicates []incident.MultiplyActive
 	// FenceReasons say why the plan fences each node.
 	FenceReasons map[string]string
+	// RemoteNodes are the remote and guest nodes.
+	RemoteNodes []RemoteNode
 }
 
 // FenceDone is the outcome of Fence.

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ticket"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/voters"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
@@ -41,6 +42,7 @@ type Machine struct {
 	histories     *ophistory.Machine
 	migrations    *migration.Machine
 	notifications *notification.Machine
+	remotes       *remote.Machine
 	fences        *fence.Machine
 	limits        *joblimit.Policy
 	plans         *plan.Machine
@@ -71,11 +73,14 @@ func New(cfg Config) *Machine {
 	m.histories = ophistory.New(c, m.members, m.flights)
 	m.migrations = migration.New(c, m.incarnations, m.members, m.flights)
 	m.notifications = notification.New(c, m.members)
-	m.fences = fence.New(c, m.role, m.incarnations, m.members, m.flights,
+	m.remotes = remote.New(remote.Parts{Cluster: c, Role: m.role, Members: m.members, Flights: m.flights,
+		Attributes: m.attributes.Store}, t.CRMGrace)
+	m.fences = fence.New(c, m.role, m.incarnations, m.members, m.flights, m.remotes,
 		fence.Timeouts{MaxBackoff: t.FenceRetry, RaceMargin: t.TieMargin})
 	m.limits = &joblimit.Policy{Cluster: c, Members: m.members, All: cfg.Throttle.All, Nodes: cfg.Throttle.Nodes}
 	m.plans = plan.New(plan.Parts{Cluster: c, Role: m.role, Members: m.members, Flights: m.flights,
-		Migrations: m.migrations, Histories: m.histories, Fences: m.fences, Limits: m.limits}, t.AbortWait)
+		Migrations: m.migrations, Histories: m.histories, Fences: m.fences, Limits: m.limits, Remotes: m.remotes},
+		t.AbortWait)
 	m.writes = proposal.New(proposal.Parts{Cluster: c, Role: m.role, Incarnations: m.incarnations, Members: m.members,
 		Voters: m.voters, Documents: m.documents},
 		proposal.Config{MaxGroup: cfg.MaxGroup, Retry: t.Retry, Version: cfg.Version, Watchdog: cfg.Watchdog})
@@ -133,7 +138,16 @@ func (m *Machine) routeInput(in Input) {
 		tell[join.Input](m, m.members, join.Reported(in))
 	case CRMGone:
 		tell[join.Input](m, m.members, join.Disconnected(in))
+	case RemoteSilent:
+		for _, s := range in.Nodes {
+			tell[remote.Input](m, m.remotes, remote.Silence{Host: in.Host, RemoteSilence: s})
+		}
+	case RemoteProbed:
+		tell[remote.Input](m, m.remotes, remote.Probed(in))
 	case Planned:
+		if run, _ := m.plans.LastRun(); m.role.Leads() && in.Err == nil && in.Run == run {
+			tell[remote.Input](m, m.remotes, remote.Configured{Nodes: toRemoteConfigs(in.RemoteNodes)})
+		}
 		tell[plan.Input](m, m.plans, plan.Scheduled{Run: in.Run, Graph: in.Graph, Err: in.Err, Source: in.Source,
 			Changes: in.Changes, Duplicates: in.Duplicates, Load: in.Load, FenceReasons: in.FenceReasons})
 	case FenceDone:
@@ -167,10 +181,12 @@ func (m *Machine) advance() {
 	tell[attribute.Input](m, m.attributes, attribute.Wake{})
 	if m.canAct() {
 		tell[election.Input](m, m.role, election.Renew{})
+		tell[remote.Input](m, m.remotes, remote.Wake{})
 		tell[join.Input](m, m.members, join.Wake{})
 		tell[proposal.Input](m, m.writes, proposal.Maintain{})
 		tell[plan.Input](m, m.plans, plan.Advance{})
 		if !m.plans.IsDispatching() {
+			tell[remote.Input](m, m.remotes, remote.Release{})
 			tell[migration.Input](m, m.migrations, migration.Complete{})
 		}
 		tell[plan.Input](m, m.plans, plan.Wake{})
@@ -189,7 +205,8 @@ func (m *Machine) Deadline() time.Time {
 	if !m.canAct() {
 		return next
 	}
-	return deadline.Earliest(next, m.voters.Deadline(), m.writes.Deadline(), m.members.Deadline(), m.plans.Deadline())
+	return deadline.Earliest(next, m.voters.Deadline(), m.writes.Deadline(), m.members.Deadline(), m.plans.Deadline(),
+		m.remotes.Deadline())
 }
 
 func (m *Machine) emit(o Output) { m.out = append(m.out, o) }

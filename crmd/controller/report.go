@@ -116,7 +116,7 @@ func (m *Machine) Status() api.CRMStatus {
 	c := m.cluster
 	s := api.CRMStatus{State: m.State(), DC: m.DC(), DCID: c.NodeID(m.DC()), Acting: m.Acting(), ReadOnly: m.ReadOnly(),
 		Transition: c.Transition, Voters: slices.Clone(c.Raft.Voters), ClusterEpoch: c.Raft.Epoch,
-		Unreachable: make(map[string]string), Unfenced: m.FenceFailures()}
+		Unreachable: make(map[string]string), Unfenced: m.FenceFailures(), RemoteProblems: m.remotes.Problems()}
 	if e := m.plans.Engine(); e != nil {
 		s.Pending = e.Remaining()
 	}

@@ -16,12 +16,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 )
 
 // route passes an output of a part on. Each of the functions that it calls knows the outputs of one concern.
 func (m *Machine) route(o effect.Output) {
 	if !m.routeCommon(o) && !m.routeRole(o) && !m.routeMembers(o) && !m.routePlan(o) && !m.routeActions(o) &&
-		!m.routeFencing(o) && !m.routeWrites(o) {
+		!m.routeFencing(o) && !m.routeWrites(o) && !m.routeRemote(o) {
 		panic(fmt.Sprintf("controller: no route for %T", o))
 	}
 }
@@ -43,6 +44,7 @@ func (m *Machine) routeCommon(o effect.Output) bool {
 	case effect.NodeLost:
 		tell[inflight.Input](m, m.flights, inflight.NodeLost(o))
 		tell[plan.Input](m, m.plans, plan.NodeLost(o))
+		tell[remote.Input](m, m.remotes, remote.HostLost(o))
 	case effect.Send:
 		m.send(o.Node, o.Order)
 	case effect.ConfirmedDown:
@@ -68,9 +70,16 @@ func (m *Machine) routeCommon(o effect.Output) bool {
 // send gives a node an order. A node that has not joined would refuse it; when it joins, the waiting action fails. If
 // the connection is broken, the order is resent when the same session is back.
 func (m *Machine) send(node string, o api.Order) {
-	if x := m.members.Member(node); x != nil && x.HasJoined {
-		m.emit(Send{Node: node, Session: x.Session, Generation: m.role.Generation(), Order: o,
-			Earlier: m.flights.ListUnanswered(node, o)})
+	x := m.members.Member(node)
+	if x == nil || !x.HasJoined {
+		return
+	}
+	s := Send{Node: node, Session: x.Session, Generation: m.role.Generation(), Order: o,
+		Earlier: m.flights.ListUnanswered(node, o)}
+	if !x.IsRemote {
+		m.emit(s)
+	} else if x.Host != "" {
+		m.emit(SendRemote{s, x.Host})
 	}
 }
 
@@ -82,6 +91,10 @@ func (m *Machine) routeFencing(o effect.Output) bool {
 		m.routeFenceHistory(o.Event)
 	case fence.Confirmed:
 		tell[migration.Input](m, m.migrations, migration.Fenced{Node: o.Node})
+		tell[remote.Input](m, m.remotes, remote.Fenced{Node: o.Node})
+		if m.remotes.Has(o.Node) {
+			break
+		}
 		tell[attribute.Input](m, m.attributes, attribute.Forget{Node: o.Node})
 		tell[join.Input](m, m.members, join.Fenced{Node: o.Node})
 		if o.ID != 0 {

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/voters"
 )
 
@@ -47,7 +49,12 @@ func (m *Machine) routeDepartures() {
 func (m *Machine) routeMembers(o effect.Output) bool {
 	switch o := o.(type) {
 	case join.Request:
-		m.emit(Enlist{Node: o.Node, Generation: m.role.Generation()})
+		request := Enlist{Node: o.Node, Generation: m.role.Generation()}
+		if x := m.members.Member(o.Node); x.IsRemote {
+			m.emit(EnlistRemote{request, x.Host, m.attributes.Store.Entry(attrs.Connected, o.Node), m.members.Names()})
+		} else {
+			m.emit(request)
+		}
 	case join.Added:
 		tell[ophistory.Input](m, m.histories, ophistory.Added(o))
 	case join.Grown:
@@ -78,7 +85,8 @@ func (m *Machine) routeJoinResult(in EnlistResult) {
 		tell[join.Input](m, m.members, join.Refused{Node: in.Node, Err: in.Err})
 		return
 	}
-	answered := join.Answered{Node: in.Node, Session: in.Answer.Session, Remembered: toKnown(in.Met)}
+	answered := join.Answered{Node: in.Node, Session: in.Answer.Session, Remembered: toKnown(in.Met),
+		LacksRemoteNodes: in.LacksRemoteNodes}
 	for _, o := range m.members.Step(m.now, answered) {
 		if accepted, ok := o.(join.Accepted); ok {
 			m.routeJoin(&in, accepted.SameSession)
@@ -91,16 +99,22 @@ func (m *Machine) routeJoinResult(in EnlistResult) {
 // routeJoin gives each part its share of a node's answer.
 func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	node, a := in.Node, &in.Answer
+	isRemote := m.members.Member(node).IsRemote
 	m.adoptTickets(node, in.Tickets)
 	tell[plan.Input](m, m.plans, plan.Joined{Node: node})
 	tell[join.Input](m, m.members, join.Joined{Node: node, Answer: a})
-	tell[voters.Input](m, m.voters, voters.Joined{Node: node})
+	if !isRemote {
+		tell[voters.Input](m, m.voters, voters.Joined{Node: node})
+	}
 	tell[notification.Input](m, m.notifications, notification.Joined{Node: node, Open: a.Told})
 	tell[migration.Input](m, m.migrations, migration.Joined{Node: node, Answer: a})
 	tell[ophistory.Input](m, m.histories, ophistory.Joined{Node: node, Answer: a})
-	tell[attribute.Input](m, m.attributes, attribute.Received{Entries: in.Attributes})
-	tell[attribute.Input](m, m.attributes, attribute.Set{
-		Update: api.AttrUpdate{Op: "update", Name: "#feature-set", Node: node, Value: a.FeatureSet, Dampen: -1}})
+	if !isRemote {
+		tell[attribute.Input](m, m.attributes, attribute.Received{Entries: in.Attributes})
+		tell[attribute.Input](m, m.attributes, attribute.Set{
+			Update: api.AttrUpdate{Op: "update", Name: "#feature-set", Node: node, Value: a.FeatureSet, Dampen: -1}})
+		tell[remote.Input](m, m.remotes, remote.HostJoined{Node: node})
+	}
 	tell[inflight.Input](m, m.flights, inflight.Inherit{Node: node, Running: a.Running})
 	for _, ev := range a.Unsent {
 		m.routeResult(node, ev)
@@ -110,7 +124,9 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 		tell[migration.Input](m, m.migrations, migration.Reconnected{Node: node})
 	}
 	tell[inflight.Input](m, m.flights, inflight.Reported{Node: node})
-	if node != m.cluster.Node {
+	if isRemote {
+		tell[remote.Input](m, m.remotes, remote.Joined{Node: node, SameSession: sameSession})
+	} else if node != m.cluster.Node {
 		m.emit(ShareWith{node, m.attributes.Store.All()})
 	}
 	m.note("joined", node, node+" now follows the DC "+m.cluster.Node)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/notification"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -33,6 +34,7 @@ func (m *Machine) routePlan(o effect.Output) bool {
 		tell[ophistory.Input](m, m.histories, ophistory.Planned{Graph: o.Graph})
 		tell[migration.Input](m, m.migrations, migration.Planned{Graph: o.Graph})
 		tell[fence.Input](m, m.fences, fence.Planned{Graph: o.Graph, Load: o.Load, Reasons: o.FenceReasons})
+		tell[remote.Input](m, m.remotes, remote.Planned{Graph: o.Graph})
 		tell[plan.Input](m, m.plans, plan.Load(o))
 		tell[plan.Input](m, m.plans, plan.Filter{})
 		tell[notification.Input](m, m.notifications,
@@ -54,7 +56,9 @@ func (m *Machine) routePlan(o effect.Output) bool {
 
 // buildSchedulerInput returns the CIB as it is, with what the parts know beyond it in an element of its own.
 func (m *Machine) buildSchedulerInput(noLiveMigration bool) *cibxml.Element {
-	in := lrm.PlanInput{NoLiveMigration: noLiveMigration, InFlight: m.flights.ListForPlan()}
+	in := lrm.PlanInput{NoLiveMigration: noLiveMigration, InFlight: m.flights.ListForPlan(),
+		Unconfirmed:   m.remotes.ListUnconfirmed(),
+		NoRemoteNodes: len(m.members.ListLackingRemoteNodes()) > 0 && len(m.attributes.Store.ListConnected()) == 0}
 	m.migrations.AddToPlanInput(&in)
 	doc := m.documents.Get()
 	if e, section := in.XML(), doc.Child("status"); e != nil {
@@ -77,13 +81,22 @@ func (m *Machine) routeAction(a *graph.Action, waited time.Duration) {
 		tell[ophistory.Input](m, m.histories, ophistory.Clear{Action: a})
 	case a.Kind == graph.Cluster || a.Resource == nil: // probe_again, maintenance_nodes: no node has to do anything
 		m.route(effect.Done{Action: a.ID, OK: true})
-	case a.Task == "migrate_to":
-		tell[migration.Input](m, m.migrations, migration.Begin{Action: a, Waited: waited})
+	case m.remotes.Delays(a):
+		tell[remote.Input](m, m.remotes, remote.Begin{Action: a, Waited: waited})
 	default:
-		launch := inflight.NewLaunch(m.cluster, a, waited)
-		launch.Action.Since = m.now
-		m.route(launch)
+		m.dispatch(a, waited)
 	}
+}
+
+// dispatch sends an operation to its node.
+func (m *Machine) dispatch(a *graph.Action, waited time.Duration) {
+	if a.Task == "migrate_to" {
+		tell[migration.Input](m, m.migrations, migration.Begin{Action: a, Waited: waited})
+		return
+	}
+	launch := inflight.NewLaunch(m.cluster, a, waited)
+	launch.Action.Since = m.now
+	m.route(launch)
 }
 
 // routeActions routes an operation from its dispatch to its result.
@@ -96,8 +109,9 @@ func (m *Machine) routeActions(o effect.Output) bool {
 	case inflight.Input: // the actions of fences
 		tell(m, m.flights, o)
 	case ophistory.Recorded:
+		tell[remote.Input](m, m.remotes, remote.Recorded{Node: o.Node, Resource: o.Rsc})
 		if o.Longer != nil {
-			tell[inflight.Input](m, m.flights, inflight.Prolong{Longer: *o.Longer})
+			tell[inflight.Input](m, m.flights, inflight.Prolong{Node: o.Node, Longer: *o.Longer})
 		}
 		if o.Event != nil {
 			m.routeResult(o.Node, *o.Event)
@@ -113,6 +127,7 @@ func (m *Machine) routeActions(o effect.Output) bool {
 		if o.Action.BelongsTo(m.cluster.Transition) {
 			tell[notification.Input](m, m.notifications, notification.Done{Action: o.Action.ID, OK: o.OK})
 		}
+		tell[remote.Input](m, m.remotes, remote.Result(o))
 		tell[plan.Input](m, m.plans, plan.Result(o))
 	default:
 		return false
@@ -121,7 +136,7 @@ func (m *Machine) routeActions(o effect.Output) bool {
 }
 
 func (m *Machine) routeResult(node string, ev api.OpEvent) {
-	if m.migrations.IsAnnouncement(ev.Key) {
+	if m.migrations.IsAnnouncement(node, ev.Key) {
 		tell[migration.Input](m, m.migrations, migration.Acknowledged{Key: ev.Key, Proceed: m.plans.Engine() != nil})
 	} else {
 		tell[inflight.Input](m, m.flights, inflight.Result{Node: node, Event: ev})

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/notification"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/voters"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 )
@@ -29,6 +30,7 @@ func (m *Machine) routeRole(o effect.Output) bool {
 		tell[proposal.Input](m, m.writes, proposal.ModeChanged{})
 	case election.NewGeneration:
 		tell[join.Input](m, m.members, join.Rejoin{})
+		tell[remote.Input](m, m.remotes, remote.Rejoin{})
 	case election.Resigned:
 		m.leaveOffice(o.Reason)
 	case voters.AddVoter:
@@ -55,6 +57,7 @@ func (m *Machine) resetDC() {
 	tell[inflight.Input](m, m.flights, inflight.Reset{})
 	tell[migration.Input](m, m.migrations, migration.Reset{})
 	tell[notification.Input](m, m.notifications, notification.Reset{})
+	tell[remote.Input](m, m.remotes, remote.Reset{})
 }
 
 func (m *Machine) takeOffice() {

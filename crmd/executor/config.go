@@ -24,6 +24,10 @@ type Config struct {
 	Report func(Result)
 	// Stonith carries out the operations of the class stonith. With nil, the answer is that there is no fencer.
 	Stonith func(context.Context, DeviceCall) Outcome
+	// Connect carries out the operations of ocf:pacemaker:remote. With nil, they go to that agent's file.
+	Connect func(context.Context, Op) Outcome
+	// Prepare may change what an OCF agent gets. The result is reported for the operation as it was submitted.
+	Prepare func(Op) (Op, error)
 	// Stopped reports whether this process was paused and does not yet know what was decided meanwhile. While it returns
 	// true, no operation starts; call Thaw when it has become false. nil means never.
 	Stopped func() bool

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/executor/systemd"
 )
 
@@ -17,6 +18,9 @@ func (e *Executor) CheckInstalled(ctx context.Context, class, provider, typ stri
 	}
 	switch class {
 	case "ocf":
+		if e.cfg.Connect != nil && lrm.IsConnectionAgent(class, provider, typ) {
+			return ""
+		}
 		path, err := e.agentPath(provider, typ)
 		if err != nil {
 			return "the agent ocf:" + provider + ":" + typ + " is not installed"

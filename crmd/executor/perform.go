@@ -63,6 +63,9 @@ func (e *Executor) perform(ctx context.Context, op Op) (Outcome, remains) {
 }
 
 func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
+	if e.cfg.Connect != nil && lrm.IsConnectionAgent(op.Class, op.Provider, op.Type) {
+		return e.cfg.Connect(ctx, op), remains{}
+	}
 	path, err := e.agentPath(op.Provider, op.Type)
 	if err != nil {
 		return notStarted(op.Type, err), remains{}
@@ -72,6 +75,11 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 		return withoutSecrets, remains{}
 	}
 	op.Params = params
+	if e.cfg.Prepare != nil {
+		if op, err = e.cfg.Prepare(op); err != nil {
+			return Outcome{Status: lrm.Done, RC: lrm.RCNotInstalled, ExitReason: err.Error()}, remains{}
+		}
+	}
 	x, err := e.exec(ctx, op, path, op.Task, e.ocfEnvironment(op), secrets)
 	if err != nil {
 		return notStarted(path, err), remains{}

@@ -37,13 +37,15 @@ type Plan struct {
 	Managed func(resource, node string) bool
 	// Instances counts the instances of a resource that will be active, and how many of them will be promoted.
 	Instances func(resource string) (active, promoted int)
-	Err       error
+	// RemoteNodes are the remote and guest nodes.
+	RemoteNodes []controller.RemoteNode
+	Err         error
 }
 
 // Answer is the plan as the controller takes it.
 func (p *Plan) Answer(run int) controller.Planned {
 	return controller.Planned{Run: run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Duplicates: p.Duplicates,
-		FenceReasons: p.FenceReasons, Err: p.Err}
+		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, Err: p.Err}
 }
 
 // Planner runs the scheduler and remembers its last run.

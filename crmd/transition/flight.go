@@ -21,7 +21,7 @@ type Work struct {
 
 // WorkOf returns the work of an action.
 func WorkOf(a *graph.Action) Work {
-	w := Work{Node: host(a), Task: a.Task, Detail: a.Key}
+	w := Work{Node: a.Node, Task: a.Task, Detail: a.Key}
 	if a.Resource == nil {
 		return w
 	}

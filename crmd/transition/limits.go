@@ -1,10 +1,10 @@
 package transition
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -180,10 +180,19 @@ func (e *Engine) findLimit(u usage, s *synapse) Limit {
 	return ""
 }
 
-func ofDevice(a *graph.Action) bool { return a.Resource != nil && a.Resource.Class == "stonith" }
+// ofDevice reports whether an action only talks to another machine: a fence device, or a remote node's daemon.
+func ofDevice(a *graph.Action) bool {
+	r := a.Resource
+	return r != nil && (r.Class == "stonith" || lrm.IsConnectionAgent(r.Class, r.Provider, r.Type))
+}
 
-// host is the cluster node whose executor does the work.
-func host(a *graph.Action) string { return cmp.Or(a.Router, a.Node) }
+// host is the node whose job limit an action counts against. The replicas of a bundle share their machine's.
+func host(a *graph.Action) string {
+	if a.Router != "" && a.Router == a.Meta("physical_host") {
+		return a.Router
+	}
+	return a.Node
+}
 
 func isMigration(a *graph.Action) bool { return a.Task == "migrate_to" || a.Task == "migrate_from" }
 

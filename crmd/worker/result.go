@@ -104,6 +104,10 @@ func (w *Worker) Result(r Result) []Output {
 
 // Fail records a failure that has not happened, for crm_resource --fail.
 func (w *Worker) Fail(rsc string, nowSeconds int64) error {
+	return w.failAsync(rsc, "Simulated failure", nowSeconds)
+}
+
+func (w *Worker) failAsync(rsc, reason string, nowSeconds int64) error {
 	agent, ok := w.hist.Agent(rsc)
 	if !ok {
 		return fmt.Errorf("resource %s has no history on %s", rsc, w.node)
@@ -111,7 +115,7 @@ func (w *Worker) Fail(rsc string, nowSeconds int64) error {
 	call := w.nextCallID(rsc)
 	op := lrm.Op{Key: lrm.OpKey(rsc, "asyncmon", 0), Task: "asyncmon", Origin: "do_update_resource", RC: lrm.RCError,
 		FeatureSet: cib.FeatureSet, Transition: lrm.Key{Action: call, Transition: -1, UUID: lrm.NoUUID},
-		ExitReason: "Simulated failure", CallID: call, LastRCChange: nowSeconds}
+		ExitReason: reason, CallID: call, LastRCChange: nowSeconds}
 	w.hist.Record(history.Result{Resource: agent, Op: op})
 	w.report(rsc, &api.OpEvent{Key: op.Transition.String(), Rsc: rsc, Op: op, Recorded: true})
 	return nil

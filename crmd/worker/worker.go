@@ -219,6 +219,9 @@ func (w *Worker) order(o api.Order) []Output {
 	case api.OrderWithdraw:
 		w.takenBack(o)
 		return nil
+	case api.OrderFail:
+		w.failOnOrder(o)
+		return nil
 	case api.OrderShutdown:
 		w.leaving = true
 		return []Output{Leave{}}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,7 +124,7 @@ func ownAddress(addr string) (string, error) {
 // next prints what to do after init.
 func next(ctx context.Context, s *session.Session, made Made, text string) error {
 	made.Started = true
-	command, err := joinCommand(ctx, s, text, made.Node, tokenTTL)
+	command, err := joinCommand(ctx, s, text, made.Node, "", tokenTTL)
 	if err != nil {
 		s.Say("It is running. To let other machines join: hcs cluster token (%v)", err)
 		return done(s, made)
@@ -134,12 +136,14 @@ func next(ctx context.Context, s *session.Session, made Made, text string) error
 	return done(s, made)
 }
 
-// joinCommand makes a token and writes the command that uses it.
-func joinCommand(ctx context.Context, s *session.Session, text, node string, ttl time.Duration) (string, error) {
+// joinCommand makes a token and writes the command that uses it. remote names a remote node, "" for a cluster node.
+func joinCommand(ctx context.Context, s *session.Session, text, node, remote string,
+	ttl time.Duration) (string, error) {
 	crm := s.CRM()
 	defer crm.Close()
 	var t api.Token
-	if err := crm.Call(ctx, http.MethodPost, api.PathTokens, api.TokenRequest{TTL: ttl.Milliseconds()}, &t); err != nil {
+	request := api.TokenRequest{TTL: ttl.Milliseconds(), Remote: remote}
+	if err := crm.Call(ctx, http.MethodPost, api.PathTokens, request, &t); err != nil {
 		return "", err
 	}
 	addr := "ADDRESS"
@@ -151,19 +155,28 @@ func joinCommand(ctx context.Context, s *session.Session, text, node string, ttl
 			}
 		}
 	}
-	return fmt.Sprintf("hcs cluster join %s --token %s --ca-hash %s", addr, admission.FormatToken(t), t.CAHash), nil
+	command := "hcs cluster join " + addr
+	if remote != "" {
+		command = "holdfast-remote join " + addr + " --node " + remote
+	}
+	return fmt.Sprintf("%s --token %s --ca-hash %s", command, admission.FormatToken(t), t.CAHash), nil
 }
+
+// remoteName matches the id of a connection resource, which is the name of its node.
+var remoteName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9._-]*$`)
 
 func token(s *session.Session) *cobra.Command {
 	var ttl time.Duration
 	var list bool
-	var remove string
+	var remove, remote string
 	return verb.New(verb.Verb{
 		Use: "token", Short: "Create a token with which a machine can join", Min: 0, Max: 0,
-		Long: "Prints the command to run on the new machine. A token works only once, and expires after --ttl.",
+		Long: `Prints the command to run on the new machine. A token works only once, and expires after --ttl.
+With --remote, the machine gets only the certificate of that remote or guest node, and no key of the cluster.`,
 		Flags: func(f *pflag.FlagSet) {
 			ttl = tokenTTL
 			verb.Span(f, &ttl, "ttl", "how long the token is valid")
+			f.StringVar(&remote, "remote", "", "create the token for the remote or guest node of this `name`")
 			f.BoolVar(&list, "list", false, "list the valid tokens instead")
 			f.StringVar(&remove, "delete", "", "revoke the token with this `id` instead")
 		},
@@ -188,7 +201,12 @@ func token(s *session.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			command, err := joinCommand(ctx, s, file.Text, st.Node, ttl)
+			isMember := func(n api.ConfiguredNode) bool { return strings.EqualFold(n.Name, remote) }
+			if remote != "" && (!remoteName.MatchString(remote) || slices.ContainsFunc(st.View.Nodes, isMember)) {
+				return session.Fail(api.CodeUsage, "invalid --remote %q: use letters, digits, '.', '-' and '_', begin "+
+					"with a letter, and do not use the name of a cluster node", remote)
+			}
+			command, err := joinCommand(ctx, s, file.Text, st.Node, remote, ttl)
 			if err != nil {
 				return err
 			}

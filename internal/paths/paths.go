@@ -38,6 +38,9 @@ func (d Dirs) GossipKey() string { return filepath.Join(d.Etc, "gossip.key") }
 // PKI is the directory of the cluster's CA and this node's certificate: ca.crt, ca.key, node.crt, node.key.
 func (d Dirs) PKI() string { return filepath.Join(d.Etc, "pki") }
 
+// RemotePKI is the directory of a remote node's certificate: ca.crt, node.crt, node.key.
+func (d Dirs) RemotePKI() string { return filepath.Join(d.Etc, "remote") }
+
 // Qdevice is the directory of the cluster's certificate for its quorum device server.
 func (d Dirs) Qdevice() string { return filepath.Join(d.Etc, "qdevice") }
 

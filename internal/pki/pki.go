@@ -133,6 +133,11 @@ func (a *Authority) Sign(node string, csrPEM []byte) (certPEM []byte, err error)
 // SignAt is Sign at another time. The certificate is valid from the CA's beginning on, so that a clock that is wrong, here or
 // on another node, does not make it one of the future.
 func (a *Authority) SignAt(now time.Time, node string, csrPEM []byte) (certPEM []byte, err error) {
+	return a.sign(now, node, csrPEM, []string{node}, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
+}
+
+func (a *Authority) sign(now time.Time, node string, csrPEM []byte, dnsNames []string,
+	usages ...x509.ExtKeyUsage) (certPEM []byte, err error) {
 	block, _ := pem.Decode(csrPEM)
 	if block == nil {
 		return nil, fmt.Errorf("certificate request of %s: not PEM", node)
@@ -146,8 +151,8 @@ func (a *Authority) SignAt(now time.Time, node string, csrPEM []byte) (certPEM [
 	}
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: pkix.Name{CommonName: node, Organization: a.Cert.Subject.Organization},
-		DNSNames: []string{node}, NotBefore: a.Cert.NotBefore, NotAfter: now.Add(nodeValidity),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		DNSNames: dnsNames, NotBefore: a.Cert.NotBefore, NotAfter: now.Add(nodeValidity),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: usages,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.Newest, csr.PublicKey, a.key)
 	if err != nil {

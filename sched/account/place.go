@@ -66,6 +66,9 @@ func closed(r *sched.Result, p *model.Resource, n *model.Node) string {
 	if why := unusable(r, n); why != "" {
 		return why
 	}
+	if p.IsRemoteConnection() && slices.Contains(strings.Fields(p.Node.State.Get(lrm.AttrUnreachableFrom)), n.Name) {
+		return "cannot reach holdfast-remote on " + p.ID
+	}
 	score, known := r.Assignment.S.Rsc(p).Allowed.Score(n)
 	if why := against(r, p, n); why != "" && (score < 0 || !known) {
 		return why

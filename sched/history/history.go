@@ -133,6 +133,7 @@ func (r *reader) finish() {
 		if !st.Unpacked {
 			r.remoteOnline(n)
 		}
+		r.applyReachability(n)
 	}
 }
 

@@ -1,6 +1,5 @@
-// Package remote removes from a running cluster's CIB everything that needs Pacemaker Remote, because Holdfast does not
-// have it. The scheduler itself knows remote nodes, as Pacemaker's does. Without this package, its plans would wait for
-// nodes that never connect, or would fence them.
+// Package remote removes from a CIB everything that needs a remote node. A cluster plans that way while a member runs a
+// version without remote nodes: as the next DC, that member would start their resources a second time.
 package remote
 
 import (

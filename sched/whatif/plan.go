@@ -3,6 +3,7 @@ package whatif
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/cib/upgrade"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
@@ -24,11 +25,14 @@ type Decision struct {
 
 // Plan decides what a running cluster does with a CIB. crmd and every forecast call it, so they cannot disagree. It
 // corrects the scheduler, which decides as Pacemaker's does and serves crm_simulate unchanged:
-//   - What needs Pacemaker Remote is left out.
+//   - What needs a remote node is left out while a member's version does not know them.
 //   - A renamed resource does not start while it cannot be stopped under its old name.
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
 func Plan(in sched.Input, opt sched.Options) *Decision {
-	in.Doc = remote.Without(upgrade.Readable(in.Doc))
+	in.Doc = upgrade.Readable(in.Doc)
+	if lrm.ParsePlanInput(in.Doc.Child("status")).NoRemoteNodes {
+		in.Doc = remote.Without(in.Doc)
+	}
 	r := sched.Schedule(in, opt)
 	withheld := handover.Held(r)
 	if len(withheld) > 0 {

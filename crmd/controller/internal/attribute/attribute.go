@@ -42,6 +42,10 @@ type (
 	FencesLearned struct{}
 	// Forget drops the attributes of a fenced node.
 	Forget struct{ Node string }
+	// End deletes the attributes of a remote node on all members. Nobody else would: it is in no view.
+	End struct{ Node string }
+	// Restore writes the attributes of a remote node, which may have been set before it had a status.
+	Restore struct{ Node string }
 )
 
 func (Wake) input()          {}
@@ -52,6 +56,12 @@ func (Writer) input()        {}
 func (ViewChanged) input()   {}
 func (FencesLearned) input() {}
 func (Forget) input()        {}
+func (End) input()           {}
+func (Restore) input()       {}
+
+// Package remote asks for both as outputs.
+func (End) Effect()     {}
+func (Restore) Effect() {}
 
 // Share sends entries to one node, or to all members if Node is "".
 type Share struct {
@@ -121,6 +131,17 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.endInherited(now)
 	case Forget:
 		m.Store.Forget(in.Node)
+	case End:
+		if n := m.c.StatusOf(in.Node); n != nil {
+			n.DropAttributes()
+		}
+		m.publish(m.Store.End(now, m.Store.Of(in.Node)))
+	case Restore:
+		for _, e := range m.Store.Of(in.Node) {
+			if !e.Private {
+				m.write(e)
+			}
+		}
 	case Failed:
 		m.countFailure(now, in)
 	case ClearFailures:

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
@@ -107,6 +108,7 @@ type Machine struct {
 	incarnations *incarnation.Machine
 	members      *join.Machine
 	flights      *inflight.Machine
+	remotes      *remote.Machine
 	timeouts     Timeouts
 	out          effect.List
 
@@ -118,9 +120,9 @@ type Machine struct {
 
 // New returns a machine without requests.
 func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, members *join.Machine,
-	flights *inflight.Machine, t Timeouts) *Machine {
-	return &Machine{c: c, role: role, incarnations: incarnations, members: members, flights: flights, timeouts: t,
-		requests: make(map[string]*request), backoffs: make(map[string]*backoff)}
+	flights *inflight.Machine, remotes *remote.Machine, t Timeouts) *Machine {
+	return &Machine{c: c, role: role, incarnations: incarnations, members: members, flights: flights, remotes: remotes,
+		timeouts: t, requests: make(map[string]*request), backoffs: make(map[string]*backoff)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -133,7 +135,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Result:
 		m.takeResult(now, in)
 	case Observed:
-		m.observe(in.Event)
+		m.observe(now, in.Event)
 	case Inherited:
 		m.inherit(in.Event)
 	case Resigned:

@@ -10,13 +10,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fence"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
 func TestFailedFence_ConfirmsNothingAndBacksOff(t *testing.T) {
 	c := fixture.NewLed()
 	m := fence.New(c.State, c.Role, c.Incarnations, c.Members, inflight.New(c.State, c.Members),
-		fence.Timeouts{MaxBackoff: time.Second})
+		remote.New(remote.Parts{}, 0), fence.Timeouts{MaxBackoff: time.Second})
 	begin := fence.Begin{Action: &graph.Action{ID: 1, Task: graph.TaskFence, Node: c.LoseLast().Name}}
 	m.Step(fixture.Now, fence.Planned{Graph: &graph.Graph{}})
 	now := fixture.Now

@@ -88,8 +88,11 @@ func (m *Machine) explain(r *request) string {
 	if d := m.c.Departure(r.target); d != nil {
 		return fmt.Sprintf("%s %s: %s", r.target, d.How, d.Reason)
 	}
+	if why := m.remotes.ExplainFailure(r.target); why != "" {
+		return r.target + " lost: " + why
+	}
 	if x := m.members.Member(r.target); x != nil && x.Problem != "" {
-		return "crmd on " + r.target + " does not answer: " + x.Problem
+		return x.DescribeDaemon() + " does not answer: " + x.Problem
 	}
 	if why := m.plan.Reasons[r.target]; why != "" {
 		return "the scheduler requires fencing of " + r.target + ": " + why

@@ -64,7 +64,7 @@ func (m *Machine) confirm(target, action string, incarnation api.Incarnation) {
 // recordUnfencing notes the devices, so that the scheduler unfences again only when one has changed. The record holds
 // for this incarnation, so it is a transient attribute.
 func (m *Machine) recordUnfencing(now time.Time, r *request) {
-	if x := m.c.Member(r.target); x == nil || x.Incarnation != r.incarnation {
+	if x := m.c.Member(r.target); !m.remotes.Has(r.target) && (x == nil || x.Incarnation != r.incarnation) {
 		return
 	}
 	for _, a := range [][2]string{{"#node-unfenced", strconv.FormatInt(now.Unix(), 10)},
@@ -94,9 +94,13 @@ func (m *Machine) backOff(now time.Time, r *request, result api.FenceResult) {
 }
 
 // observe takes the fences that other clients have asked for. This node's own come as a Result, earlier or later.
-func (m *Machine) observe(ev api.FenceEvent) {
+func (m *Machine) observe(now time.Time, ev api.FenceEvent) {
 	own := strings.HasPrefix(ev.ID, m.c.UUID+"-")
 	isBack := m.c.Member(ev.Target) != nil && m.c.View.At > ev.Result.Done
+	if x := m.members.Member(ev.Target); x.IsReady() && x.IsRemote {
+		// Without incarnations, only the time tells. If the node is down after all, its heartbeat shows that.
+		isBack = now.Sub(x.Since()) < durationOf(ev.Result)+time.Second
+	}
 	if m.role.Leads() && !own && !isBack && ev.State == api.FenceDone && hasSucceeded(ev.Result) && ev.Action != "on" {
 		m.inherit(ev)
 	}

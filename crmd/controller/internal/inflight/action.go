@@ -1,7 +1,6 @@
 package inflight
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -72,7 +71,7 @@ func Unplanned(node string, o api.Order) Action {
 
 // NewLaunch prepares an operation of the running transition. waited is how long a job limit has delayed it.
 func NewLaunch(c *cluster.State, a *graph.Action, waited time.Duration) Launch {
-	o, node := NewOrder(c, a, waited), cmp.Or(a.Router, a.Node)
+	o, node := NewOrder(c, a, waited), a.Node
 	text := a.Key + " on " + node
 	if waited > 0 {
 		text += fmt.Sprintf(", after it waited %d ms for the throttle", waited.Milliseconds())

@@ -53,7 +53,10 @@ type (
 	// written that before it received an order.
 	Reported struct{ Node, Resource string }
 	// Prolong says that a node gives an operation more time, because its resource was started with a longer timeout.
-	Prolong struct{ api.Longer }
+	Prolong struct {
+		Node string
+		api.Longer
+	}
 	// NodeLost ends what is in flight on a node, except its fence.
 	NodeLost struct{ Node string }
 	// Stalled restarts all timeouts with the next plan: results may have waited for this node.
@@ -121,7 +124,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.markPending(a)
 		}
 	case Prolong:
-		if a := m.actions[in.Key]; a != nil {
+		if a := m.actions[in.Key]; a != nil && a.Node == in.Node {
 			a.Order.Timeout, a.Since = in.Timeout, now
 			m.out.Add(Prolonged{})
 		}

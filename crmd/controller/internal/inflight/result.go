@@ -34,6 +34,7 @@ type Landed struct {
 
 // Judged is the last output for any result. Action is nil if it was not in flight.
 type Judged struct {
+	Node   string
 	Action *Action
 	Event  api.OpEvent
 	OK     bool
@@ -44,6 +45,10 @@ func (Judged) Effect() {}
 
 func (m *Machine) judge(in Result) {
 	ev, a := in.Event, m.actions[in.Event.Key]
+	if a != nil && (a.Node != in.Node || a.Task == graph.TaskFence) {
+		m.out.Warnf("protocol", in.Node, "ignored a result from %s for an action on %s", in.Node, a.Node)
+		return
+	}
 	ok := hasSucceeded(a, ev)
 	if a != nil {
 		delete(m.actions, ev.Key)
@@ -82,7 +87,7 @@ func (m *Machine) judge(in Result) {
 		m.out.Add(attribute.Failed{Node: in.Node, Op: ev.Op, Fatal: ev.Fatal,
 			Ignored: a != nil && a.Order.Meta["on_fail"] == "ignore"})
 	}
-	m.out.Add(Judged{a, ev, ok})
+	m.out.Add(Judged{in.Node, a, ev, ok})
 }
 
 // hasSucceeded reports whether what depends on an operation may start. a is nil if it was not in flight.

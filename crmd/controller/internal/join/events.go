@@ -40,7 +40,8 @@ type (
 	Answered struct {
 		Node, Session string
 		// Remembered are the members that the node knows to have been online.
-		Remembered []Known
+		Remembered       []Known
+		LacksRemoteNodes bool
 	}
 	// Joined follows Accepted. From here on the status shows what the node itself reports.
 	Joined struct {

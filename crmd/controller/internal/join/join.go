@@ -3,6 +3,7 @@
 package join
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -34,7 +35,7 @@ const (
 	failed               // its crmd has been silent for too long, so the node is unclean
 )
 
-// Member is what the DC knows of a node of the view.
+// Member is what the DC knows of a node of the view, or of a remote node.
 type Member struct {
 	api.Member
 	// Session is that of the crmd that has joined last.
@@ -47,6 +48,11 @@ type Member struct {
 	Problem     string
 	Mode        throttle.Mode
 	Cores, Jobs int
+	// IsRemote marks a remote node. Host is the cluster node through which it is reached, "" for none.
+	IsRemote bool
+	Host     string
+	// LacksRemoteNodes marks a cluster node whose version does not know remote nodes.
+	LacksRemoteNodes bool
 
 	phase          phase
 	since, nextTry time.Time
@@ -70,6 +76,7 @@ type Machine struct {
 	out          effect.List
 
 	members map[string]*Member
+	remotes map[string]*Member
 	// remembered were online before this crmd started. The DC must hear from them before it starts anything.
 	remembered []Known
 	settled    bool      // a plan could be made since this node became the DC
@@ -78,7 +85,8 @@ type Machine struct {
 
 // New returns a machine without members.
 func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, t Timeouts) *Machine {
-	return &Machine{c: c, role: role, incarnations: incarnations, timeouts: t, members: make(map[string]*Member)}
+	return &Machine{c: c, role: role, incarnations: incarnations, timeouts: t, members: make(map[string]*Member),
+		remotes: make(map[string]*Member)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -88,10 +96,17 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		for _, name := range m.Names() {
 			m.supervise(now, m.members[name])
 		}
+		m.askRemotes(now)
+	case Attach:
+		m.attach(now, in)
+	case Detach:
+		m.detach(in.Node)
 	case Elected:
 		m.members, m.settled = make(map[string]*Member), false
+		clear(m.remotes)
 	case Resigned:
 		m.members = make(map[string]*Member)
+		clear(m.remotes)
 		m.forgetFormerRecords()
 	case Inherit:
 		for _, x := range m.c.View.Members {
@@ -140,7 +155,8 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 }
 
 // Deadline is when Step needs a Wake, zero for never.
-func (m *Machine) Deadline() (next time.Time) {
+func (m *Machine) Deadline() time.Time {
+	next := m.nextRemoteRequest()
 	for _, x := range m.members {
 		if x.phase == ready || m.incarnations.IsFenced(x.Member) {
 			continue
@@ -155,15 +171,15 @@ func (m *Machine) Deadline() (next time.Time) {
 	return next
 }
 
-// Member returns a member for reading, nil if the node is none.
-func (m *Machine) Member(name string) *Member { return m.members[name] }
+// Member returns a member or an attached remote node for reading, nil for any other node.
+func (m *Machine) Member(name string) *Member { return cmp.Or(m.members[name], m.remotes[name]) }
 
-// Names returns the members' names, sorted.
+// Names returns the names of the view's members, sorted.
 func (m *Machine) Names() []string { return slices.Sorted(maps.Keys(m.members)) }
 
 // Accepts reports whether the reports of that session of a node's crmd count.
 func (m *Machine) Accepts(node, session string) bool {
-	x := m.members[node]
+	x := m.Member(node)
 	return x.IsReady() && x.Session == session
 }
 
@@ -233,5 +249,8 @@ func (m *Machine) rejoinAll(now, from time.Time) {
 			x.phase, x.since = joining, now
 		}
 		x.nextTry, x.suspect = from, x.HasJoined && x.Name != m.c.Node
+	}
+	for _, x := range m.remotes {
+		x.phase, x.since, x.nextTry = joining, now, from
 	}
 }

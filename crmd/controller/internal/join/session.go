@@ -10,7 +10,7 @@ import (
 
 // closeRequest returns the member if it was asked to join, and may.
 func (m *Machine) closeRequest(node string) *Member {
-	x := m.members[node]
+	x := m.Member(node)
 	if x == nil || !x.asked {
 		return nil
 	}
@@ -23,7 +23,9 @@ func (m *Machine) closeRequest(node string) *Member {
 func (m *Machine) takeRefusal(now time.Time, in Refused) {
 	if x := m.closeRequest(in.Node); x != nil {
 		x.Problem, x.nextTry = in.Err.Error(), now.Add(m.timeouts.Retry)
-		m.out.Add(Rejected{})
+		if !x.IsRemote {
+			m.out.Add(Rejected{})
+		}
 	}
 }
 
@@ -34,11 +36,12 @@ func (m *Machine) takeAnswer(in Answered) {
 	}
 	m.remembered = append(m.remembered, in.Remembered...)
 	m.remembered = m.ListKnown()
+	x.LacksRemoteNodes = in.LacksRemoteNodes
 	same := x.HasJoined && x.Session == in.Session
 	if x.HasJoined && !same {
-		m.out.Notef("crm-restarted", in.Node, "crmd on %s restarted; its resources are probed again", in.Node)
+		m.out.Notef("crm-restarted", in.Node, "%s restarted; its resources are probed again", x.DescribeDaemon())
 	}
-	if !same { // a new session has not received any earlier action
+	if !same && (x.HasJoined || !x.IsRemote) { // a new session has not received any earlier action
 		m.out.Replan("Node join: " + in.Node)
 		m.out.Add(effect.NodeLost{Node: in.Node})
 		if !x.HasJoined && !x.inherited && in.Node != m.c.Node {
@@ -49,7 +52,7 @@ func (m *Machine) takeAnswer(in Answered) {
 }
 
 func (m *Machine) markJoined(now time.Time, in Joined) {
-	x, a := m.members[in.Node], in.Answer
+	x, a := m.Member(in.Node), in.Answer
 	x.phase, x.since, x.Problem, x.suspect, x.inherited = ready, now, "", false, false
 	x.HasJoined, x.Session, x.sequence = true, a.Session, a.Seq
 	x.Mode, x.Cores, x.Jobs = throttle.ParseMode(a.Mode), a.Cores, a.Jobs
@@ -59,9 +62,12 @@ func (m *Machine) markJoined(now time.Time, in Joined) {
 // takeReport passes each update on once.
 func (m *Machine) takeReport(now time.Time, up api.Updates) {
 	if !m.Accepts(up.Node, up.Session) {
+		if m.remotes[up.Node] != nil { // it has no mirror whose end would tell
+			m.markDisconnected(now, Disconnected{Node: up.Node, Reason: "it has restarted"})
+		}
 		return
 	}
-	x := m.members[up.Node]
+	x := m.Member(up.Node)
 	if mode := throttle.ParseMode(up.Mode); mode != x.Mode {
 		m.out.Notef("throttle", up.Node, "throttle mode of %s: %s (was %s)", up.Node, mode, x.Mode)
 		x.Mode = mode
@@ -81,7 +87,7 @@ func (m *Machine) takeReport(now time.Time, up api.Updates) {
 
 // markDisconnected gives a member's crmd time to come back.
 func (m *Machine) markDisconnected(now time.Time, in Disconnected) {
-	x := m.members[in.Node]
+	x := m.Member(in.Node)
 	if !x.IsReady() || in.Session != "" && x.Session != in.Session {
 		return
 	}
@@ -91,7 +97,7 @@ func (m *Machine) markDisconnected(now time.Time, in Disconnected) {
 		x.nextTry = now
 	}
 	x.phase, x.since, x.Problem = joining, now, in.Reason
-	m.out.Notef("crm-away", in.Node, "crmd on %s does not answer: %s", in.Node, in.Reason)
+	m.out.Notef("crm-away", in.Node, "%s does not answer: %s", x.DescribeDaemon(), in.Reason)
 	if in.Node == m.c.Node && in.Session == "" { // it follows another DC, and so may every member
 		m.rejoinAll(now, x.nextTry)
 		m.out.Replan("Another DC")

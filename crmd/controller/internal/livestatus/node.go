@@ -119,6 +119,11 @@ func (n *Node) Update(change State) {
 // MarkFenced records that the node is down, and that nothing of what it ran is left.
 func (n *Node) MarkFenced() {
 	n.Update(Stopped("fenced"))
+	n.DropContents()
+}
+
+// DropContents deletes the attributes and the operation history.
+func (n *Node) DropContents() {
 	if len(n.XML().Children) > 0 {
 		n.source, n.attributes, n.history = n.source.WithChildren(nil), nil, history{}
 		n.markChanged()

@@ -131,9 +131,9 @@ func (m *Machine) Step(_ time.Time, in Input) []effect.Output {
 }
 
 // IsAnnouncement reports whether a result is the acknowledgement of a migration.
-func (m *Machine) IsAnnouncement(key string) bool {
-	_, known := m.announced[key]
-	return known
+func (m *Machine) IsAnnouncement(node, key string) bool {
+	b, known := m.announced[key]
+	return known && b.Action.Meta("migrate_target") == node
 }
 
 func (m *Machine) begin(in Begin) {

@@ -17,12 +17,18 @@ import (
 )
 
 // cleanUp deletes the histories that contain a failure or, for a refresh, all of them.
-func (m *Machine) cleanUp(in Cleanup) {
-	req := in.Request
+func (m *Machine) cleanUp(req api.CleanupRequest) api.CleanupReply {
 	names := matchMembers(m.c.Section("resources"), req.Resource)
-	asked := regexp.MustCompile("^(" + names + ")$")
 	m.out.Add(attribute.ClearFailures{Resources: names, Node: req.Node, Task: req.Operation, IntervalMs: req.Interval})
-	var cleaned []string
+	cleaned := m.deleteHistories(req, names)
+	if cleaned != nil {
+		m.out.Trigger(api.CauseAsked, req.Node, "cleanup or refresh of "+configdiff.Shorten(cleaned))
+	}
+	return api.CleanupReply{Cleaned: cleaned}
+}
+
+func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned []string) {
+	asked := regexp.MustCompile("^(" + names + ")$")
 	for _, n := range m.c.Status.Nodes() {
 		node := n.Key().Name
 		if req.Node != "" && !strings.EqualFold(req.Node, node) {
@@ -43,9 +49,8 @@ func (m *Machine) cleanUp(in Cleanup) {
 	}
 	if cleaned != nil {
 		m.out.Replan("Resource history deleted")
-		m.out.Trigger(api.CauseAsked, req.Node, "cleanup or refresh of "+configdiff.Shorten(cleaned))
 	}
-	m.out.Add(Cleaned{in.Ticket, api.CleanupReply{Cleaned: cleaned}})
+	return cleaned
 }
 
 // matchMembers returns a pattern for the history names of a resource and all that belongs to it: the members of a

@@ -34,6 +34,8 @@ type (
 		Ticket  int
 		Request api.CleanupRequest
 	}
+	// Refresh deletes all histories of a node.
+	Refresh struct{ Node string }
 	// Clear is an action of the running transition that deletes a history or a fail count.
 	Clear struct{ Action *graph.Action }
 	// ShowRemoved puts unprobed resources into the status that have been removed from the configuration. No plan would
@@ -43,6 +45,7 @@ type (
 	Planned struct{ Graph *graph.Graph }
 )
 
+func (Refresh) input()     {}
 func (Clear) input()       {}
 func (Added) input()       {}
 func (Joined) input()      {}
@@ -88,7 +91,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Update:
 		m.update(in)
 	case Cleanup:
-		m.cleanUp(in)
+		m.out.Add(Cleaned{in.Ticket, m.cleanUp(in.Request)})
+	case Refresh:
+		m.deleteHistories(api.CleanupRequest{Node: in.Node, Refresh: true}, "")
 	case Clear:
 		m.clear(in.Action)
 	case ShowRemoved:
@@ -114,8 +119,12 @@ func (m *Machine) replaceHistory(node string, a *api.Enlisted) {
 			}
 		}
 	}
-	n.Update(livestatus.Joined("enlisted"))
-	n.SetResources(resources)
+	if !n.IsRemote() {
+		n.Update(livestatus.Joined("enlisted"))
+	}
+	if !n.IsRemote() || len(resources)+len(n.Resources()) > 0 {
+		n.SetResources(resources)
+	}
 	if m.c.Status.Revision() != before {
 		m.out.Replan("Node join: " + node)
 	}

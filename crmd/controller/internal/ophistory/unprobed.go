@@ -89,9 +89,9 @@ func IsProbe(a *graph.Action) bool { return a.Resource != nil && transition.Clas
 
 func (m *Machine) showRemoved() {
 	var configured *catalogue
-	for _, node := range m.members.Names() {
+	for _, node := range slices.Sorted(maps.Keys(m.unprobed)) {
 		u := m.unprobed[node]
-		if u == nil {
+		if m.members.Member(node) == nil {
 			continue
 		}
 		for _, id := range slices.Sorted(maps.Keys(u.resources)) {

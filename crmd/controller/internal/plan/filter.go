@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -30,6 +31,10 @@ var filters = []filter{
 		}
 		return f.current.hasSilentMembers && livestatus.Activates(a.Task)
 	}},
+	{"a remote node has not said what it runs", func(f *facts, a *graph.Action) bool {
+		stopsWithoutQuorum := !f.parts.Cluster.View.Quorum.Quorate && !livestatus.Activates(a.Task)
+		return f.current.awaitsRemotes && !ophistory.IsProbe(a) && !f.connecting[a.ID] && !stopsWithoutQuorum
+	}},
 	{"it is not known yet what the node runs", func(f *facts, a *graph.Action) bool {
 		probing := func(x *inflight.Action) bool { return x.Node == a.Node && x.IsProbe() }
 		return a.Task == graph.TaskShutdown && (f.parts.Histories.Probes().Nodes[a.Node] ||
@@ -52,10 +57,31 @@ type facts struct {
 	// unlocated are the resources with a probe or a migration in flight that the transition does not wait for, or with
 	// a stop after which they have to be probed.
 	unlocated map[string]bool
+	// connecting are the actions of connections, and those that the start of one waits for.
+	connecting map[int]bool
+}
+
+func findConnecting(g *graph.Graph) map[int]bool {
+	inputs, found := make(map[int][]*graph.Action), make(map[int]bool)
+	var queue []*graph.Action
+	for _, s := range g.Synapses {
+		if inputs[s.Action.ID] = s.Inputs; remote.IsConnectionAction(s.Action) && s.Action.Task != "stop" {
+			queue = append(queue, s.Action)
+		}
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		if a := queue[0]; !found[a.ID] {
+			found[a.ID], queue = true, append(queue, inputs[a.ID]...)
+		}
+	}
+	return found
 }
 
 func (m *Machine) applyFilters() {
 	f := &facts{Machine: m, unlocated: make(map[string]bool)}
+	if m.current.awaitsRemotes {
+		f.connecting = findConnecting(m.current.graph)
+	}
 	for a := range m.parts.Flights.All() {
 		switch {
 		case a.ID == 0 && (a.IsProbe() || a.IsMigration()):

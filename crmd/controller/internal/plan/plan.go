@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 	"github.com/holdfast-ha/holdfast/sched/graph"
@@ -30,6 +31,7 @@ type Parts struct {
 	Histories  *ophistory.Machine
 	Fences     *fence.Machine
 	Limits     *joblimit.Policy
+	Remotes    *remote.Machine
 }
 
 // request is the need for a new plan.
@@ -191,6 +193,10 @@ func (m *Machine) expireTimers(now time.Time) {
 	if t.hasSilentMembers && len(m.parts.Members.ListSilent()) == 0 {
 		t.hasSilentMembers = false
 		m.replan("Every member has answered or failed")
+	}
+	if t.awaitsRemotes && len(m.parts.Remotes.ListAwaited()) == 0 {
+		t.awaitsRemotes = false
+		m.replan("Every remote node has answered or failed")
 	}
 	if t.engine == nil && !m.run.busy && expired(m.parts.Fences.RetryAt()) {
 		m.replan("Fencing failed")

@@ -24,6 +24,7 @@ type current struct {
 	// probesUntil is how long it may only probe, zero if it may do everything.
 	probesUntil      time.Time
 	hasSilentMembers bool
+	awaitsRemotes    bool
 	leavesStopped    bool // a resource stays stopped
 }
 
@@ -41,7 +42,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	c.Transition++
 	probes, silent := m.parts.Histories.Probes(), m.parts.Members.ListSilent()
 	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter, probesUntil: probes.Until,
-		hasSilentMembers: len(silent) > 0,
+		hasSilentMembers: len(silent) > 0, awaitsRemotes: len(m.parts.Remotes.ListAwaited()) > 0,
 		leavesStopped: slices.ContainsFunc(in.Changes,
 			func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
 	m.reportDuplicates(in.Duplicates)
@@ -50,7 +51,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	if len(probes.Nodes) > 0 {
 		t.replanAfter = "Resources were probed"
 	}
-	if !t.probesUntil.IsZero() {
+	if !t.probesUntil.IsZero() || t.awaitsRemotes {
 		in.Changes = nil
 	}
 	if t.hasSilentMembers && len(in.Changes) > 0 {

@@ -1,0 +1,46 @@
+package api
+
+// RemotePort is where holdfast-remote listens unless its connection resource says otherwise.
+const RemotePort = 3121
+
+// Reachability is what a cluster node finds at the address of a remote node.
+type Reachability string
+
+// The values are in descending order of life.
+const (
+	// Reachable: holdfast-remote has answered with the certificate of that node.
+	Reachable Reachability = "reachable"
+	// Stalled: the machine has accepted the TCP connection, but holdfast-remote has not answered in time.
+	Stalled Reachability = "stalled"
+	// Refused: the port is closed, the certificate is wrong, or holdfast-remote is shutting down.
+	Refused Reachability = "refused"
+	// Silent: there was no answer at all.
+	Silent Reachability = "silent"
+)
+
+// RemoteProbe asks a cluster node whether it reaches a remote node.
+type RemoteProbe struct {
+	Node    string `json:"node"`
+	Address string `json:"address"` // host:port
+	Timeout int64  `json:"timeout"` // ms
+}
+
+// RemoteProbeResult answers a RemoteProbe.
+type RemoteProbeResult struct {
+	Reachability Reachability `json:"reachability"`
+	Error        string       `json:"error,omitempty"`
+}
+
+// RemoteSilence tells the DC that a remote node does not answer the heartbeats of its connection's host. The host
+// repeats it for as long as that lasts.
+type RemoteSilence struct {
+	Node    string `json:"node"`
+	Address string `json:"address"`
+	For     int64  `json:"for"` // ms since the last answer
+}
+
+// RemoteUpdates are the reports of a remote node, and the DC that it follows; "" before it has joined one.
+type RemoteUpdates struct {
+	DC      string  `json:"dc"`
+	Updates Updates `json:"updates"`
+}

@@ -1,0 +1,19 @@
+package lrm
+
+// Attributes of the node_state element of a remote node.
+const (
+	// AttrRemoteNode marks the element.
+	AttrRemoteNode = "remote_node"
+	// AttrFenced is when the node was fenced, in seconds since the epoch; 0 once it is connected again.
+	AttrFenced = "node_fenced"
+	// AttrMaintenance is 1 while the node is in maintenance.
+	AttrMaintenance = "node_in_maintenance"
+	// AttrUnreachableFrom lists the cluster nodes that cannot reach the node, separated by spaces. Its connection is not
+	// started there. Pacemaker does not have this attribute.
+	AttrUnreachableFrom = "unreachable_from"
+)
+
+// IsConnectionAgent reports whether an agent is ocf:pacemaker:remote, which connects a remote or guest node.
+func IsConnectionAgent(class, provider, typ string) bool {
+	return class == "ocf" && provider == "pacemaker" && typ == "remote"
+}

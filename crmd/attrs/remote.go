@@ -1,0 +1,33 @@
+package attrs
+
+// Connected is a private attribute of a remote node. It is set from before the node gets its first action until its
+// connection is stopped or it is fenced, so every later DC knows that resources may be running there.
+//
+// A remote node keeps no attributes itself. Every cluster node repeats and saves them like its own.
+const Connected = "#connected"
+
+// isRemote reports whether a node has ever been connected as a remote node.
+func (a *Attrs) isRemote(node string) bool {
+	at := a.byName[Connected]
+	return at != nil && at.values[node] != nil
+}
+
+// ListConnected returns the remote nodes that may be running resources, sorted.
+func (a *Attrs) ListConnected() (nodes []string) {
+	if at := a.byName[Connected]; at != nil {
+		for _, node := range at.nodes() {
+			if !at.values[node].Deleted {
+				nodes = append(nodes, node)
+			}
+		}
+	}
+	return nodes
+}
+
+// Entry returns the entry of an attribute on a node, the zero value if there is none.
+func (a *Attrs) Entry(name, node string) Entry {
+	if at := a.byName[name]; at != nil && at.values[node] != nil {
+		return *at.values[node]
+	}
+	return Entry{}
+}

@@ -1,0 +1,108 @@
+package remote
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// IsConnectionAction reports whether an action is an operation of a connection resource.
+func IsConnectionAction(a *graph.Action) bool {
+	r := a.Resource
+	return r != nil && a.Kind == graph.Resource && lrm.IsConnectionAgent(r.Class, r.Provider, r.Type)
+}
+
+// findNewHost returns the node that an action connects, and from where. Guests are left out: their connections retry
+// until the container has booted.
+func (m *Machine) findNewHost(a *graph.Action) (n *node, host string) {
+	if !IsConnectionAction(a) {
+		return nil, ""
+	}
+	switch n = m.nodes[a.Resource.ID]; {
+	case n == nil || n.Container != "":
+	case a.Task == "start":
+		return n, a.Node
+	case a.Task == "migrate_to":
+		return n, a.Meta("migrate_target")
+	}
+	return nil, ""
+}
+
+// Delays reports whether an action has to wait: one on a remote node until that has joined, and the start of a
+// connection until its host has reached the node.
+func (m *Machine) Delays(a *graph.Action) bool {
+	if n, _ := m.findNewHost(a); n != nil {
+		return true
+	}
+	return m.nodes[a.Node] != nil && !m.Members.Member(a.Node).IsReady()
+}
+
+func (m *Machine) delay(now time.Time, in Begin) {
+	n, _ := m.findNewHost(in.Action)
+	if n == nil {
+		n = m.nodes[in.Action.Node]
+	}
+	n.delayed = append(n.delayed, in)
+	m.supervise(now, n)
+}
+
+// dispatchConnections starts a connection whose host has just reached the node. It waits for a fence that is in
+// flight, whose confirmation would otherwise delete what has been started since.
+func (m *Machine) dispatchConnections(now time.Time, n *node) {
+	if len(n.delayed) == 0 ||
+		m.Flights.Has(func(a *inflight.Action) bool { return a.Task == graph.TaskFence && a.Node == n.Name }) {
+		return
+	}
+	m.dispatch(n, func(b Begin) bool {
+		_, host := m.findNewHost(b.Action)
+		return n.probes.hasReached(now, host)
+	})
+}
+
+func (m *Machine) awaitsProbe(n *node) bool {
+	return slices.ContainsFunc(n.delayed, func(b Begin) bool { return b.Action.Node != n.Name })
+}
+
+func (m *Machine) dispatch(n *node, isDue func(Begin) bool) {
+	n.delayed = slices.DeleteFunc(n.delayed, func(b Begin) bool {
+		due := isDue(b)
+		if due {
+			m.out.Add(Run(b))
+		}
+		return due
+	})
+}
+
+func (m *Machine) release(n *node) {
+	for _, b := range n.delayed {
+		m.out.Add(effect.Done{Action: b.Action.ID})
+	}
+	n.delayed = nil
+}
+
+// takePlan finds the unconfirmed nodes that are going to answer.
+func (m *Machine) takePlan(g *graph.Graph) {
+	for _, n := range m.nodes {
+		n.delayed = nil
+	}
+	m.awaited = m.ListUnconfirmed()
+	if len(m.awaited) == 0 {
+		return
+	}
+	fenced, started := make(map[string]bool), make(map[string]bool)
+	for _, s := range g.Synapses {
+		if a := s.Action; a.Task == graph.TaskFence && a.Meta("stonith_action") != "on" {
+			fenced[a.Node] = true
+		} else if n, _ := m.findNewHost(a); n != nil {
+			started[n.Name] = true
+		}
+	}
+	m.awaited = slices.DeleteFunc(m.awaited, func(name string) bool {
+		n := m.nodes[name]
+		return n == nil || fenced[name] || n.failure.recorded || !started[name] && (n.host == "" || n.Maintenance)
+	})
+}

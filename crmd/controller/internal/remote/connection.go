@@ -1,0 +1,232 @@
+package remote
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+)
+
+// readHistory follows a change in the history of a connection.
+func (m *Machine) readHistory(in Recorded) {
+	r := m.Cluster.StatusOf(in.Node).Resource(in.Resource)
+	if x := m.Members.Member(in.Node); x != nil && !x.IsRemote {
+		m.readConnection(in.Node, r)
+	}
+	if n := m.nodes[in.Resource]; n != nil && n.host == in.Node && r == nil {
+		n.failure.recorded = false // a cleanup does not revive the node
+	}
+}
+
+func (m *Machine) isActiveAnywhere(resource string) bool {
+	for _, n := range m.Cluster.Status.Nodes() {
+		if n.Resource(resource).IsActive() {
+			return true
+		}
+	}
+	return false
+}
+
+// readConnection takes what a cluster node's history says of a connection. A missing history says nothing: a cleanup or
+// a restart of crmd leaves the connection open.
+func (m *Machine) readConnection(host string, r *livestatus.Resource) {
+	if !r.IsConnection() || m.Cluster.NodeID(r.ID()) != 0 {
+		return
+	}
+	n, op := m.ensure(r.ID()), r.LastResult()
+	if c := r.Container(); c != "" {
+		n.Container, m.guests[c] = c, n.Name
+	}
+	switch running := op.Status == lrm.Done && op.RC == lrm.RCOK; {
+	case op.Task == "", op.Task == "migrate_to": // the source relays until the target has connected
+	case op.Task == "stop", op.Task == "monitor" && !running:
+		if n.host == host {
+			m.disconnect(n, op.Task == "stop")
+		}
+	case running && (n.host == "" || n.host != host && op.Task != "monitor"):
+		m.connect(n, host)
+	}
+}
+
+func (m *Machine) connect(n *node, host string) {
+	if !m.mayRunResources(n) {
+		n.isNew, n.confirmed = true, true
+		m.markConnected(n)
+	}
+	n.host, n.fenced, n.failure, n.silence = host, false, failure{}, silence{}
+	m.Cluster.EditStatus(n.Name).MarkRemote(livestatus.Present, "connected")
+	m.out.Notef("remote", n.Name, "%s is connected through %s", n.Name, host)
+	m.out.Add(join.Attach{Node: n.Name, Host: host})
+}
+
+// disconnect follows the end of a connection. Unless the cluster has stopped everything on the node first, the node
+// counts as running it until it is connected again or fenced.
+func (m *Machine) disconnect(n *node, stopped bool) {
+	failed, status := n.failure.reason != "", m.Cluster.EditStatus(n.Name)
+	n.host, n.fenced, n.silence = "", false, silence{}
+	n.probes.forgetSuccesses()
+	status.MarkRemote(livestatus.Absent, "disconnected")
+	switch idle := n.confirmed && len(status.ListActive()) == 0; {
+	case !m.mayRunResources(n):
+	case stopped && (idle || !m.Cluster.IsFencingEnabled()):
+		if !failed {
+			m.out.Notef("remote", n.Name, "%s was disconnected", n.Name)
+			m.out.Record(incident.Left{Node: n.Name})
+		}
+		m.forget(n)
+	default:
+		m.out.Add(join.Attach{Node: n.Name})
+	}
+}
+
+// forget drops what only holds while a node is part of the cluster.
+func (m *Machine) forget(n *node) {
+	n.confirmed = true
+	m.out.Add(join.Detach{Node: n.Name}, attribute.End{Node: n.Name})
+}
+
+// markDown records that nothing is left of what a node ran.
+func (m *Machine) markDown(n *node, origin string) {
+	status := m.Cluster.EditStatus(n.Name)
+	status.MarkRemote(livestatus.Absent, origin)
+	status.DropContents()
+	n.fenced = n.host != ""
+	m.forget(n)
+	for _, nested := range m.listGuestsOn(n.Name) {
+		m.markDown(nested, origin)
+	}
+}
+
+func (m *Machine) listGuestsOn(host string) []*node {
+	status := m.Cluster.StatusOf(host)
+	return m.list(func(n *node) bool {
+		return n.Container != "" && n.Name != host && status.Resource(n.Container).IsActive()
+	})
+}
+
+// loseHost leaves the nodes of a lost host as they are, until their connections are started elsewhere.
+func (m *Machine) loseHost(host string) {
+	for _, n := range m.list(func(n *node) bool { return n.host == host }) {
+		n.host, n.fenced, n.silence = "", false, silence{}
+		if m.Members.Member(n.Name) != nil {
+			m.out.Add(join.Attach{Node: n.Name})
+		}
+	}
+}
+
+func (m *Machine) takeFence(now time.Time, name string) {
+	for _, guest := range m.listGuestsOn(name) {
+		m.markDown(guest, "host_fenced")
+	}
+	m.loseHost(name)
+	if m.Has(name) || m.Cluster.StatusOf(name).IsRemote() {
+		n := m.ensure(name)
+		m.markDown(n, "fenced")
+		m.Cluster.EditStatus(name).SetFenceTime(now)
+		m.assumeUnreachable(now, n, "it was fenced")
+		if n.host != "" && n.failure.reason == "" {
+			n.failure.reason = "it was fenced"
+		}
+	}
+}
+
+// takeResult follows the stop of a guest's container, and the failure of a connection, whoever has caused it. The plan
+// does not wait for the actions on a failed node.
+func (m *Machine) takeResult(now time.Time, in Result) {
+	n, op := m.nodes[in.Event.Rsc], in.Event.Op
+	if guest := m.nodes[m.guests[in.Event.Rsc]]; guest != nil && in.OK && op.Task == "stop" && in.Event.Recorded &&
+		in.Action != nil && !m.isActiveAnywhere(in.Event.Rsc) {
+		m.markDown(guest, "container_stopped")
+	}
+	if n == nil || in.OK || !in.Event.Recorded || livestatus.IsProbe(op) || n.host == "" || in.Node != n.host {
+		return
+	}
+	if n.failure.reason == "" {
+		n.failure.reason = "its connection has failed: " + op.ExitReason
+	}
+	n.failure.recorded = true
+	m.release(n)
+	m.out.Add(effect.NodeLost{Node: n.Name})
+	m.out.ReplanNow("Node failure: " + n.Name)
+	m.publishReachability(now, n)
+}
+
+// markJoined dispatches the actions that were planned for a new, empty node. Any other may differ from what the plan
+// has assumed.
+func (m *Machine) markJoined(in Joined) {
+	n := m.nodes[in.Node]
+	if n == nil {
+		return
+	}
+	wasNew, wasConfirmed := n.isNew, n.confirmed
+	n.isNew, n.confirmed, n.failure, n.silence = false, true, failure{}, silence{}
+	m.out.Add(attribute.Restore{Node: n.Name})
+	m.out.Record(incident.Joined{Node: n.Name, Same: in.SameSession})
+	switch {
+	case wasNew && len(m.Cluster.StatusOf(n.Name).Resources()) > 0:
+		m.out.Add(Refresh{n.Name})
+	case wasNew:
+		m.out.Trigger(api.CauseNodeJoined, n.Name, n.Name+" has joined the cluster")
+		m.dispatch(n, func(b Begin) bool { return b.Action.Node == n.Name })
+	case !wasConfirmed || len(n.delayed) > 0:
+		m.out.Replan("Node join: " + n.Name)
+	}
+}
+
+// configure takes the scheduler's list of nodes.
+func (m *Machine) configure(now time.Time, list []Config) {
+	listed := make(map[string]bool, len(list))
+	clear(m.guests)
+	for _, c := range list {
+		if m.Cluster.NodeID(c.Name) != 0 {
+			continue
+		}
+		listed[c.Name] = true
+		added, status := m.hasPlanned && m.nodes[c.Name] == nil, m.Cluster.StatusOf(c.Name)
+		n := m.ensure(c.Name)
+		if n.Address != c.Address {
+			m.adoptUnreachable(now, n, status.UnreachableFrom())
+		}
+		n.Config = c
+		switch {
+		case c.Container != "":
+			m.guests[c.Container] = c.Name
+		case added && status == nil && !m.mayRunResources(n):
+			// The cluster cannot have started anything there, so a wrong address must not get the machine fenced.
+			m.Cluster.EditStatus(c.Name).MarkRemote(livestatus.Absent, "added")
+			m.out.Replan("Remote node added: " + c.Name)
+		}
+		if status != nil {
+			status.SetMaintenance(c.Maintenance)
+			m.answerShutdown(n, status)
+		}
+	}
+	m.hasPlanned = true
+	for _, n := range m.list(func(n *node) bool { return !listed[n.Name] && n.host == "" }) {
+		if len(m.Cluster.StatusOf(n.Name).ListActive()) == 0 {
+			m.forget(n)
+			m.Cluster.Status.Remove(m.Cluster.StatusKey(n.Name))
+			delete(m.nodes, n.Name)
+		}
+	}
+}
+
+// answerShutdown deals with a request to shut down that no plan is going to carry out.
+func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
+	if at := status.Attribute("shutdown"); at == "" || at == "0" {
+		return
+	}
+	switch {
+	case n.Maintenance && m.Members.Member(n.Name).IsReady():
+		m.out.Notef("shutdown", n.Name, "%s is leaving, and its resources stay as they are: it is in maintenance", n.Name)
+		m.out.Add(effect.Send{Node: n.Name, Order: api.Order{Kind: api.OrderShutdown}})
+	case m.mayRunResources(n):
+		return
+	}
+	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "delete", Name: "shutdown", Node: n.Name}})
+}

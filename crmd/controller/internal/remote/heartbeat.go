@@ -1,0 +1,126 @@
+package remote
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
+)
+
+// silence is the host's last report that a node does not answer its heartbeats.
+type silence struct {
+	since, reportedAt time.Time
+	address           string
+}
+
+const (
+	// resendInterval is the pause before a host is told again to record a failure.
+	resendInterval = time.Second
+	// minSilenceExpiry keeps a busy host's late report from ending a silence.
+	minSilenceExpiry = 500 * time.Millisecond
+)
+
+// takeSilence notes a report. The host repeats it several times in each token, so one that is older has ended.
+func (m *Machine) takeSilence(now time.Time, in Silence) {
+	n := m.nodes[in.Node]
+	if n == nil || n.host != in.Host {
+		return
+	}
+	isFirst := !m.isSuspect(now, n)
+	n.silence = silence{since: now.Add(-time.Duration(in.For) * time.Millisecond), reportedAt: now, address: in.Address}
+	if isFirst && n.failure.reason == "" {
+		n.probes.results = nil
+		m.probe(now, n, m.token()/2)
+	}
+	m.supervise(now, n)
+}
+
+func (m *Machine) isSuspect(now time.Time, n *node) bool {
+	return !n.silence.reportedAt.IsZero() && now.Sub(n.silence.reportedAt) < max(m.token()/2, minSilenceExpiry)
+}
+
+// isSilent reports whether the host has heard nothing from a node for a whole token.
+func (m *Machine) isSilent(now time.Time, n *node) bool {
+	return m.isSuspect(now, n) && n.silence.reportedAt.Sub(n.silence.since) >= m.token()
+}
+
+// isWatched reports whether anything about a node depends on the time. Nothing does while it is connected and answers.
+func (m *Machine) isWatched(n *node) bool {
+	if len(n.delayed) > 0 || !n.silence.reportedAt.IsZero() || n.host != "" && !m.Members.Member(n.Name).IsReady() {
+		return true
+	}
+	return n.needsRetry()
+}
+
+// needsRetry reports whether members that could not reach a node have to try again.
+func (n *node) needsRetry() bool {
+	return n.Container == "" && !n.Disabled && len(n.probes.listFailures()) > 0
+}
+
+// supervise does what is due for a node.
+func (m *Machine) supervise(now time.Time, n *node) {
+	if !m.isSuspect(now, n) {
+		n.silence = silence{}
+	}
+	if n.host != "" && n.failure.reason == "" && !n.Maintenance {
+		m.judge(now, n)
+	}
+	if f := &n.failure; n.host != "" && f.reason != "" && !f.recorded && !now.Before(f.orderedAt.Add(resendInterval)) {
+		f.orderedAt = now
+		m.orderFailure(now, n)
+	}
+	m.publishReachability(now, n)
+	m.dispatchConnections(now, n)
+	m.repeatProbes(now, n)
+}
+
+func (m *Machine) repeatProbes(now time.Time, n *node) {
+	p, interval, timeout := &n.probes, probeInterval, max(m.token(), connectTimeout)
+	if m.isSuspect(now, n) && n.failure.reason == "" {
+		interval, timeout = m.token()/2, m.token()/2
+	}
+	needed := m.isSuspect(now, n) || n.needsRetry()
+	isFirst := m.awaitsProbe(n) && len(p.results) == 0
+	if len(p.pending) == 0 && (isFirst || (needed || m.awaitsProbe(n)) && !now.Before(p.began.Add(interval))) {
+		m.probe(now, n, timeout)
+	}
+	if p.wakeAt = now.Add(interval); p.began.Add(interval).After(now) {
+		p.wakeAt = deadline.Earliest(p.wakeAt, p.began.Add(interval))
+	}
+}
+
+// judge declares a connected node failed when it has been silent for a token, and no member reaches it. If its machine
+// is alive, it gets the grace period of a crmd that restarts.
+func (m *Machine) judge(now time.Time, n *node) {
+	x, p := m.Members.Member(n.Name), &n.probes
+	loss := incident.Lost{Node: n.Name, Resources: m.Cluster.StatusOf(n.Name).ListActive()}
+	switch silent := m.isSilent(now, n); {
+	case silent && len(p.listFailures()) > 0 && p.isComplete() && !m.isAlive(n):
+		loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", m.token(), p.describe())
+	case silent && now.Sub(n.silence.since) >= m.grace:
+		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("no heartbeat for %s, and %s", m.grace,
+			cmp.Or(p.describe(), "its connection cannot be restored"))
+	case x != nil && !x.IsReady() && m.Members.Member(n.host).IsReady() &&
+		now.Sub(x.Since()) >= m.grace && now.Sub(m.Members.Member(n.host).Since()) >= m.grace:
+		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("it has not joined for %s: %s", m.grace, x.Problem)
+	default:
+		return
+	}
+	if !n.silence.since.IsZero() {
+		loss.LastHeard = n.silence.since.UnixMilli()
+	}
+	n.failure.reason = loss.Reason
+	m.out.Warnf("lost", n.Name, "%s lost: %s", n.Name, loss.Reason)
+	m.out.Record(loss)
+	m.out.Trigger(api.CauseNodeLost, n.Name, n.Name+" was lost")
+}
+
+// orderFailure has the host record the failure of the connection, so that its history tells any DC.
+func (m *Machine) orderFailure(now time.Time, n *node) {
+	m.out.Add(effect.Send{Node: n.host,
+		Order: api.Order{Kind: api.OrderFail, Rsc: n.Name, Reason: n.failure.reason, At: now.Unix()}})
+}

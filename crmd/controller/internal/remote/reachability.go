@@ -1,0 +1,185 @@
+package remote
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+)
+
+const (
+	// probeInterval is the pause between two rounds of probes, and the time for which a success counts.
+	probeInterval = time.Second
+	// connectTimeout is the least time for the probe of a node that is not connected. It includes a TLS handshake, and
+	// no recovery of a connected node waits for it.
+	connectTimeout = time.Second
+)
+
+// probes are the attempts of the members to reach a node.
+type probes struct {
+	results map[string]result // by member
+	// The last round.
+	round   int
+	began   time.Time
+	pending map[string]bool
+	// failingSince is since when no member has reached the node.
+	failingSince time.Time
+	summary      string // of the failures, for people
+	wakeAt       time.Time
+}
+
+type result struct {
+	api.RemoteProbeResult
+	at time.Time
+}
+
+func (p *probes) hasReached(now time.Time, host string) bool {
+	r := p.results[host]
+	return r.Reachability == api.Reachable && now.Sub(r.at) <= probeInterval
+}
+
+// isComplete reports whether every member has answered. A failure counts until the member's next answer.
+func (p *probes) isComplete() bool {
+	for host := range p.pending {
+		if _, answered := p.results[host]; !answered {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *probes) forgetSuccesses() {
+	maps.DeleteFunc(p.results, func(_ string, r result) bool { return r.Reachability == api.Reachable })
+}
+
+// find lists the members with one of these results, sorted.
+func (p *probes) find(kinds ...api.Reachability) (hosts []string) {
+	for host, r := range p.results {
+		if slices.Contains(kinds, r.Reachability) {
+			hosts = append(hosts, host)
+		}
+	}
+	slices.Sort(hosts)
+	return hosts
+}
+
+func (p *probes) listFailures() []string { return p.find(api.Stalled, api.Refused, api.Silent) }
+
+// describe names the members that cannot reach the node, with the most telling error.
+func (p *probes) describe() string {
+	hosts := p.listFailures()
+	if len(hosts) == 0 {
+		return ""
+	}
+	first := append(p.find(api.Stalled, api.Refused), hosts[0])[0]
+	return "it cannot be reached from " + strings.Join(hosts, ", ") + ": " + p.results[first].Error
+}
+
+// probe begins a round, in which every member tries at once.
+func (m *Machine) probe(now time.Time, n *node, timeout time.Duration) {
+	m.round++
+	p := &n.probes
+	p.round, p.began, p.pending = m.round, now, make(map[string]bool)
+	p.forgetSuccesses()
+	maps.DeleteFunc(p.results, func(host string, _ result) bool { return m.Members.Member(host) == nil })
+	for _, host := range m.Members.Names() {
+		if m.Members.Member(host).IsReady() {
+			p.pending[host] = true
+			m.out.Add(Probe{Via: host, Round: p.round, RemoteProbe: api.RemoteProbe{Node: n.Name,
+				Address: cmp.Or(n.silence.address, n.Address), Timeout: timeout.Milliseconds()}})
+		}
+	}
+}
+
+func (m *Machine) takeProbe(now time.Time, in Probed) {
+	n := m.nodes[in.Node]
+	if n == nil || n.probes.round != in.Round {
+		return
+	}
+	delete(n.probes.pending, in.Via)
+	n.probes.set(in.Via, result{in.Result, now})
+	m.supervise(now, n)
+}
+
+func (p *probes) set(host string, r result) {
+	if p.results == nil {
+		p.results = make(map[string]result)
+	}
+	p.results[host] = r
+}
+
+// assumeUnreachable keeps a connection stopped until a probe has succeeded.
+func (m *Machine) assumeUnreachable(now time.Time, n *node, reason string) {
+	n.probes = probes{began: now}
+	for _, host := range m.Members.Names() {
+		n.probes.set(host, result{api.RemoteProbeResult{Reachability: api.Silent, Error: reason}, now})
+	}
+	m.publishReachability(now, n)
+}
+
+// adoptUnreachable takes over what was found by an earlier DC, or for an earlier address, and checks it at once.
+func (m *Machine) adoptUnreachable(now time.Time, n *node, hosts []string) {
+	n.probes = probes{}
+	for _, host := range hosts {
+		n.probes.set(host, result{api.RemoteProbeResult{Reachability: api.Silent, Error: "not probed again yet"}, now})
+	}
+}
+
+// publishReachability tells the scheduler, through the status section, where the connection cannot run.
+func (m *Machine) publishReachability(now time.Time, n *node) {
+	p, status := &n.probes, m.Cluster.StatusOf(n.Name)
+	hosts, reached := p.listFailures(), len(p.find(api.Reachable)) > 0
+	p.summary = p.describe()
+	if reached || len(hosts) == 0 {
+		p.failingSince = time.Time{}
+	} else if p.failingSince.IsZero() {
+		p.failingSince = now
+	}
+	connected := n.host != "" && !n.failure.recorded && !n.fenced
+	switch {
+	case n.Container != "", !reached && (connected || !p.isComplete() || m.mayStillAnswer(now, n)):
+		return
+	case connected && !m.isSilent(now, n):
+		hosts = slices.DeleteFunc(hosts, func(host string) bool { return host == n.host })
+	}
+	if slices.Equal(hosts, status.UnreachableFrom()) {
+		return
+	}
+	if status == nil && m.Cluster.BoolOption("startup-fencing", true) {
+		n.confirmed = false // nobody has seen it, which its state in the status section would hide
+		m.markConnected(n)
+	}
+	if status = m.Cluster.EditStatus(n.Name); !status.IsRemote() {
+		status.MarkRemote(livestatus.Absent, "unreachable")
+	}
+	status.SetUnreachableFrom(hosts)
+	text := n.Name + " can be reached from every cluster node"
+	if len(hosts) > 0 {
+		text = n.Name + ": " + p.summary
+	}
+	m.out.Notef("remote", n.Name, "%s", text)
+	if !n.fenced && !n.failure.recorded || n.host == "" {
+		m.out.Trigger(api.CauseConnectivity, n.Name, text)
+	}
+	m.out.ReplanNow("Reachability changed: " + n.Name)
+}
+
+// mayStillAnswer reports whether the DC waits for a node that nobody reaches, instead of having it fenced: it is
+// booting with the cluster, or its machine is alive.
+func (m *Machine) mayStillAnswer(now time.Time, n *node) bool {
+	if m.Cluster.StatusOf(n.Name) == nil {
+		return now.Before(m.Role.Since().Add(m.Cluster.BootTimeout()))
+	}
+	return n.failure.reason == "" && m.mayRunResources(n) && m.isAlive(n) &&
+		len(m.Cluster.StatusOf(n.Name).UnreachableFrom()) == 0 && now.Before(n.probes.failingSince.Add(m.grace))
+}
+
+// isAlive reports whether the node's kernel has answered a probe. A bundle's closed port proves nothing, because the
+// container ends with its daemon.
+func (m *Machine) isAlive(n *node) bool {
+	return len(n.probes.find(api.Reachable, api.Stalled)) > 0 || !n.InBundle && len(n.probes.find(api.Refused)) > 0
+}

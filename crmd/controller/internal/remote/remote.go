@@ -1,0 +1,204 @@
+// Package remote follows the remote and guest nodes on the DC: which cluster node hosts each connection, who reaches the
+// node, and when it has failed. It writes their states in the status section.
+//
+// A connection is only started on a host that has just reached its node, and a node has only failed when no member
+// reaches it. A node that may be running resources is either heard from or fenced before a new DC starts anything.
+package remote
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
+)
+
+// Parts are the other parts of the controller that the machine reads.
+type Parts struct {
+	Cluster    *cluster.State
+	Role       *election.Machine
+	Members    *join.Machine
+	Flights    *inflight.Machine
+	Attributes *attrs.Attrs
+}
+
+// node is what the DC knows of a remote node.
+type node struct {
+	Config
+	host string // of its connection, "" for none
+	// confirmed says that no other DC has started anything there since this one has heard from it.
+	confirmed bool
+	// isNew says that it has not joined since it was last stopped or fenced.
+	isNew bool
+	// fenced says that it was fenced while it was connected. That connection must end.
+	fenced  bool
+	failure failure
+	silence silence
+	probes  probes
+	delayed []Begin
+}
+
+// failure is the verdict that a node has failed.
+type failure struct {
+	reason    string    // "" if there is none
+	orderedAt time.Time // when the host was last told to record it
+	recorded  bool
+}
+
+// Machine is the DC's list of remote nodes. It is empty on other nodes.
+type Machine struct {
+	Parts
+	// grace is how long a machine that is alive may take to answer, because it stalls or its daemon restarts.
+	grace time.Duration
+	out   effect.List
+
+	nodes      map[string]*node
+	guests     map[string]string // by container
+	hasPlanned bool
+	awaited    []string
+	round      int
+}
+
+// New returns a machine without nodes.
+func New(parts Parts, grace time.Duration) *Machine {
+	return &Machine{Parts: parts, grace: grace, nodes: make(map[string]*node), guests: make(map[string]string)}
+}
+
+// Step takes an input and returns what follows from it.
+func (m *Machine) Step(now time.Time, in Input) []effect.Output {
+	switch in := in.(type) {
+	case Reset:
+		round := m.round
+		*m = *New(m.Parts, m.grace)
+		m.round = round
+	case Rejoin:
+		for _, n := range m.nodes {
+			n.confirmed = false
+		}
+	case HostJoined:
+		for _, r := range m.Cluster.StatusOf(in.Node).Resources() {
+			m.readConnection(in.Node, r)
+		}
+	case HostLost:
+		if m.Members.Member(in.Node) == nil {
+			m.loseHost(in.Node)
+		}
+	case Recorded:
+		m.readHistory(in)
+	case Result:
+		m.takeResult(now, in)
+	case Joined:
+		m.markJoined(in)
+	case Fenced:
+		m.takeFence(now, in.Node)
+	case Configured:
+		m.configure(now, in.Nodes)
+	case Planned:
+		m.takePlan(in.Graph)
+	case Begin:
+		m.delay(now, in)
+	case Release:
+		for _, n := range m.list(func(n *node) bool { return len(n.delayed) > 0 }) {
+			m.release(n)
+		}
+	case Silence:
+		m.takeSilence(now, in)
+	case Probed:
+		m.takeProbe(now, in)
+	case Wake:
+		for _, n := range m.list(m.isWatched) {
+			m.supervise(now, n)
+		}
+	}
+	return m.out.Take()
+}
+
+// Deadline is when Step needs a Wake, zero for never.
+func (m *Machine) Deadline() (next time.Time) {
+	for _, n := range m.nodes {
+		if m.isWatched(n) {
+			next = deadline.Earliest(next, n.probes.wakeAt)
+		}
+	}
+	return next
+}
+
+// Has reports whether a node is a remote or guest node.
+func (m *Machine) Has(name string) bool { return m.nodes[name] != nil }
+
+// ExplainFailure says why a remote node has failed, "" if it has not.
+func (m *Machine) ExplainFailure(name string) string {
+	if n := m.nodes[name]; n != nil {
+		return n.failure.reason
+	}
+	return ""
+}
+
+// ListUnconfirmed returns the remote nodes on which another DC may have started resources.
+func (m *Machine) ListUnconfirmed() []string {
+	return slices.DeleteFunc(m.Attributes.ListConnected(), func(name string) bool {
+		return m.nodes[name] != nil && m.nodes[name].confirmed
+	})
+}
+
+// ListAwaited returns those of them that the last plan neither fences nor ignores, until they have joined.
+func (m *Machine) ListAwaited() []string {
+	return slices.DeleteFunc(slices.Clone(m.awaited), func(name string) bool {
+		return m.nodes[name] == nil || m.nodes[name].confirmed
+	})
+}
+
+// Problems says why nodes that should be connected are not.
+func (m *Machine) Problems() (problems map[string]string) {
+	for name, n := range m.nodes {
+		if text := n.probes.summary; text != "" && !n.Disabled {
+			if problems == nil {
+				problems = make(map[string]string)
+			}
+			problems[name] = text
+		}
+	}
+	return problems
+}
+
+func (m *Machine) ensure(name string) *node {
+	if m.nodes[name] == nil {
+		m.nodes[name] = &node{Config: Config{Name: name}}
+	}
+	return m.nodes[name]
+}
+
+// list returns the nodes that satisfy a condition, sorted by name.
+func (m *Machine) list(matches func(*node) bool) (list []*node) {
+	found := make(map[string]*node)
+	for name, n := range m.nodes {
+		if matches(n) {
+			found[name] = n
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		list = append(list, found[name])
+	}
+	return list
+}
+
+func (m *Machine) mayRunResources(n *node) bool {
+	_, set := m.Attributes.Get(attrs.Connected, n.Name)
+	return set
+}
+
+func (m *Machine) markConnected(n *node) {
+	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "update", Name: attrs.Connected, Node: n.Name,
+		Value: "true", Private: true}})
+}
+
+func (m *Machine) token() time.Duration {
+	return time.Duration(m.Cluster.View.Token) * time.Millisecond
+}

@@ -1,0 +1,182 @@
+package crmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/internal/confinement"
+	"github.com/holdfast-ha/holdfast/crmd/rights"
+	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/remotelink"
+)
+
+// remoteRoutes answer the commands that run on one remote node. The link says which node that is; nothing that the
+// node says of itself or of its users is believed.
+type remoteRoutes struct {
+	nodeRoutes
+	remotes *remoteNodes
+	node    string
+}
+
+func (d *Daemon) remoteHandler(node string) http.Handler {
+	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, user: "root@" + node}
+	routes := remoteRoutes{nodeRoutes{cibRoutes: cibRoutes{dc: dc, control: &d.control, lag: &d.lag}}, &d.remotes, node}
+	mux := http.NewServeMux()
+	for pattern, answer := range map[string]func(*http.Request) (any, error){
+		"POST " + remotelink.PathUpdates: routes.takeUpdates,
+		"POST " + api.PathCIB:            routes.useCIB,
+		"GET " + api.PathCRMStatus:       routes.getStatus,
+		"GET " + api.PathAttrs:           routes.getAttr,
+		"POST " + api.PathAttrs:          routes.setOwnAttribute,
+		"POST " + api.PathCleanup:        routes.cleanUpOwn,
+		"/":                              routes.refuse,
+	} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			v, err := answer(r)
+			finish(w, v, clientError(err))
+		})
+	}
+	mux.HandleFunc("GET "+api.PathCIBWatch, routes.watchVersions)
+	return mux
+}
+
+func (x remoteRoutes) scope() confinement.Scope {
+	s := confinement.Scope{Node: x.node}
+	if x.remotes.containers.Hosts(x.node) {
+		s.Host = x.dc.node
+	}
+	return s
+}
+
+func (x remoteRoutes) refuse(*http.Request) (any, error) {
+	return nil, ipc.Errorf(api.CodePermission, "%s is a remote node: run this command on a cluster node", x.node)
+}
+
+func (x remoteRoutes) takeUpdates(r *http.Request) (any, error) {
+	var in api.RemoteUpdates
+	if err := ipc.Read(r, &in); err != nil {
+		return nil, err
+	}
+	return nil, x.remotes.forwardUpdates(r.Context(), x.node, in)
+}
+
+func (x remoteRoutes) getStatus(*http.Request) (any, error) {
+	status := x.dc.snaps.load().status
+	status.Node, status.NodeID = x.node, 0
+	return status, nil
+}
+
+func (x remoteRoutes) setOwnAttribute(r *http.Request) (any, error) {
+	var u api.AttrUpdate
+	if err := ipc.Read(r, &u); err != nil {
+		return nil, err
+	}
+	u.Node = cmp.Or(u.Node, x.node)
+	updates, err := x.scope().LimitUpdate(u, func(node string) (values []api.AttrValue) {
+		_ = x.control.calls.Do(r.Context(), func(time.Time) { values, _ = x.control.machine.Attrs("", node) })
+		return values // none if the daemon is stopping, which the update then reports
+	})
+	for _, u := range updates {
+		err = errors.Join(err, x.control.setAttribute(r.Context(), u))
+	}
+	return nil, err
+}
+
+func (x remoteRoutes) cleanUpOwn(r *http.Request) (any, error) {
+	var req api.CleanupRequest
+	if err := ipc.Read(r, &req); err != nil {
+		return nil, err
+	}
+	if req.Node != x.node {
+		return nil, ipc.Errorf(api.CodePermission, "a remote node can only clean up its own history: add --node %s, or "+
+			"run this command on a cluster node", x.node)
+	}
+	return runOnDC(x.dc, r, req, func(ctx context.Context) (*api.CleanupReply, error) {
+		a, err := x.control.ask(ctx, func(ticket int) controller.Input {
+			return controller.Cleanup{Ticket: ticket, Request: req}
+		})
+		return a.Cleanup, err
+	})
+}
+
+// maxRemoteWrites is how often a remote node's write is tried while the configuration keeps changing.
+const maxRemoteWrites = 10
+
+// useCIB runs a command on what the node may see. A write is never passed on: it only shows what the node's own entry
+// should become.
+func (x remoteRoutes) useCIB(r *http.Request) (any, error) {
+	var req api.CIBRequest
+	if err := ipc.Read(r, &req); err != nil {
+		return nil, err
+	}
+	cmd, err := command(req)
+	if err != nil {
+		return nil, err
+	}
+	for attempt := 1; ; attempt++ {
+		doc := x.dc.snaps.doc()
+		if doc == nil {
+			return nil, rights.ErrNoConfiguration
+		}
+		visible := confinement.HideSecrets(doc)
+		result, err := cib.Apply(visible, cmd)
+		if err != nil {
+			return nil, err
+		}
+		reply := api.CIBReply{Version: cib.VersionOf(doc).String(), Note: result.Note}
+		if result.Output != nil {
+			reply.XML = result.Output.String()
+		}
+		own, err := x.scope().LimitWrite(visible, result.Doc)
+		if own == nil || !cmd.Op.Writes() {
+			return reply, err
+		}
+		own.Client, own.Base = req.Client, reply.Version
+		reply, err = x.commitTrusted(r, *own)
+		if stale := new(ipc.Error); !errors.As(clientError(err), &stale) || stale.Code != cib.CodeOld ||
+			req.Base != "" || attempt == maxRemoteWrites {
+			return reply, err
+		}
+		_, _ = x.dc.snaps.await(r.Context(), retryPause, func(s *snapshot) bool { return s.doc != doc }) // retried anyway
+	}
+}
+
+func (x remoteRoutes) commitTrusted(r *http.Request, req api.CIBRequest) (api.CIBReply, error) {
+	cmd, err := command(req)
+	if err != nil {
+		return api.CIBReply{}, err
+	}
+	cmd.Origin, cmd.Now = x.node, time.Now().Unix()
+	r.URL.RawQuery = "" // it would be forwarded
+	reply, err := writeOnDC(x.dc, r, req, write[api.CIBReply]{
+		commit: func(ctx context.Context, request string) (api.CIBReply, error) { return x.write(ctx, cmd, request) },
+		replay: func(version string) api.CIBReply { return api.CIBReply{Version: version} }})
+	if err == nil {
+		x.awaitVersion(r.Context(), reply.Version)
+	}
+	return reply, err
+}
+
+// watchVersions announces each version without its patch, so that the reader queries what it may see.
+func (x remoteRoutes) watchVersions(w http.ResponseWriter, r *http.Request) {
+	stream := ipc.NewStream(w)
+	for last := ""; ; {
+		doc, next := x.dc.snaps.cib()
+		if version := cib.VersionOf(doc).String(); doc != nil && version != last {
+			if last = version; stream.Send(api.CIBEvent{Version: version}) != nil {
+				return
+			}
+		}
+		select {
+		case <-next:
+		case <-r.Context().Done():
+			return
+		}
+	}
+}
