@@ -1,6 +1,7 @@
 package create
 
 import (
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
@@ -37,6 +38,8 @@ func (m *Maker) RemoteState(n *model.Node) RemoteState {
 			return RemoteStopped
 		case st.NextRole == model.Stopped && conn.ReconnectMs > 0 && node.WasFenced && !shutdownRequested(n):
 			return RemoteUnknown // it waits for the next attempt
+		case node.WasFenced && n.State.Get(lrm.AttrUnreachableFrom) != "":
+			return RemoteUnknown // it waits until it can be reached, and needs no second fence
 		}
 		return RemoteFailed
 	}

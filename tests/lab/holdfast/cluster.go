@@ -21,8 +21,8 @@ type Options struct {
 	// Sections contains more sections for the cluster file. If there is no [quorum] in it, a cluster of two nodes gets
 	// two_node.
 	Sections string
-	// Bare is the number of additional machines that are not members. Nothing runs on them; a test can use them for other
-	// purposes.
+	// Bare is the number of additional machines that are not members. They run only /etc/lab-boot, if a test
+	// writes that script.
 	Bare int
 	// Before is a shell script that a node runs every time before its daemons start.
 	Before string
@@ -102,7 +102,7 @@ func (o *Options) fill() error {
 
 // supervise returns a script that runs another script and then keeps the daemons running.
 const supervise = `mkdir -p /run/holdfast
-[ -e /etc/holdfast/cluster.toml ] || exec sleep infinity
+[ -e /etc/holdfast/cluster.toml ] || { [ -x /etc/lab-boot ] && exec /etc/lab-boot; exec sleep infinity; }
 eval "$1"; shift
 for d in "$@"; do while :; do [ -e /run/lab-halted ] || { $d; echo "$d ended with $?"; }; sleep 0.2; done & done; wait`
 

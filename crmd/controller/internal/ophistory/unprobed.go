@@ -71,8 +71,15 @@ func (m *Machine) findProbes(now time.Time, g *graph.Graph) Probes {
 			p.Until = end
 		}
 	}
+	// The probes of a remote node whose connection is yet to be started would wait for what waits for them.
+	starting := make(map[string]bool)
 	for _, s := range g.Synapses {
-		if IsProbe(s.Action) {
+		if a := s.Action; a.Task == "start" && a.Resource != nil {
+			starting[a.Resource.ID] = true
+		}
+	}
+	for _, s := range g.Synapses {
+		if IsProbe(s.Action) && (s.Action.Router == "" || !starting[s.Action.Node]) {
 			note(s.Action.Node, s.Action.Resource.ID)
 		}
 	}

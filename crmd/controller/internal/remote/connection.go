@@ -78,6 +78,9 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 			m.out.Notef("remote", n.Name, "%s was disconnected", n.Name)
 			m.out.Record(incident.Left{Node: n.Name})
 		}
+		if status.Attribute("shutdown") != "" { // the next plan waits for the node to come back
+			m.out.Replan("Node left: " + n.Name)
+		}
 		m.forget(n)
 	default:
 		m.out.Add(join.Attach{Node: n.Name})

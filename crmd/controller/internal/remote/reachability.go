@@ -143,11 +143,14 @@ func (m *Machine) publishReachability(now time.Time, n *node) {
 	switch {
 	case n.Container != "", !reached && (connected || !p.isComplete() || m.mayStillAnswer(now, n)):
 		return
-	case connected && !m.isSilent(now, n):
+	case connected && !slices.Contains(status.UnreachableFrom(), n.host) && (!m.isSilent(now, n) || p.pending[n.host]):
+		// An earlier failure proves no broken path: the node itself may have stalled.
 		hosts = slices.DeleteFunc(hosts, func(host string) bool { return host == n.host })
 	}
-	if slices.Equal(hosts, status.UnreachableFrom()) {
-		return
+	published := status.UnreachableFrom()
+	isNews := slices.ContainsFunc(hosts, func(host string) bool { return !slices.Contains(published, host) })
+	if !isNews && (len(p.pending) > 0 || len(hosts) == len(published)) {
+		return // a node that is back gets one plan, not one for each member
 	}
 	if status == nil && m.Cluster.BoolOption("startup-fencing", true) {
 		n.confirmed = false // nobody has seen it, which its state in the status section would hide

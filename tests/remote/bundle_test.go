@@ -1,0 +1,141 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
+	"github.com/holdfast-ha/holdfast/tests/lab/power"
+	"github.com/holdfast-ha/holdfast/tests/lab/trial"
+)
+
+func startWithPodman(t *testing.T) *world {
+	t.Helper()
+	if why := holdfast.PodmanMissing(); why != "" {
+		t.Skip(why)
+	}
+	software, err := holdfast.Software()
+	if err != nil {
+		t.Fatal(err)
+	}
+	holdfast.AddPodman(software)
+	software.File("/usr/lib/ocf/resource.d/lab/service", "testdata/service")
+	w := &world{Trial: trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3, Software: software}, Totem: totem,
+		Before: holdfast.PodmanBoot})}
+	t.Cleanup(w.logDecisions)
+	for _, n := range w.Nodes() {
+		w.Must(holdfast.ImportImage(w.Ctx, n))
+	}
+	w.Modify("configuration", `<configuration><resources>`+w.PowerXML()+`</resources><op_defaults>
+<meta_attributes id="ops"><nvpair id="ops-timeout" name="timeout" value="120s"/></meta_attributes></op_defaults>
+</configuration>`)
+	return w
+}
+
+var promotedReplica = regexp.MustCompile(`db-bundle-(\d) .*\s Promoted (n\d)\n`)
+
+// awaitReplicas waits until so many replicas run, and the agent in one container says that it is promoted.
+func (w *world) awaitReplicas(count int) (container string, host *lab.Node) {
+	w.T.Helper()
+	w.Until(fmt.Sprint(count, " replicas run"), func(ctx context.Context) (bool, error) {
+		out, _ := w.member().Exec(ctx, "crm_mon", "-1")
+		found := promotedReplica.FindStringSubmatch(out)
+		if found == nil || strings.Count(out, "\t Unpromoted n") != count-1 {
+			return false, fmt.Errorf("crm_mon prints %s", out)
+		}
+		container, host = "db-bundle-podman-"+found[1], w.Node(found[2])
+		state, err := host.Exec(ctx, "podman", "exec", container, "cat", "/run/resource-agents/db")
+		return state == "promoted\n", err
+	})
+	w.Idle()
+	return container, host
+}
+
+func TestBundle_RunsAPromotableServiceInAnImageWithoutClusterSoftware(t *testing.T) {
+	t.Parallel()
+	w := startWithPodman(t)
+	w.Modify("resources", fmt.Sprintf(`<resources><bundle id="db-bundle">
+<podman image="%s" replicas="3" promoted-max="1"/>
+<network ip-range-start="%s" host-netmask="%d" host-interface="%s"><port-mapping id="db-port" port="5432"/></network>
+<storage><storage-mapping id="db-data" source-dir-root="/srv/db" target-dir="/data" options="rw"/></storage>
+<primitive id="db" class="ocf" provider="lab" type="service"><meta_attributes id="db-meta">
+<nvpair id="db-target" name="container-attribute-target" value="host"/></meta_attributes><operations>
+<op id="db-monitor" name="monitor" interval="11s"/><op id="db-promoted" name="monitor" interval="10s" role="Promoted"/>
+</operations></primitive></bundle></resources>`, holdfast.Image, w.Net.Float(1), w.Net.Bits(), w.Net.NIC(0)))
+	container, host := w.awaitReplicas(3)
+	if score := w.run(host, "attrd_updater -Q -n master-db"); !strings.Contains(score, `value="10"`) {
+		t.Errorf("the host's promotion score is %s", score)
+	}
+	if _, err := host.Exec(w.Ctx, "podman", "exec", container, "crm_attribute", "-l", "reboot", "-N", host.Name,
+		"-n", "terminate", "-v", "true"); err == nil || !strings.Contains(err.Error(), "ermission") {
+		t.Errorf("a replica has tried to have its host fenced: %v", err)
+	}
+
+	// The digests are those of the plan, so a restart of crmd and a refresh restart no container.
+	id := "podman inspect -f '{{.Id}}' " + container
+	before := w.run(host, id)
+	w.run(host, "pkill -TERM -x crmd; until pgrep -x crmd; do sleep 0.1; done; hcs resource refresh")
+	if w.awaitReplicas(3); w.run(host, id) != before {
+		t.Error("the container was restarted")
+	}
+
+	w.run(host, "podman kill "+container)
+	w.Until("the container is replaced", func(ctx context.Context) (bool, error) {
+		now, err := host.Exec(ctx, "sh", "-c", id)
+		return err == nil && strings.TrimSpace(now) != before, err
+	})
+	_, host = w.awaitReplicas(3)
+
+	w.Power.Behave(host.Name, power.Behaviour{KeepOff: true})
+	w.Must(host.PowerOff())
+	w.awaitReplicas(2)
+	w.Must(host.PowerOn(w.Ctx))
+	w.awaitReplicas(3)
+	for _, n := range trial.Others(w.Nodes(), host) {
+		if w.countFences(n.Name) > 0 {
+			t.Errorf("%s was fenced", n.Name)
+		}
+	}
+
+	w.run(host, "crm_resource -r db-bundle --meta -p target-role -v Stopped")
+	for _, n := range w.Nodes() {
+		w.awaitOutput(n, "echo containers: $(podman ps -q).", "containers: .")
+	}
+}
+
+func TestGuest_IsFencedByTheRestartOfItsContainer(t *testing.T) {
+	t.Parallel()
+	w := startWithPodman(t)
+	host := w.Node("n1")
+	join := w.run(host, "hcs cluster token --remote g1")
+	w.run(host, "HOLDFAST_ETC_DIR=/srv/g1 "+join)
+	w.Modify("configuration", fmt.Sprintf(`<configuration><resources>
+<primitive id="vm" class="ocf" provider="heartbeat" type="podman"><instance_attributes id="vm-params">
+<nvpair id="vm-image" name="image" value="%s"/><nvpair id="vm-run" name="run_cmd" value="/usr/sbin/holdfast-remote"/>
+<nvpair id="vm-options" name="run_opts" value="--net=host -v /srv/g1:/etc/holdfast -v /usr/lib/ocf:/usr/lib/ocf
+ -v /usr/sbin/holdfast-remote:/usr/sbin/holdfast-remote"/></instance_attributes><meta_attributes id="vm-meta">
+<nvpair id="vm-node" name="remote-node" value="g1"/><nvpair id="vm-address" name="remote-addr" value="%s"/>
+</meta_attributes></primitive>
+<primitive id="app" class="ocf" provider="lab" type="service"/></resources><constraints>
+<rsc_location id="vm-on-n1" rsc="vm" node="n1" score="INFINITY"/>
+<rsc_location id="app-on-g1" rsc="app" node="g1" score="INFINITY"/></constraints></configuration>`,
+		holdfast.Image, host.Addr(0)))
+	state := "podman exec vm cat /run/resource-agents/app; podman inspect -f '{{.Id}}' vm"
+	w.awaitOutput(host, state, "started")
+	w.awaitOutput(host, "crm_mon -1", "GuestOnline: [ g1 ]", "Started g1")
+	before := w.run(host, state)
+
+	// The container has no monitor, so only the guest's heartbeat can notice.
+	w.run(host, "podman kill vm")
+	w.Until("the service runs in a new container", func(ctx context.Context) (bool, error) {
+		now, err := host.Exec(ctx, "sh", "-c", state)
+		return strings.HasPrefix(now, "started") && strings.TrimSpace(now) != before, err
+	})
+	if w.Idle(); w.countFences("n1") > 0 {
+		t.Error("the guest's host was fenced")
+	}
+}
