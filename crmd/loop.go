@@ -71,6 +71,7 @@ func (d *Daemon) publish() {
 	if old != nil {
 		if s.leads {
 			d.agents.Attributes(old.doc, s.doc)
+			d.agents.RemoteNodes(old.doc, s.doc)
 		}
 		close(old.next)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/internal/container"
@@ -59,6 +60,12 @@ var (
 		func(r *remoteNodes, ctx context.Context, _ string, in api.RemoteProbe) (api.RemoteProbeResult, error) {
 			return r.host.Probe(ctx, in), nil
 		}}
+	routeRemoteFail = peerRoute[api.FailRequest, noReply]{"/peer/v1/remote/fail",
+		func(r *remoteNodes, ctx context.Context, _ string, in api.FailRequest) (noReply, error) {
+			return noReply{}, r.host.Call(ctx, in.Node, func(c *ipc.Client) error {
+				return c.Call(ctx, http.MethodPost, api.PathFail, in, nil)
+			})
+		}}
 	routeRemoteUpdates = peerRoute[api.Updates, noReply]{"/peer/v1/remote/updates",
 		func(r *remoteNodes, ctx context.Context, _ string, in api.Updates) (noReply, error) {
 			return noReply{}, r.reports.take(ctx, in)
@@ -101,6 +108,7 @@ func (r *remoteNodes) handle(mux *http.ServeMux) {
 	routeRemoteJoin.handle(mux, r)
 	routeRemoteActions.handle(mux, r)
 	routeRemoteProbe.handle(mux, r)
+	routeRemoteFail.handle(mux, r)
 	routeRemoteUpdates.handle(mux, r)
 	routeRemoteSilence.handle(mux, r)
 }
@@ -199,6 +207,23 @@ func (r *remoteNodes) probe(o controller.ProbeRemote) {
 		result, _ := routeRemoteProbe.call(ctx, r, o.Via, o.Probe) // a member that does not answer has no result
 		r.control.report(controller.RemoteProbed{Node: o.Probe.Node, Via: o.Via, Round: o.Round, Result: result})
 	})
+}
+
+func (r *remoteNodes) isRemote(node string) bool {
+	return r.snaps.doc().Child("status").Find("node_state", node).Get(lrm.AttrRemoteNode) == "true"
+}
+
+// fail records a failure that an administrator reports, through the member that hosts the node's connection.
+func (r *remoteNodes) fail(ctx context.Context, req api.FailRequest) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	for _, member := range r.snaps.load().status.View.Members {
+		_, err := routeRemoteFail.call(ctx, r, member.Name, req)
+		if refusal := new(ipc.Error); !errors.As(err, &refusal) || refusal.Code != api.CodeNotConnected {
+			return err
+		}
+	}
+	return ipc.Errorf(api.CodeNotConnected, "the remote node %s is not connected", req.Node)
 }
 
 // reportSilence tells the DC. An error needs no handling, because the report is repeated.

@@ -22,7 +22,8 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	mux := ipc.NewMux(d.policy.gate)
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, forwarded: forwarded}
 	cib := cibRoutes{dc: dc, control: &d.control, lag: &d.lag}
-	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft, departure: &d.departure}
+	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft, departure: &d.departure,
+		remotes: &d.remotes}
 	history := historyRoutes{dc: dc, store: d.store, revisions: d.revisions, private: d.privateParams}
 	incidents := incidentRoutes{dc: dc, history: history, archive: d.archive, planner: d.planner, timeline: &d.timeline}
 	vitals := vitalsRoutes{dc: dc, control: &d.control, file: &d.file, observer: d.observer, supervisor: d.supervisor}

@@ -22,6 +22,7 @@ type nodeRoutes struct {
 	operations *operations
 	raft       *raft
 	departure  *departure
+	remotes    *remoteNodes
 }
 
 // setAttr changes a transient attribute. Every node takes it: attributes need no DC.
@@ -80,6 +81,9 @@ func (n nodeRoutes) fail(r *http.Request) (any, error) {
 	var req api.FailRequest
 	if err := ipc.Read(r, &req); err != nil {
 		return nil, err
+	}
+	if n.remotes.isRemote(req.Node) {
+		return nil, n.remotes.fail(r.Context(), req)
 	}
 	if req.Node != "" && req.Node != n.dc.node {
 		if n.dc.forwarded {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/internal/confinement"
+	"github.com/holdfast-ha/holdfast/crmd/notify"
 	"github.com/holdfast-ha/holdfast/crmd/rights"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/remotelink"
@@ -20,13 +21,14 @@ import (
 // node says of itself or of its users is believed.
 type remoteRoutes struct {
 	nodeRoutes
-	remotes *remoteNodes
-	node    string
+	agents *notify.Agents
+	node   string
 }
 
 func (d *Daemon) remoteHandler(node string) http.Handler {
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, user: "root@" + node}
-	routes := remoteRoutes{nodeRoutes{cibRoutes: cibRoutes{dc: dc, control: &d.control, lag: &d.lag}}, &d.remotes, node}
+	routes := remoteRoutes{nodeRoutes: nodeRoutes{cibRoutes: cibRoutes{dc: dc, control: &d.control, lag: &d.lag},
+		remotes: &d.remotes}, agents: d.agents, node: node}
 	mux := http.NewServeMux()
 	for pattern, answer := range map[string]func(*http.Request) (any, error){
 		"POST " + remotelink.PathUpdates: routes.takeUpdates,
@@ -63,7 +65,11 @@ func (x remoteRoutes) takeUpdates(r *http.Request) (any, error) {
 	if err := ipc.Read(r, &in); err != nil {
 		return nil, err
 	}
-	return nil, x.remotes.forwardUpdates(r.Context(), x.node, in)
+	if err := x.remotes.forwardUpdates(r.Context(), x.node, in); err != nil {
+		return nil, err
+	}
+	x.agents.RemoteEnded(x.node, in.Updates.Updates)
+	return nil, nil
 }
 
 func (x remoteRoutes) getStatus(*http.Request) (any, error) {
@@ -77,7 +83,9 @@ func (x remoteRoutes) setOwnAttribute(r *http.Request) (any, error) {
 	if err := ipc.Read(r, &u); err != nil {
 		return nil, err
 	}
-	u.Node = cmp.Or(u.Node, x.node)
+	if u.Node = cmp.Or(u.Node, x.node); u.Node != x.node && confinement.IsUpdateGranted(x.dc.snaps.doc(), u) {
+		return nil, x.control.setAttribute(r.Context(), u)
+	}
 	updates, err := x.scope().LimitUpdate(u, func(node string) (values []api.AttrValue) {
 		_ = x.control.calls.Do(r.Context(), func(time.Time) { values, _ = x.control.machine.Attrs("", node) })
 		return values // none if the daemon is stopping, which the update then reports
@@ -108,8 +116,7 @@ func (x remoteRoutes) cleanUpOwn(r *http.Request) (any, error) {
 // maxRemoteWrites is how often a remote node's write is tried while the configuration keeps changing.
 const maxRemoteWrites = 10
 
-// useCIB runs a command on what the node may see. A write is never passed on: it only shows what the node's own entry
-// should become.
+// useCIB runs a command on what the node may see. A write is never passed on: it only shows what should change.
 func (x remoteRoutes) useCIB(r *http.Request) (any, error) {
 	var req api.CIBRequest
 	if err := ipc.Read(r, &req); err != nil {
@@ -133,8 +140,14 @@ func (x remoteRoutes) useCIB(r *http.Request) (any, error) {
 		if result.Output != nil {
 			reply.XML = result.Output.String()
 		}
+		if !cmd.Op.Writes() {
+			return reply, nil
+		}
 		own, err := x.scope().LimitWrite(visible, result.Doc)
-		if own == nil || !cmd.Op.Writes() {
+		if err != nil {
+			own = confinement.GrantWrite(visible, result.Doc)
+		}
+		if own == nil {
 			return reply, err
 		}
 		own.Client, own.Base = req.Client, reply.Version

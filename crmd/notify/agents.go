@@ -135,7 +135,9 @@ func (a *Agents) Attributes(old, doc *cibxml.Element) {
 }
 
 // Ended tells of an operation that has ended, but not of probes that found what was expected.
-func (a *Agents) Ended(r opqueue.Result) {
+func (a *Agents) Ended(r opqueue.Result) { a.tellResult(a.cfg.Node, r) }
+
+func (a *Agents) tellResult(node string, r opqueue.Result) {
 	key, err := lrm.ParseKey(r.Op.Tag)
 	if err != nil {
 		return
@@ -150,7 +152,7 @@ func (a *Agents) Ended(r opqueue.Result) {
 	if r.Status == lrm.Timeout && r.Op.IntervalMs > 0 {
 		took = r.Op.TimeoutMs
 	}
-	a.Tell(alert.Event{Kind: alert.Resource, At: time.Now(), Node: a.cfg.Node, Desc: desc, Task: r.Op.Task, RC: int(r.RC), Resource: r.Op.Rsc,
+	a.Tell(alert.Event{Kind: alert.Resource, At: time.Now(), Node: node, Desc: desc, Task: r.Op.Task, RC: int(r.RC), Resource: r.Op.Rsc,
 		Interval: r.Op.IntervalMs, TargetRC: int(key.TargetRC), Status: int(r.Status), ExecTime: took})
 }
 

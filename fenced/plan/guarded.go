@@ -45,6 +45,11 @@ func (f *Fencer) watchdogWanted(op *operation) bool {
 // since this cluster started, the last incarnation that is known counts.
 func (f *Fencer) guarded(op *operation) bool {
 	g := f.guards[strings.ToLower(op.req.Target)]
+	// A former cluster node may have come back as a remote node, which has no watchdog.
+	isTarget := func(n api.ConfiguredNode) bool { return strings.EqualFold(n.Name, op.req.Target) }
+	if f.view != nil && len(f.view.Nodes) > 0 && op.incarnation == 0 && !slices.ContainsFunc(f.view.Nodes, isTarget) {
+		return false
+	}
 	return g.Watchdog > 0 && g.Watchdog <= f.config.Watchdog && (op.incarnation == 0 || op.incarnation == g.Incarnation)
 }
 

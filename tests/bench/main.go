@@ -7,6 +7,7 @@
 // The name "databases" compares replicated databases, and prints a table (databases.go); its stacks are others.
 // The name "growth" compares the CPU time of commands on small and large CIB files (growth.go).
 // The name "vrrp" compares a floating address with keepalived (vrrp.go).
+// The names "remote" and "remote-fleet" measure remote nodes and bundles (remote.go, remotefleet.go).
 // Without a name it measures everything else; BENCH in the environment names one too. BENCH_REPEATS or RUNS says how often
 // (5), BENCH_STACKS which stacks (holdfast,pacemaker), BENCH_LOAD for how long "overload" loads the machine (5m). Progress goes to standard error. Exit status 1 tells
 // that a measurement failed or broke its promise; what was measured is printed all the same.
@@ -113,6 +114,12 @@ func work() int {
 	}
 	if slices.Equal(names, []string{"stress"}) {
 		return inClusters(stacks, log, func(stacks []stack) error { return stressMain(ctx, stacks, log) })
+	}
+	if slices.Equal(names, []string{"remote"}) {
+		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareRemote(ctx, stacks, repeats, log) })
+	}
+	if slices.Equal(names, []string{"remote-fleet"}) {
+		return inClusters([]string{"holdfast"}, log, func([]stack) error { return measureFleet(ctx) })
 	}
 	all := len(names) == 0
 	code := 0

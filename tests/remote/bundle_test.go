@@ -23,7 +23,6 @@ func startWithPodman(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	holdfast.AddPodman(software)
-	software.File("/usr/lib/ocf/resource.d/lab/service", "testdata/service")
 	w := &world{Trial: trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3, Software: software}, Totem: totem,
 		Before: holdfast.PodmanBoot})}
 	t.Cleanup(w.logDecisions)

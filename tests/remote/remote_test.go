@@ -155,6 +155,67 @@ func TestRemoteNode_ChangesOnlyItsOwnAttributes(t *testing.T) {
 		"./remote/ca.crt ./remote/node.crt ./remote/node.key" {
 		t.Errorf("the remote node has the files %s", files)
 	}
+	w.run(w.member(), `hcs acl role create replication write xpath "//cluster_property_set[@id='redis_replication']" `+
+		`write xpath "//transient_attributes//nvpair[starts-with(@name,'galera-')]" && `+
+		`hcs acl group create holdfast-remote replication`)
+	for _, value := range []string{"n1", "n2"} {
+		w.awaitOutput(w.remote, "crm_attribute -t crm_config -s redis_replication -n redis_REPL_INFO -v "+value+
+			" && crm_attribute -N n2 -l reboot -n galera-bootstrap -v "+value+" && cibadmin -Q",
+			`name="redis_REPL_INFO" value="`+value, `name="galera-bootstrap" value="`+value)
+	}
+	w.awaitOutput(w.remote, "attrd_updater -N n2 -n standby -U on; echo $?", "Permission denied")
+	w.awaitOutput(w.remote, "crm_attribute -n stonith-enabled -v false; echo $?", "Permission denied")
+
+	w.Modify("configuration", `<configuration><alerts><alert id="log" path="/etc/alert"/></alerts></configuration>`)
+	for _, n := range w.Nodes() {
+		w.Must(n.WriteFile("/etc/alert", []byte(alertAgent), 0o755))
+	}
+	host := w.awaitHost()
+	w.run(trial.Others(w.Nodes(), host)[0], "crm_resource --fail -r j1 -N n4")
+	w.awaitOutput(host, "cat /tmp/alerts", "resource n4 j1 stop ok", "resource n4 j1 start ok")
 	w.run(w.remote, "crm_standby -v on")
 	w.awaitServices("members")
+	w.run(host, "crm_resource -r n4 --meta -p target-role -v Stopped")
+	w.awaitOutput(w.Idle(), "cat /tmp/alerts", "node n4 lost")
+}
+
+const alertAgent = `#!/bin/sh
+echo $CRM_alert_kind $CRM_alert_node $CRM_alert_rsc $CRM_alert_task $CRM_alert_desc >>/tmp/alerts
+`
+
+func TestRemoteNode_OutlastsARestartOfTheWholeCluster(t *testing.T) {
+	t.Parallel()
+	w := start(t)
+	w.run(w.member(), "hcs resource delete db-clone --force") // its promotion score would be lost with the last member
+	w.Idle()
+	check := w.watchRemote()
+	for _, n := range w.Nodes() {
+		w.Must(n.PowerOff())
+	}
+	w.Must(w.PowerOnAll(w.Ctx))
+	w.awaitOutput(w.member(), "crm_mon -1", "RemoteOnline: [ n4 ]", "Started n4")
+	w.Idle()
+	check("a power failure of all cluster nodes")
+
+	// In maintenance, the daemon may exit without stopping anything, and nothing is fenced.
+	w.run(w.member(), "crm_attribute -n maintenance-mode -v true")
+	w.Idle()
+	check = w.watchRemote()
+	w.run(w.remote, "touch "+holdfast.RemoteHalted+"; pkill -TERM -x holdfast-remote")
+	w.awaitOutput(w.remote, "pgrep -x holdfast-remote || echo exited", "exited")
+	since := time.Now()
+	w.run(w.remote, "rm "+holdfast.RemoteHalted)
+	w.awaitTimeline(since, "n4 now follows the DC")
+	w.run(w.member(), "crm_attribute -n maintenance-mode -D")
+	w.Idle()
+	check("maintenance")
+
+	for _, n := range w.Nodes() {
+		w.run(n, "touch /run/lab-halted") // nothing restarts their daemons
+	}
+	w.run(w.member(), "hcs cluster stop --all --yes || ! pgrep -x crmd")
+	if readState(w.remote, "j1") != "" || w.countFences("n4") > 0 {
+		t.Error("the cluster has not stopped the remote node's services in order")
+	}
+	w.Once()
 }

@@ -3,6 +3,7 @@ package remoted
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"strconv"
@@ -22,18 +23,18 @@ const reconnectWait = ipc.AgentWaits
 func (d *Daemon) commandHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", d.forwardCommand)
-	handle(mux, "POST "+api.PathFail, func(ctx context.Context, in api.FailRequest) (struct{}, error) {
-		if in.Node != "" && in.Node != d.node {
-			return struct{}{}, ipc.Errorf(api.CodePermission, "%s is a remote node: run this on a cluster node", d.node)
-		}
-		defer d.wakeReports()
-		err, stopping := loop.Ask(ctx, d.calls, func() error { return d.worker.Fail(in.Resource, time.Now().Unix()) })
-		if stopping != nil {
-			err = stopping
-		}
-		return struct{}{}, err
-	})
+	handle(mux, "POST "+api.PathFail, d.failResource)
 	return mux
+}
+
+// failResource records a failure that an administrator reports.
+func (d *Daemon) failResource(ctx context.Context, in api.FailRequest) (struct{}, error) {
+	if in.Node != "" && in.Node != d.node {
+		return struct{}{}, ipc.Errorf(api.CodePermission, "%s is a remote node: run this on a cluster node", d.node)
+	}
+	defer d.wakeReports()
+	err, stopping := loop.Ask(ctx, d.calls, func() error { return d.worker.Fail(in.Resource, time.Now().Unix()) })
+	return struct{}{}, errors.Join(stopping, err)
 }
 
 func (d *Daemon) forwardCommand(w http.ResponseWriter, r *http.Request) {

@@ -142,6 +142,7 @@ func (d *Daemon) serveLink(ctx context.Context, link *remotelink.Link) {
 		d.links.disconnect(link)
 		ipc.Reply(w, nil)
 	})
+	handle(mux, "POST "+api.PathFail, d.failResource)
 	mux.HandleFunc("GET "+remotelink.PathCertificate, d.requestCertificate)
 	handle(mux, "PUT "+remotelink.PathCertificate, d.storeCertificate)
 	link.Serve(ctx, mux, d.log)

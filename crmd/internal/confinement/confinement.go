@@ -1,5 +1,5 @@
 // Package confinement decides what a remote node may read and change. Whoever controls such a node can change its own
-// attributes, and nothing else of the cluster.
+// attributes, and nothing else that an administrator has not granted.
 package confinement
 
 import (
@@ -23,7 +23,7 @@ type Scope struct {
 
 func (s Scope) deny(what string) error {
 	return &exitcode.Error{Code: api.CodePermission, Message: "Permission denied: the remote node " + s.Node +
-		" cannot " + what + "; run this command on a cluster node"}
+		" cannot " + what + "; run this command on a cluster node, or grant it to the ACL group " + Group}
 }
 
 // hostControls are the attributes by which a cluster node is drained, stopped or fenced.

@@ -6,7 +6,6 @@ package remotehost
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -151,7 +150,7 @@ func (h *Host) start(ctx context.Context, op opqueue.Op) opqueue.Outcome {
 func (h *Host) Call(ctx context.Context, node string, call func(*ipc.Client) error) error {
 	c := h.find(node)
 	if c == nil {
-		return fmt.Errorf("%s does not host the connection to %s", h.cfg.Identity().Name, node)
+		return ipc.Errorf(api.CodeNotConnected, "%s does not host the connection to %s", h.cfg.Identity().Name, node)
 	}
 	link, err := c.awaitLink(ctx)
 	if err != nil {

@@ -2,11 +2,11 @@ package holdfast
 
 import (
 	"context"
-	"os"
+	_ "embed"
 	"os/exec"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/room"
 )
 
 // Image is the container image that ImportImage makes. It has busybox, and nothing else.
@@ -22,15 +22,19 @@ func PodmanMissing() string {
 			return program + " is not installed"
 		}
 	}
-	if ids, _ := os.ReadFile("/proc/self/uid_map"); len(strings.Fields(string(ids))) == 3 &&
-		strings.Fields(string(ids))[2] == "1" {
+	if room.Mapped() {
 		return "podman needs root, not a user namespace"
 	}
 	return ""
 }
 
-// AddPodman configures podman for a node, whose /var is an overlay, and which reaches no registry.
+//go:embed service.sh
+var serviceAgent string
+
+// AddPodman configures podman for a node, whose /var is an overlay, and which reaches no registry. It also adds the
+// agent ocf:lab:service, which runs in the Image.
 func AddPodman(layer *lab.Layer) {
+	layer.Text("/usr/lib/ocf/resource.d/lab/service", serviceAgent, 0o755)
 	layer.Text("/etc/containers/storage.conf",
 		"[storage]\ndriver=\"vfs\"\ngraphroot=\"/var/lib/lab-containers\"\nrunroot=\"/run/lab-containers\"\n", 0o644)
 	layer.Text("/etc/containers/containers.conf", "[containers]\ncgroups=\"disabled\"\n"+

@@ -29,10 +29,18 @@ type Options struct {
 	Beside func(*lab.Layer) error
 	// Before is a shell script that a node runs every time before its daemons start. If it makes the file /run/lab-halted, they do not start.
 	Before string
+	// Bare is the number of additional machines that are not members. They run only /etc/lab-boot, if a test writes it.
+	Bare int
 }
 
 // Cluster is a lab cluster whose nodes run Corosync and Pacemaker.
-type Cluster struct{ *lab.Cluster }
+type Cluster struct {
+	*lab.Cluster
+	members int
+}
+
+// Nodes are the members.
+func (c *Cluster) Nodes() []*lab.Node { return c.Cluster.Nodes()[:c.members] }
 
 // Start makes a cluster for a test. The cluster is removed when the test ends. Its nodes are off. If Pacemaker is not
 // there, the test is skipped.
@@ -44,7 +52,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	if err := o.fill(); err != nil {
 		t.Fatal(err)
 	}
-	c := &Cluster{lab.Start(t, o.Options)}
+	c := &Cluster{lab.Start(t, o.Options), o.Nodes - o.Bare}
 	if err := c.provision(o); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +71,7 @@ func New(o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{l}
+	c := &Cluster{l, o.Nodes - o.Bare}
 	if err := c.provision(o); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}

@@ -38,6 +38,7 @@ getent passwd hacluster >/dev/null || echo "hacluster:x:989:$(getent group hacli
 for d in cib pengine cores blackbox; do mkdir -p /var/lib/pacemaker/$d; done
 mkdir -p /var/log/pacemaker /var/log/corosync /var/log/cluster /var/lib/corosync /run/crm
 chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker /run/crm
+[ -e /etc/lab-member ] || { [ -x /etc/lab-boot ] && exec /etc/lab-boot; exec sleep infinity; }
 eval "$1"
 [ -e /run/lab-halted ] || lab-stack start
 exec sleep infinity`
@@ -55,6 +56,7 @@ func (o *Options) fill() error {
 	}
 	o.Command = []string{"sh", "-c", boot, "boot", o.Before}
 	o.Env = append([]string{"PCMK_logfacility=none", "PCMK_logfile=/var/log/pacemaker/pacemaker.log"}, o.Env...)
+	o.Nodes += o.Bare
 	if o.Token == 0 {
 		o.Token = 1000
 	}
@@ -68,7 +70,8 @@ func (o *Options) fill() error {
 func (c *Cluster) provision(o Options) error {
 	conf := c.corosyncConf(o)
 	for _, n := range c.Nodes() {
-		for path, text := range map[string]string{"etc/corosync/corosync.conf": conf, "var/lib/pacemaker/cib/cib.xml": o.CIB} {
+		for path, text := range map[string]string{"etc/corosync/corosync.conf": conf,
+			"var/lib/pacemaker/cib/cib.xml": o.CIB, "etc/lab-member": ""} {
 			at := n.Disk(path)
 			if err := os.MkdirAll(filepath.Dir(at), 0o755); err != nil {
 				return fmt.Errorf("provision %s: %w", n.Name, err)

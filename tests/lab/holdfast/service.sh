@@ -1,7 +1,7 @@
 #!/bin/sh
 # A promotable service for containers. The image has only a shell: this file and the library come from the host.
 . "$OCF_ROOT/lib/heartbeat/ocf-shellfuncs"
-state=$HA_RSCTMP/$OCF_RESOURCE_INSTANCE
+state=${OCF_RESKEY_dir:-$HA_RSCTMP}/$OCF_RESOURCE_INSTANCE
 case $1 in
 meta-data)
 	echo '<resource-agent name="service"><version>1.1</version><parameters/><actions><action name="promote" timeout="20s"/>'
