@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
@@ -45,27 +44,16 @@ func (e *enlistment) enlist(o controller.Enlist) {
 	e.tasks.spawn(func(daemon context.Context) {
 		ctx, cancel := context.WithTimeout(daemon, callTimeout)
 		defer cancel()
-		var answer enlisted
+		var answer controller.JoinAnswer
 		err := e.client(o.Node).Call(ctx, http.MethodPost, pathEnlist, in, &answer)
 		if err == nil {
 			e.raft.store.Reached(o.Node)
 		}
-		e.control.report(controller.EnlistResult{Node: o.Node, Answer: answer.Enlisted, Attributes: answer.Attributes, Met: answer.Met,
-			Tickets: answer.Tickets, LacksRemoteNodes: !answer.RemoteNodes, Err: err})
+		e.control.report(answer.Result(o.Node, err))
 		if err == nil {
 			e.mirrors.Expect(daemon, o.Node, answer.Session)
 		}
 	})
-}
-
-// enlisted is the answer of another node.
-type enlisted struct {
-	api.Enlisted
-	Attributes []attrs.Entry      `json:"attributes,omitempty"`
-	Met        []controller.Met   `json:"met,omitempty"`
-	Tickets    controller.Tickets `json:"tickets,omitzero"`
-	// RemoteNodes is set by the versions that know remote nodes.
-	RemoteNodes bool `json:"remote_nodes,omitempty"`
 }
 
 // serve is the node's side: it obeys the new DC. If the cluster has begun a new configuration log without this node, the node
@@ -90,14 +78,9 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 	if err := e.raft.catchUp(in.DC, in.Generation.Epoch); err != nil {
 		return nil, err
 	}
-	answer := enlisted{RemoteNodes: true}
+	var answer controller.JoinAnswer
 	refused, err := loop.Ask(r.Context(), e.control.calls, func() (err error) {
-		if err := e.control.machine.Admit(in); err != nil {
-			return err
-		}
-		answer.Enlisted, err = e.worker.Enlist(in)
-		answer.Attributes, answer.Met = e.control.machine.AttrsFor(in.DC), e.control.machine.Met()
-		answer.Tickets = e.control.machine.Tickets()
+		answer, err = controller.AnswerJoin(e.control.machine, e.worker, in)
 		if err == nil {
 			e.control.step(time.Now(), controller.Enticed(e.node, in.DC))
 		}

@@ -36,19 +36,8 @@ func (r *reports) now(now time.Time) {
 
 // toSelf gives the worker's reports to the controller when this node is the DC. Only the loop calls it.
 func (r *reports) toSelf(now time.Time) {
-	for r.control.machine.Takes(r.node, r.session) && r.worker.DC() == r.node {
-		up := r.worker.Unsent()
-		if len(up.Updates) == 0 && !up.Lost {
-			return
-		}
-		if n := len(up.Updates); n > 0 {
-			r.worker.Sent(up.Updates[n-1].Seq)
-		}
-		r.control.decide(now, controller.NodeReported{Updates: up})
-		if up.Lost {
-			return
-		}
-	}
+	controller.DeliverOwnReports(r.control.machine, r.worker, r.session,
+		func(in controller.NodeReported) { r.control.decide(now, in) })
 }
 
 // retryPause is the pause before another node is asked again.

@@ -45,15 +45,8 @@ type Couriers struct {
 
 type courier struct {
 	node    string
-	parcels chan parcel
+	parcels chan Parcel
 	stop    context.CancelFunc
-}
-
-// parcel is one thing to deliver: orders or attributes.
-type parcel struct {
-	orders  *api.Orders
-	session string // that the orders are for
-	entries []attrs.Entry
 }
 
 // New makes couriers for no member yet.
@@ -81,7 +74,7 @@ func (c *Couriers) Members(v *api.View) {
 			continue
 		}
 		gone, stop := context.WithCancel(context.Background())
-		k := &courier{node: name, parcels: make(chan parcel, maxParcels), stop: stop}
+		k := &courier{node: name, parcels: make(chan Parcel, maxParcels), stop: stop}
 		c.by[name] = k
 		c.cfg.Spawn(func(ctx context.Context) {
 			defer context.AfterFunc(ctx, stop)()
@@ -92,13 +85,13 @@ func (c *Couriers) Members(v *api.View) {
 
 // Send hands over orders for a session of a node's crmd. It does not wait; Gone is told when too much waits already.
 func (c *Couriers) Send(node, session string, orders api.Orders) {
-	if !c.put(node, parcel{orders: &orders, session: session}) {
+	if !c.put(node, Parcel{Orders: &orders, Session: session}) {
 		c.cfg.Spawn(func(context.Context) { c.cfg.Gone(node, session, "it does not accept actions") })
 	}
 }
 
 // put hands over a parcel without waiting. It reports false when there is no courier or too much waits.
-func (c *Couriers) put(node string, p parcel) bool {
+func (c *Couriers) put(node string, p Parcel) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k := c.by[node]
@@ -128,89 +121,69 @@ func (c *Couriers) Share(entries []attrs.Entry) {
 
 // ShareWith sends attributes to one member.
 func (c *Couriers) ShareWith(node string, entries []attrs.Entry) {
-	if len(entries) > 0 && !c.put(node, parcel{entries: entries}) {
+	if len(entries) > 0 && !c.put(node, Parcel{Entries: entries}) {
 		c.cfg.Log.Warn("cannot send attributes to a node: its queue is full", "node", node)
 	}
 }
 
-const (
-	// callTimeout bounds one call to another node.
-	callTimeout = 5 * time.Second
-	// attrsRetry is the pause before attributes are sent again to a node that did not take them.
-	attrsRetry = 300 * time.Millisecond
-	// orderTries is how often orders are sent before the node's crmd counts as gone, orderRetry the pause between two tries.
-	orderTries = 3
-	orderRetry = 50 * time.Millisecond
-	// maxBatch is how many orders are sent in one call.
-	maxBatch = 256
-)
+// callTimeout bounds one call to another node.
+const callTimeout = 5 * time.Second
 
-// run delivers until the node is gone. After attributes were lost it sends all of them, until they arrive.
+// run performs the decisions of the member's Queue until the node is gone.
 func (c *Couriers) run(ctx context.Context, k *courier) {
 	client := c.cfg.Client(k.node)
-	stale := false
-	for {
-		var retry <-chan time.Time
-		if stale {
-			retry = time.After(attrsRetry)
+	var queue Queue
+	for in := Input(Wake{}); ctx.Err() == nil; {
+		outputs := queue.Step(time.Now(), in)
+		in = nil
+		for _, o := range outputs {
+			switch o := o.(type) {
+			case Gone:
+				c.cfg.Gone(k.node, o.Session, o.Reason)
+			case Call:
+				err := c.call(ctx, client, o)
+				in = Ended{Err: err, Refused: errors.As(err, new(*ipc.Error))}
+				queue.Step(time.Now(), Put{k.take(maxParcels - queue.Len())}) // no output while a call is in progress
+			}
 		}
-		select {
-		case p := <-k.parcels:
-			if p.orders != nil {
-				c.deliver(ctx, client, k, p)
-			} else if !stale {
-				stale = call(ctx, client, PathAttrs, p.entries) != nil
-			}
-		case <-retry:
-			if all, err := c.cfg.Attrs(ctx); err == nil {
-				stale = call(ctx, client, PathAttrs, all) != nil
-			}
-		case <-ctx.Done():
-			return
+		if in == nil {
+			in = k.await(ctx, queue.Deadline())
 		}
 	}
 }
 
-func call(ctx context.Context, client *ipc.Client, path string, in any) error {
+// take returns the parcels that have been handed over, but no more than limit.
+func (k *courier) take(limit int) (parcels []Parcel) {
+	for range min(limit, len(k.parcels)) {
+		parcels = append(parcels, <-k.parcels)
+	}
+	return parcels
+}
+
+func (k *courier) await(ctx context.Context, deadline time.Time) Input {
+	var wake <-chan time.Time
+	if !deadline.IsZero() {
+		wake = time.After(time.Until(deadline))
+	}
+	select {
+	case p := <-k.parcels:
+		return Put{append([]Parcel{p}, k.take(maxBatch)...)}
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return Wake{}
+}
+
+func (c *Couriers) call(ctx context.Context, client *ipc.Client, call Call) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return client.Call(ctx, http.MethodPost, path, in, nil)
-}
-
-// deliver sends orders together with those that wait behind them for the same session.
-func (c *Couriers) deliver(ctx context.Context, client *ipc.Client, k *courier, p parcel) {
-	batch := *p.orders
-	for len(batch.Orders) < maxBatch {
-		select {
-		case next := <-k.parcels:
-			if next.orders != nil && next.session == p.session && next.orders.Generation == batch.Generation {
-				batch.Orders = append(batch.Orders, next.orders.Orders...)
-				continue
-			}
-			defer func() { // of another kind: it comes after this batch
-				if next.orders != nil {
-					c.deliver(ctx, client, k, next)
-				} else {
-					c.ShareWith(k.node, next.entries)
-				}
-			}()
-		default:
-		}
-		break
+	if call.Orders != nil {
+		return client.Call(ctx, http.MethodPost, PathOrders, *call.Orders, nil)
 	}
-	var err error
-	for range orderTries {
-		if err = call(ctx, client, PathOrders, batch); err == nil || ctx.Err() != nil {
-			return
-		}
-		if refused := (*ipc.Error)(nil); errors.As(err, &refused) {
-			break
-		}
-		select {
-		case <-time.After(orderRetry):
-		case <-ctx.Done():
-			return
+	if call.AllAttributes {
+		if call.Entries, err = c.cfg.Attrs(ctx); err != nil {
+			return err
 		}
 	}
-	c.cfg.Gone(k.node, p.session, err.Error())
+	return client.Call(ctx, http.MethodPost, PathAttrs, call.Entries, nil)
 }

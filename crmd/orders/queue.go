@@ -1,0 +1,145 @@
+package orders
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+)
+
+// Queue decides what is sent to one member, in which order, and what follows from a failed call. It does no I/O and
+// reads no clock, so the simulation runs it too. The zero value is empty.
+type Queue struct {
+	waiting []Parcel
+	// current is the call in progress, or the one to be retried at retryAt.
+	current *Call
+	tries   int
+	retryAt time.Time
+	// resyncAt is when all attributes are sent, because some were lost; zero if none were.
+	resyncAt time.Time
+}
+
+// Parcel has either actions for one session of the member's crmd, or attributes.
+type Parcel struct {
+	Orders  *api.Orders
+	Session string
+	Entries []attrs.Entry
+}
+
+// Input is an event for a Queue.
+type Input interface{ input() }
+
+type (
+	// Put appends parcels.
+	Put struct{ Parcels []Parcel }
+	// Ended is the outcome of the last Call. Refused says that the member has answered with Err.
+	Ended struct {
+		Err     error
+		Refused bool
+	}
+	// Wake says that the deadline has passed.
+	Wake struct{}
+)
+
+// Output is something that the owner of a Queue has to do.
+type Output interface{ output() }
+
+type (
+	// Call sends a parcel or, with AllAttributes, every attribute. No other Call comes before its Ended.
+	Call struct {
+		Parcel
+		AllAttributes bool
+	}
+	// Gone says that a session of the member's crmd does not take its actions.
+	Gone struct{ Session, Reason string }
+)
+
+func (Put) input()   {}
+func (Ended) input() {}
+func (Wake) input()  {}
+func (Call) output() {}
+func (Gone) output() {}
+
+const (
+	// attrsRetry is the pause before attributes are sent again to a node that did not take them.
+	attrsRetry = 300 * time.Millisecond
+	// orderTries is how often actions are sent before the node's crmd counts as gone, with orderRetry in between.
+	orderTries = 3
+	orderRetry = 50 * time.Millisecond
+	// maxBatch is how many actions one call collects.
+	maxBatch = 256
+)
+
+// Step takes an input and returns what has to be done.
+func (q *Queue) Step(now time.Time, in Input) (out []Output) {
+	switch in := in.(type) {
+	case Put:
+		q.waiting = append(q.waiting, in.Parcels...)
+	case Ended:
+		out = q.end(now, in)
+	}
+	switch {
+	case q.current == nil:
+		q.current, q.tries = q.next(now), 0
+	case q.retryAt.IsZero() || now.Before(q.retryAt):
+		return out
+	}
+	if q.current != nil {
+		q.retryAt, q.tries, out = time.Time{}, q.tries+1, append(out, *q.current)
+	}
+	return out
+}
+
+// Deadline is when Step needs a Wake, zero for never.
+func (q *Queue) Deadline() time.Time {
+	if q.current != nil {
+		return q.retryAt
+	}
+	return q.resyncAt
+}
+
+// Len is the number of parcels that wait.
+func (q *Queue) Len() int { return len(q.waiting) }
+
+func (q *Queue) end(now time.Time, in Ended) (out []Output) {
+	switch call := q.current; {
+	case call == nil, in.Err == nil:
+	case call.Orders == nil:
+		q.resyncAt = now.Add(attrsRetry)
+	case !in.Refused && q.tries < orderTries:
+		q.retryAt = now.Add(orderRetry)
+		return nil
+	default:
+		out = []Output{Gone{call.Session, in.Err.Error()}}
+	}
+	q.current = nil
+	return out
+}
+
+// next takes the first parcel, together with the actions right behind it that are for the same session and generation.
+func (q *Queue) next(now time.Time) *Call {
+	for len(q.waiting) > 0 && q.waiting[0].Orders == nil && !q.resyncAt.IsZero() {
+		q.waiting = q.waiting[1:] // the resync contains it
+	}
+	if len(q.waiting) == 0 {
+		if q.resyncAt.IsZero() || now.Before(q.resyncAt) {
+			return nil
+		}
+		q.resyncAt = time.Time{}
+		return &Call{AllAttributes: true}
+	}
+	call := Call{Parcel: q.waiting[0]}
+	if q.waiting = q.waiting[1:]; call.Orders == nil {
+		return &call
+	}
+	batch := *call.Orders
+	for ; len(q.waiting) > 0 && len(batch.Orders) < maxBatch; q.waiting = q.waiting[1:] {
+		p := q.waiting[0]
+		if p.Orders == nil || p.Session != call.Session || p.Orders.Generation != batch.Generation {
+			break
+		}
+		batch.Orders = append(batch.Orders, p.Orders.Orders...)
+	}
+	call.Orders = &batch
+	return &call
+}

@@ -1,0 +1,52 @@
+package orders
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+)
+
+func TestQueue_KeepsTheOrderAndRetries(t *testing.T) {
+	action := func(session, key string) Parcel {
+		return Parcel{Session: session, Orders: &api.Orders{Orders: []api.Order{{Key: key}}}}
+	}
+	attribute := Parcel{Entries: []attrs.Entry{{Name: "x"}}}
+	timeout, refusal := Ended{Err: errors.New("timeout")}, Ended{Err: errors.New("no"), Refused: true}
+	var q Queue
+	now := time.Unix(0, 0)
+	for i, step := range []struct {
+		in   Input
+		want string
+	}{
+		{Put{[]Parcel{action("s", "a"), action("s", "b"), attribute, action("s", "c"), attribute, action("t", "d")}}, "ab"},
+		{Put{}, ""}, {timeout, ""}, {Wake{}, "ab"}, {timeout, ""}, {Wake{}, "ab"}, {timeout, "gone(s)attribute"},
+		{timeout, "c"}, {refusal, "gone(s)d"}, {Ended{}, ""}, {Wake{}, "all"}, {timeout, ""}, {Wake{}, "all"},
+		{Ended{}, ""}, {Put{[]Parcel{attribute}}, "attribute"},
+	} {
+		if step.in == (Wake{}) {
+			now = q.Deadline()
+		}
+		got := ""
+		for _, o := range q.Step(now, step.in) {
+			switch call, isCall := o.(Call); {
+			case !isCall:
+				got += fmt.Sprintf("gone(%s)", o.(Gone).Session)
+			case call.AllAttributes:
+				got += "all"
+			case call.Orders == nil:
+				got += "attribute"
+			default:
+				for _, order := range call.Orders.Orders {
+					got += order.Key
+				}
+			}
+		}
+		if got != step.want {
+			t.Fatalf("step %d: got %q, want %q", i, got, step.want)
+		}
+	}
+}
