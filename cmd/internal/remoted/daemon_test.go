@@ -3,6 +3,8 @@ package remoted
 import (
 	"bytes"
 	"context"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -103,6 +105,22 @@ func TestCommand_OutlastsTheLossOfTheHost(t *testing.T) {
 	}
 	if _, err := f.askForDC(t.Context()); !errors.As(err, &refusal) || refusal.Code != api.CodeNotConnected {
 		t.Errorf("after the stop of the connection: %v", err)
+	}
+}
+
+func TestLinks_KeepTheNewHostWhenTheOldOneRedialsBeforeItsStop(t *testing.T) {
+	from := func(host string) *remotelink.Link {
+		return &remotelink.Link{Peer: &x509.Certificate{Subject: pkix.Name{CommonName: host}}}
+	}
+	l, source, target, redialed := links{changed: make(chan struct{})}, from("n1"), from("n2"), from("n1")
+	l.add(source)
+	l.prefer(source)
+	l.add(target)
+	l.prefer(target)
+	l.add(redialed)
+	l.disconnect(redialed)
+	if link, isExpected, _ := l.current(); link != target || !isExpected {
+		t.Errorf("the link in use is %+v", link)
 	}
 }
 

@@ -19,8 +19,9 @@ import (
 
 // links are those from cluster nodes. There are two while a connection moves, and while its last host is dead.
 type links struct {
-	mu   sync.Mutex
-	open []*remotelink.Link // the one in use is last
+	mu     sync.Mutex
+	open   []*remotelink.Link // oldest first
+	joined *remotelink.Link   // by which this node has last joined a DC
 	// isExpected says that the connection has not been stopped, so that a lost link is going to be replaced.
 	isExpected bool
 	changed    chan struct{} // closed at the next change
@@ -34,22 +35,37 @@ func (l *links) update(change func()) {
 	l.changed = make(chan struct{})
 }
 
-func (l *links) without(link *remotelink.Link) []*remotelink.Link {
-	return slices.DeleteFunc(l.open, func(x *remotelink.Link) bool { return x == link })
+// add takes a new link. An earlier one from the same host is dead, although this end may not know that yet.
+func (l *links) add(link *remotelink.Link) {
+	l.update(func() {
+		l.open = slices.DeleteFunc(l.open, func(old *remotelink.Link) bool {
+			return old.Peer.Subject.CommonName == link.Peer.Subject.CommonName
+		})
+		l.open, l.isExpected = append(l.open, link), true
+	})
 }
 
-func (l *links) use(link *remotelink.Link) {
-	l.update(func() { l.open, l.isExpected = append(l.without(link), link), true })
+// prefer follows a join: the DC uses the host of that link.
+func (l *links) prefer(link *remotelink.Link) {
+	l.update(func() {
+		if l.joined, l.isExpected = link, true; !slices.Contains(l.open, link) {
+			l.open = append(l.open, link)
+		}
+	})
 }
 
-func (l *links) remove(link *remotelink.Link) { l.update(func() { l.open = l.without(link) }) }
+func (l *links) remove(link *remotelink.Link) {
+	l.update(func() { l.open = slices.DeleteFunc(l.open, func(x *remotelink.Link) bool { return x == link }) })
+}
 
-// disconnect follows the stop of a connection. Older links are those of dead hosts; a newer one has taken over.
+// disconnect follows the stop of a connection. If it has moved, the new host's link stays; other older links are those
+// of dead hosts.
 func (l *links) disconnect(link *remotelink.Link) {
 	l.update(func() {
-		if at := slices.Index(l.open, link); at >= 0 {
-			l.open = l.open[at+1:]
-		}
+		newer := slices.Clone(l.open[slices.Index(l.open, link)+1:])
+		l.open = slices.DeleteFunc(l.open, func(x *remotelink.Link) bool {
+			return x == link || x != l.joined && !slices.Contains(newer, x)
+		})
 		l.isExpected = len(l.open) > 0
 	})
 }
@@ -58,7 +74,9 @@ func (l *links) disconnect(link *remotelink.Link) {
 func (l *links) current() (link *remotelink.Link, isExpected bool, changed <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.open) > 0 {
+	if slices.Contains(l.open, l.joined) {
+		link = l.joined
+	} else if len(l.open) > 0 {
 		link = l.open[len(l.open)-1]
 	}
 	return link, l.isExpected, l.changed
@@ -118,11 +136,11 @@ func (d *Daemon) acceptLinks(ctx context.Context) error {
 func (d *Daemon) serveLink(ctx context.Context, link *remotelink.Link) {
 	host := link.Peer.Subject.CommonName
 	d.log.Info("a cluster node has connected", "host", host)
-	d.links.use(link)
+	d.links.add(link)
 	d.wakeReports()
 	mux := http.NewServeMux()
 	handle(mux, "POST "+remotelink.PathJoin, func(ctx context.Context, in api.Enlist) (out api.Enlisted, err error) {
-		d.links.use(link)
+		d.links.prefer(link)
 		defer d.wakeReports()
 		stopping := d.calls.Do(ctx, func(time.Time) {
 			d.worker.Disown()
