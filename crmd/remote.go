@@ -253,7 +253,7 @@ func (r *remoteNodes) forwardUpdates(ctx context.Context, node string, in api.Re
 func (d *Daemon) wireRemoteNodes() {
 	r := &d.remotes
 	*r = remoteNodes{node: d.node, control: &d.control, reports: &d.reports, snaps: &d.snaps, tasks: &d.tasks,
-		client: d.peers.Client, queues: make(map[string][]controller.SendRemote)}
+		client: d.peers.RelayClient, queues: make(map[string][]controller.SendRemote)}
 	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode}
 	r.host = remotehost.New(remotehost.Config{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "remote"),
 		Identity: d.identity.Identity, Sign: d.signRemoteNode, Resolve: d.resolveClusterNode,

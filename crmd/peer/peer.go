@@ -55,7 +55,7 @@ func New(cfg Config) (*Peer, error) {
 	if cfg.Links == nil {
 		cfg.Links = &mesh.Links{}
 	}
-	l, err := mesh.Listen(cfg.Addr, cfg.Identity, cfg.Links, cfg.Log, raftProto, mesh.HTTP, mesh.Join)
+	l, err := mesh.Listen(cfg.Addr, cfg.Identity, cfg.Links, cfg.Log, raftProto, mesh.HTTP, mesh.Join, relayProto)
 	if err != nil {
 		return nil, err
 	}
@@ -90,11 +90,12 @@ func (p *Peer) Client(node string) *ipc.Client {
 // Forget drops the connections to a node that is no longer a member, or whose addresses have changed.
 func (p *Peer) Forget(node string) {
 	p.mu.Lock()
-	c := p.clients[node]
-	delete(p.clients, node)
-	p.mu.Unlock()
-	if c != nil {
-		c.Close()
+	defer p.mu.Unlock()
+	for _, key := range []string{node, relayProto + " " + node} {
+		if c := p.clients[key]; c != nil {
+			delete(p.clients, key)
+			c.Close()
+		}
 	}
 }
 
@@ -107,6 +108,7 @@ func (p *Peer) Run(ctx context.Context) error {
 	g.Go(func() error { return p.listener.Run(ctx) })
 	serve(mesh.HTTP, p.membersOnly(p.calls))
 	serve(mesh.Join, p.joins)
+	g.Go(func() error { return p.serveRelay(ctx) })
 	err := g.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()

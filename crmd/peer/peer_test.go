@@ -25,6 +25,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type cluster struct {
 	t  *testing.T
 	ca *pki.Authority
+	// handler answers the calls that have no route of their own.
+	handler http.Handler
 
 	mu      sync.Mutex
 	addrs   map[string][]string
@@ -77,6 +79,9 @@ func (c *cluster) start(node string) *Peer {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /who", func(w http.ResponseWriter, r *http.Request) { ipc.Reply(w, mesh.Peer(r.Context())) })
+	if c.handler != nil {
+		mux.Handle("/", c.handler)
+	}
 	p.Handle(mux)
 	c.mu.Lock()
 	c.addrs[node] = []string{p.Addr().String()}
