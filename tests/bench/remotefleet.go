@@ -20,10 +20,12 @@ const (
 	fleetSize = 100
 	firstPort = 4000
 	fleetIdle = 20 * time.Second
+	// poolSize is what two cores can run of memberlist at the usual token. A pool of 103 overloads them.
+	poolSize = 24
 )
 
 // measureFleet measures what a remote node with one service costs the DC, the other hosts and its own machine. It
-// compares the heartbeats with a memberlist pool of the same size.
+// compares the heartbeats with a memberlist pool.
 func measureFleet(ctx context.Context) (err error) {
 	c, err := cluster.New(cluster.Options{Options: lab.Options{Nodes: 3}, Bare: 1})
 	if err != nil {
@@ -138,7 +140,7 @@ func measurePool(ctx context.Context, into *samples) error {
 			n.stop()
 		}
 	}()
-	for i := range fleetSize + 3 {
+	for i := range poolSize {
 		n, err := startSwimNode(fmt.Sprint("m", i), usualToken, pool[:min(len(pool), 3)])
 		if err != nil {
 			return err
