@@ -1,5 +1,6 @@
-// Package ticket orders the copies of the status section's tickets. Unlike the operation history, no node can report
-// them again from its own state. So every node keeps its copy across a restart of crmd, and a new DC takes the newest.
+// Package ticket keeps the status section's tickets, and revokes those whose lease has expired. Unlike the operation
+// history, no node can report tickets again from its own state. So every node keeps its copy across a restart of crmd,
+// and a new DC takes the newest.
 package ticket
 
 import (
@@ -28,6 +29,14 @@ func (c *Copy) XML() string {
 func (c *Copy) Revise(now time.Time, s *livestatus.Section) {
 	if e := s.Tickets(); !e.Equal(c.element) {
 		*c = Copy{max(c.Revision+1, now.UnixMilli()), e}
+	}
+}
+
+// Amend is Revise for the DC's own change. The revision grows by one only, so that a revocation in a partition that has
+// missed booth's renewals does not outrank them.
+func (c *Copy) Amend(s *livestatus.Section) {
+	if e := s.Tickets(); !e.Equal(c.element) {
+		*c = Copy{c.Revision + 1, e}
 	}
 }
 

@@ -1,0 +1,112 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+)
+
+// leased is a ticket that booth has granted for 600 s, at the time at which a world begins.
+const leased = `<tickets><ticket_state id="T" granted="true" last-granted="100000" owner="7" expires="100600"/>` +
+	`<ticket_lease id="T" expires="100600" written="100000000"/></tickets>`
+
+func newTicketWorld(t *testing.T, lines ...string) *world {
+	w := &world{t: t, now: time.Unix(100000, 0), keys: make(map[string]string)}
+	w.play(lines...)
+	return w
+}
+
+func (w *world) play(lines ...string) (out []Output) {
+	for _, line := range lines {
+		out = append(out, w.verb(strings.Fields(line))...)
+	}
+	return out
+}
+
+func isGranted(doc *cibxml.Element) bool {
+	return cib.ReadTickets(doc.Child("status").Child("tickets"))[0].Granted
+}
+
+func listPlans(out []Output) (plans []Plan) {
+	for _, o := range out {
+		if p, ok := o.(Plan); ok {
+			plans = append(plans, p)
+		}
+	}
+	return plans
+}
+
+func TestTicket_ExpiresUnlessRenewed(t *testing.T) {
+	for name, loss := range map[string][]string{
+		"with quorum":    nil,
+		"without quorum": {"view ring=2 members=n1 lost=n2,n3 quorate=no", "after 30s", "enlisted n1", "planned"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTicketWorld(t, "cluster n1 n1 n2 n3", "raft leader=n1", "view ring=1 members=n1,n2,n3",
+				"enlisted n1 n2 n3", "planned", "cib modify status "+leased, "planned", "after 300s")
+			renewal := strings.NewReplacer("100600", "100900", "100000000", "100300000").Replace(leased)
+			if plans := listPlans(w.play("cib modify status " + renewal)); len(plans) > 0 {
+				t.Error("a renewal has caused a plan")
+			}
+			w.play(loss...)
+			if w.pass(time.Unix(100899, 0)); !isGranted(w.m.Document()) {
+				t.Fatal("the ticket was revoked before the end of its lease")
+			}
+			if d := w.m.Deadline(); d.IsZero() || d.After(time.Unix(100900, 0)) {
+				t.Errorf("the controller sleeps until %v", d)
+			}
+			out := append(w.play("after 1s"), w.play("planned")...)
+			if plans := listPlans(out); len(plans) == 0 || isGranted(plans[0].Doc) {
+				t.Errorf("there is no plan without the ticket: %v", out)
+			}
+			isWarning := func(o Output) bool { n, _ := o.(Note); return n.Kind == "ticket" && n.Loud }
+			if !slices.ContainsFunc(out, isWarning) {
+				t.Errorf("there is no warning: %v", out)
+			}
+		})
+	}
+}
+
+func TestTicket_AfterARestartOfCRMD(t *testing.T) {
+	renewed := strings.NewReplacer("100600", "101200", "100000000", "100600000").Replace(leased)
+	for name, c := range map[string]struct {
+		peer    Tickets
+		granted bool
+	}{
+		"an expired lease starts nothing": {Tickets{}, false},
+		"a peer has the renewal":          {Tickets{Revision: 100600000, XML: renewed}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTicketWorld(t, "cluster n1 n1 n2", "after 700s")
+			w.m.Step(w.now, Tickets{Revision: 100000000, XML: leased})
+			w.play("raft leader=n1", "view ring=1 members=n1,n2", "enlisted n1")
+			w.m.adoptTickets("n2", c.peer) // what its answer brings
+			plans := listPlans(w.play("enlisted n2"))
+			if len(plans) == 0 || isGranted(plans[0].Doc) != c.granted {
+				t.Errorf("the first plan is not made with granted=%t: %v", c.granted, plans)
+			}
+		})
+	}
+}
+
+// The new DC's clock is an hour behind booth's, so only its own timer tells it the end of the lease.
+func TestTicket_NewDCKeepsTheEndOfTheLease(t *testing.T) {
+	w := newTicketWorld(t, "cluster n1 n1 n2 n3", "raft leader=n2", "view ring=1 members=n1,n2,n3")
+	ahead := strings.NewReplacer("100600", "104200", `"100000`, `"103600`).Replace(leased)
+	status, err := cibxml.Parse("<status>" + ahead + "</status>")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.m.Step(w.now, Mirrored{DC: "n2", Status: status, Tickets: 5})
+	w.play("after 500s", "raft leader=n1 term=2", "enlisted n1 n2 n3", "planned", "after 99s")
+	if !isGranted(w.m.Document()) {
+		t.Fatal("the ticket was revoked before the end of its lease")
+	}
+	if w.play("after 1s"); isGranted(w.m.Document()) {
+		t.Error("the ticket is granted beyond its lease")
+	}
+}
