@@ -114,7 +114,7 @@ func seconds(text string) int64 {
 
 // query shows the state of one ticket or of all, after two lines that booth skips.
 func (c *call) query(doc *cibxml.Element) error {
-	e := doc.Child("status").Child("tickets")
+	e := withoutLeases(doc.Child("status").Child("tickets"))
 	if c.ticket != "" {
 		e = state(doc, c.ticket)
 	}

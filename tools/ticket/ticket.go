@@ -204,35 +204,55 @@ func (c *call) change(ctx context.Context, doc *cibxml.Element) error {
 	if old == nil && len(c.set) == 0 {
 		return nil
 	}
-	e := cibxml.New("ticket_state", "id", c.ticket)
-	if old != nil {
-		e = old.Clone()
+	if slices.ContainsFunc(c.set, func(a attr) bool { return a.name == "id" }) {
+		return program.Faultf(api.CodeNoSuchObject, "Could not modify ticket: No such device or address")
 	}
-	for _, name := range c.remove {
-		e.Unset(name)
+	build := func() cib.Command { return c.buildWrite(old, time.Now()) }
+	var err error
+	if c.writesLease() {
+		err = c.writeLease(ctx, build)
+	} else {
+		_, err = c.conn.Do(ctx, build())
 	}
-	values := map[string]string{}
-	var names []string
-	for _, a := range c.set {
-		if a.name == "id" {
-			return program.Faultf(api.CodeNoSuchObject, "Could not modify ticket: No such device or address")
-		}
-		names, values[a.name] = append(names, a.name), a.value
-	}
-	if scalar.IsTrue(values["granted"]) && !scalar.IsTrue(old.Get("granted")) {
-		names, values["last-granted"] = append(names, "last-granted"), strconv.FormatInt(time.Now().Unix(), 10)
-	}
-	for _, name := range hashorder.Of(names) {
-		e.Set(name, values[name])
-	}
-	cmd := cib.Command{Op: cib.OpModify, Section: "status", AllowCreate: true, Input: cibxml.New("tickets").Append(e)}
-	if old != nil && len(c.remove) > 0 {
-		cmd = cib.Command{Op: cib.OpReplace, XPath: fmt.Sprintf("/cib/status/tickets/ticket_state[@id=%q]", c.ticket), Input: e}
-	}
-	if _, err := c.conn.Do(ctx, cmd); err != nil {
+	if err != nil {
 		return program.Faultf(cli.ExitCode(err), "Could not modify ticket: %v", err)
 	}
 	return nil
+}
+
+// buildWrite returns the command that changes a ticket's old state, which is nil for a new ticket.
+func (c *call) buildWrite(old *cibxml.Element, now time.Time) cib.Command {
+	values := map[string]string{}
+	var names []string
+	for _, a := range c.set {
+		names, values[a.name] = append(names, a.name), a.value
+	}
+	if scalar.IsTrue(values["granted"]) && !scalar.IsTrue(old.Get("granted")) {
+		names, values["last-granted"] = append(names, "last-granted"), strconv.FormatInt(now.Unix(), 10)
+	}
+	// Only the changes are sent: the old state may be stale, and would then undo a revocation.
+	changes, next := cibxml.New("ticket_state", "id", c.ticket), cibxml.New("ticket_state", "id", c.ticket)
+	if old != nil {
+		next = old.Clone()
+	}
+	for _, name := range c.remove {
+		next.Unset(name)
+	}
+	for _, name := range hashorder.Of(names) {
+		changes.Set(name, values[name])
+		next.Set(name, values[name])
+	}
+	if old != nil && len(c.remove) > 0 {
+		return cib.Command{Op: cib.OpReplace, Input: next,
+			XPath: fmt.Sprintf("/cib/status/tickets/ticket_state[@id=%q]", c.ticket)}
+	}
+	input := cibxml.New("tickets").Append(changes)
+	if c.writesLease() {
+		if record := c.describeLease(next, now); record != nil {
+			input.Append(record)
+		}
+	}
+	return cib.Command{Op: cib.OpModify, Section: "status", AllowCreate: true, Input: input}
 }
 
 // forget removes the state of a ticket.
