@@ -29,11 +29,19 @@ func (b *instance) newServiceVerb(action, short string) *cobra.Command {
 					return err
 				}
 			}
-			if out, err := exec.CommandContext(ctx, "systemctl", action, b.unit()).CombinedOutput(); err != nil {
+			out, err := exec.CommandContext(ctx, "systemctl", action, b.unit()).CombinedOutput()
+			if err != nil && action == "enable" {
+				// systemd refuses the alias in the unit of Debian 12. This makes the link that enable would make.
+				err = exec.CommandContext(ctx, "systemctl", "add-wants", "multi-user.target", b.unit()).Run()
+			}
+			if err != nil {
 				return session.Fail(api.CodeError, "cannot %s %s: %v: %s", action, b.unit(), err, bytes.TrimSpace(out))
 			}
 			if action == "start" {
 				return b.awaitDaemon(ctx)
+			}
+			if action == "disable" && isEnabled(ctx, "booth.service") {
+				b.s.Warn("booth.service still starts every configuration at boot: systemctl disable booth.service")
 			}
 			b.s.Say("%s %s.", map[string]string{"stop": "Stopped", "enable": "Enabled", "disable": "Disabled"}[action],
 				b.unit())
@@ -71,9 +79,14 @@ func (b *instance) findServiceUse(ctx context.Context) string {
 	if exec.CommandContext(ctx, "systemctl", "is-active", "--quiet", b.unit()).Run() == nil {
 		return "stop"
 	}
-	// Debian's generator makes every configuration's unit "enabled-runtime", which ends with the file.
-	if out, _ := exec.CommandContext(ctx, "systemctl", "is-enabled", b.unit()).Output(); string(out) == "enabled\n" {
+	if isEnabled(ctx, b.unit()) {
 		return "disable"
 	}
 	return ""
+}
+
+// isEnabled does not count "enabled-runtime", which Debian's generator gives the unit of every configuration.
+func isEnabled(ctx context.Context, unit string) bool {
+	out, _ := exec.CommandContext(ctx, "systemctl", "is-enabled", unit).Output() // fails for a disabled unit
+	return string(out) == "enabled\n"
 }
