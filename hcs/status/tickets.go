@@ -7,11 +7,21 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/boothconf"
 )
 
 var ticketTones = map[cib.TicketState]render.Tone{
 	cib.TicketGranted: render.Good, cib.TicketStandby: render.Attention, cib.TicketUnknown: render.Attention,
 	cib.TicketExpired: render.Bad, cib.TicketOverdue: render.Bad,
+}
+
+// markBoothTickets marks the tickets of this machine's booth configurations, of which the CIB may not know yet.
+func markBoothTickets(s *session.Session, c *state.Cluster) {
+	for i, t := range c.Tickets {
+		if !t.Booth && s.CIBFile == "" {
+			c.Tickets[i].Booth = len(boothconf.FindDir(s.Getenv).FindTicket(t.ID)) > 0
+		}
+	}
 }
 
 func printTickets(s *session.Session, c *state.Cluster) {
