@@ -2,7 +2,9 @@ package ticket
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -44,6 +46,38 @@ func (c *call) writeLease(ctx context.Context, build func() cib.Command) (err er
 
 func isTransient(err error) bool {
 	return slices.Contains([]int{api.CodeNotConnected, api.CodeTimeout, api.CodeError}, cli.ExitCode(err))
+}
+
+// matchState returns an XPath that matches a ticket only while its grant and its lease are unchanged.
+func matchState(state *cibxml.Element) string {
+	path := fmt.Sprintf("/cib/status/tickets/ticket_state[@id=%q]", state.ID())
+	for _, name := range []string{"granted", "expires"} {
+		if value, ok := state.Lookup(name); ok && strconv.Quote(value) == `"`+value+`"` {
+			path += fmt.Sprintf("[@%s=%q]", name, value)
+		}
+	}
+	return path
+}
+
+// replaceState rewrites the whole ticket, which is the only way to remove an attribute. This node's copy may lag behind
+// a renewal or a revocation, which must not be undone, so a mismatch is retried with a newer copy.
+func (c *call) replaceState(ctx context.Context, old *cibxml.Element) error {
+	const attempts, pause = 50, 100 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		_, err := c.conn.Do(ctx, c.buildWrite(old, time.Now()))
+		if cli.ExitCode(err) != api.CodeNoSuchObject || !c.conn.Live() || attempt == attempts {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		doc, queryErr := c.conn.Query(ctx, "")
+		if old = state(doc, c.ticket); queryErr != nil || old == nil {
+			return err
+		}
+	}
 }
 
 // describeLease returns the lease record for a ticket's new state, nil if that has no valid expiry time. Only here, on

@@ -10,8 +10,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/tools/cli"
@@ -77,5 +80,20 @@ func TestSetAttribute_DoesNotRepeatAGrantThatMayBeStale(t *testing.T) {
 	if _, writes := runAgainstCRM(t, "", "-t T -S color -v red"); len(writes) != 1 ||
 		writes[0] != `<tickets><ticket_state id="T" color="red"/></tickets>` {
 		t.Errorf("writes: %q", writes)
+	}
+}
+
+func TestDeleteAttribute_DoesNotUndoARenewalOrARevocation(t *testing.T) {
+	old := cibxml.New("ticket_state", "id", "T", "granted", "true", "expires", "1600", "color", "red")
+	write := (&call{ticket: "T", remove: []string{"color"}}).buildWrite(old, time.Now())
+	for current, want := range map[*cibxml.Element]int{
+		old:                              api.CodeOK,
+		old.WithAttr("granted", "false"): api.CodeNoSuchObject,
+		old.WithAttr("expires", "1900"):  api.CodeNoSuchObject,
+	} {
+		doc := cibxml.New("cib").Append(cibxml.New("status").Append(cibxml.New("tickets").Append(current)))
+		if _, err := cib.Apply(doc, write); cli.ExitCode(err) != want {
+			t.Errorf("%s: %v, want exit status %d", current, err, want)
+		}
 	}
 }

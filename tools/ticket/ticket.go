@@ -3,7 +3,6 @@ package ticket
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -209,9 +208,12 @@ func (c *call) change(ctx context.Context, doc *cibxml.Element) error {
 	}
 	build := func() cib.Command { return c.buildWrite(old, time.Now()) }
 	var err error
-	if c.writesLease() {
+	switch {
+	case old != nil && len(c.remove) > 0:
+		err = c.replaceState(ctx, old)
+	case c.writesLease():
 		err = c.writeLease(ctx, build)
-	} else {
+	default:
 		_, err = c.conn.Do(ctx, build())
 	}
 	if err != nil {
@@ -243,8 +245,7 @@ func (c *call) buildWrite(old *cibxml.Element, now time.Time) cib.Command {
 		next.Set(name, values[name])
 	}
 	if old != nil && len(c.remove) > 0 {
-		return cib.Command{Op: cib.OpReplace, Input: next,
-			XPath: fmt.Sprintf("/cib/status/tickets/ticket_state[@id=%q]", c.ticket)}
+		return cib.Command{Op: cib.OpReplace, XPath: matchState(old), Input: next}
 	}
 	input := cibxml.New("tickets").Append(changes)
 	if c.writesLease() {
