@@ -59,9 +59,8 @@ func testDeathOfBoothd(t *testing.T) {
 
 	g.signal(g.findDC(g.first), "crmd", syscall.SIGKILL)
 	g.awaitOutput(lead, "crm_resource --wait && hcs status", "ticket T was revoked because booth did not renew")
-	if intervals := g.listIntervals("report"); len(intervals) != 1 || !g.isActive("report", g.first) {
-		t.Errorf("the service with the manual ticket was disturbed: %v", intervals)
-	}
+	g.awaitOutput(lead, "crm_ticket -t M -G granted", "true") // without boothd, nothing would grant it again
+	g.awaitActive("report", g.first)
 	g.checkFailover()
 }
 

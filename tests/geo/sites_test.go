@@ -66,6 +66,7 @@ func start(t *testing.T, l layout) *geo {
 	for i, site := range [][]*lab.Node{g.first, g.second} {
 		g.formCluster(site)
 		g.run(site[0], `set -e; hcs booth sync; hcs booth create ip %s
+			hcs resource defaults resource-stickiness=100
 			for pair in T:web M:report; do
 				hcs resource create ${pair#*:} ocf:lab:journal --disabled
 				hcs constraint ticket ${pair%%:*} ${pair#*:} loss-policy=%s
