@@ -140,6 +140,8 @@ type NodeFacts struct {
 	FencerError string       `json:"fencer_error,omitempty"`
 	// Guarded are the other nodes whose watchdog would reset them.
 	Guarded []string `json:"guarded,omitempty"`
+	// Booth are the configurations of the booth-site resources.
+	Booth []BoothFacts `json:"booth,omitempty"`
 	// Unchecked are the checks that were left out or did not finish.
 	Unchecked []string `json:"unchecked,omitempty"`
 }

@@ -141,6 +141,7 @@ func (e *exporter) page(ctx context.Context) string {
 		}
 	}
 	metrics.Own(&p, &f)
+	metrics.AddTickets(&p, s.doc, began)
 	ok := pacemakerMetrics(&p, s.doc)
 	success := p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.")
 	took := p.Gauge("ha_cluster_scrape_duration_seconds", "Duration of a collector scrape.")

@@ -167,6 +167,7 @@ func (c *readinessChecks) inspect(how depth) api.NodeFacts {
 	s, file := c.snaps.load(), c.file.load()
 	needs, unchecked := listNeeds(s.doc, file, c.node)
 	r := inspect.Request{Needs: needs, File: file.File, View: &s.status.View, Active: how.active}
+	r.Booth = readiness.ListBoothConfigs(s.doc)
 	facts := c.inspector.Inspect(c.tasks.ctx, r, how.within)
 	facts.Unchecked = append(unchecked, facts.Unchecked...)
 	facts.Certificates, facts.Clock = c.certificates(), time.Now().UnixMilli()

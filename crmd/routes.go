@@ -28,6 +28,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	vitals := vitalsRoutes{dc: dc, control: &d.control, file: &d.file, observer: d.observer, supervisor: d.supervisor}
 	file := fileRoutes{cibRoutes: cib, reconfiguration: &d.reconfiguration}
 	secrets := secretRoutes{node: d.node, dir: cmp.Or(d.cfg.Executor.SecretsDir, cibsecret.Dir), view: d.views.Load, client: d.peers.Client}
+	booth := newBoothRoutes(dc, d.views.Load)
 	ready := readinessRoutes{dc: dc, checks: &d.readiness}
 	tokens := tokenRoutes{raft: &d.raft, identity: d.identity}
 	for _, r := range []struct {
@@ -70,6 +71,8 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Administrator, "DELETE " + api.PathTokens, tokens.remove},
 		{ipc.Administrator, "POST " + api.PathRenew, d.certificates.answer},
 		{ipc.Administrator, "POST " + api.PathSecrets, secrets.change},
+		{ipc.Administrator, "GET " + api.PathBooth, booth.read},
+		{ipc.Administrator, "PUT " + api.PathBooth, booth.write},
 	} {
 		mux.Handle(r.needs, r.pattern, func(w http.ResponseWriter, req *http.Request) {
 			v, err := r.answer(req)

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/forecast"
 	"github.com/holdfast-ha/holdfast/hcs/giveup"
 	"github.com/holdfast-ha/holdfast/hcs/incidents"
+	"github.com/holdfast-ha/holdfast/hcs/internal/booth"
 	"github.com/holdfast-ha/holdfast/hcs/internal/healthcheck"
 	"github.com/holdfast-ha/holdfast/hcs/internal/tuning"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web"
@@ -89,7 +90,7 @@ Every command has --help, and --json for programs. A change is carried out by th
 	add("look", status.Status(s), status.Explain(s), status.Simulate(s), incidents.Command(s), quorum.Command(s), status.Links(s), status.Alarms(s),
 		tuning.AddThrottleVerbs(s, status.Throttle(s)), doctor.Command(s), versionCommand(s))
 	add("cluster", cluster.Command(s), node.Command(s, supervisor.Command(s), setup.Command(s), giveup.Command(s)), stonith.Command(s), qdevice.Command(s))
-	add("cluster", healthcheck.Command(s), web.Command(s, Main))
+	add("cluster", healthcheck.Command(s), web.Command(s, Main), booth.Command(s))
 	add("configure", resource.Command(s), database.Command(s), constraint.Command(s), property.Command(s), tag.Command(s), alert.Command(s), acl.Command(s), cib.Command(s))
 	add("file", apply.PlanCommand(s), apply.Apply(s), apply.Diff(s), apply.Config(s))
 	root.SetOut(s.Out)

@@ -91,6 +91,11 @@ peers: ## the drop-in commands beside Pacemaker's own, and under pcs and crmsh, 
 	@tests/deps.sh all
 	HOLDFAST_PEERS=all $(SUITE) peers -race -timeout 30m ./tests/peers/... ./tests/clients
 
+.PHONY: geo
+geo: ## a ticket changes site with real boothd, also with a second fault: a lost DC, restarts of crmd, no quorum
+	@tests/deps.sh all
+	HOLDFAST_GEO=1 $(SUITE) -v geo -race -timeout 1h ./tests/geo
+
 adopt: RUNS = 20
 adopt: ## clusters of two and three nodes change from Pacemaker to Holdfast and back RUNS times under a client, and with a fault in each step
 	@tests/deps.sh all

@@ -76,6 +76,8 @@ if [ "$what" = all ]; then
 	need /usr/sbin/pcs pcs
 	need /usr/sbin/crm crmsh
 	need /usr/sbin/sbd sbd
+	need /usr/sbin/boothd booth
+	need /usr/lib/ocf/resource.d/pacemaker/booth-site booth-pacemaker
 	need /usr/sbin/fence_ipmilan fence-agents
 	need /usr/lib/python3/dist-packages/requests python3-requests # for fence_redfish
 	need ipmi_sim openipmi

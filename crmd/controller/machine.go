@@ -46,6 +46,7 @@ type Machine struct {
 	plans         *plan.Machine
 	writes        *proposal.Machine
 	tickets       ticket.Copy
+	leases        ticket.Leases
 
 	// earlyMirror is what the next DC has sent while this node still led. It sends its status only once.
 	earlyMirror *Mirrored
@@ -98,9 +99,7 @@ func tell[I any](m *Machine, p part[I], in I) {
 func (m *Machine) Step(now time.Time, in Input) []Output {
 	m.now, m.out = now, nil
 	m.routeInput(in)
-	if m.role.Leads() {
-		m.tickets.Revise(now, m.cluster.Status)
-	}
+	m.trackTickets(in)
 	m.advance()
 	return m.out
 }
@@ -185,7 +184,7 @@ func (m *Machine) canAct() bool { return m.role.Leads() && !m.cluster.View.Stale
 
 // Deadline is when Step has to be called with Wake; the zero time means never.
 func (m *Machine) Deadline() time.Time {
-	next := deadline.Earliest(m.attributes.Store.Deadline(), m.role.Deadline())
+	next := deadline.Earliest(m.attributes.Store.Deadline(), m.role.Deadline(), m.leaseDeadline())
 	if !m.canAct() {
 		return next
 	}

@@ -25,6 +25,7 @@ func (m *Machine) routePlan(o effect.Output) bool {
 	case plan.Superseded:
 		tell[notification.Input](m, m.notifications, notification.Superseded(o))
 	case plan.Schedule:
+		m.enforceLeases()
 		tell[migration.Input](m, m.migrations, migration.Reprobe{})
 		tell[ophistory.Input](m, m.histories, ophistory.ShowRemoved{})
 		m.documents.Count()

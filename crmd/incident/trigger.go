@@ -17,8 +17,8 @@ type Trigger struct {
 
 // triggerOrder ranks the triggers of one plan. Those that usually accompany another one come after it.
 var triggerOrder = []api.EvidenceCode{
-	api.CauseNodeLost, api.CauseQuorum, api.CauseResourceFailure, api.CauseAsked, api.CauseNodeJoined,
-	api.CauseNodeLeft,
+	api.CauseNodeLost, api.CauseQuorum, api.CauseTicketExpired, api.CauseResourceFailure, api.CauseAsked,
+	api.CauseNodeJoined, api.CauseNodeLeft,
 	api.CauseHealth, api.CauseConnectivity, api.CausePromotionScore, api.CauseAttribute, api.CauseFailureCleared,
 	api.CauseProbe, api.CauseOwnChange, api.CauseTimer, api.CauseNewDC,
 }
@@ -32,6 +32,8 @@ var triggerAdvice = map[api.EvidenceCode]string{
 		"hcs resource defaults resource-stickiness=100, or more than their location scores.",
 	api.CauseAttribute: "An agent, a hook or attrd_updater has set the attribute; the cluster does not record which. " +
 		"hcs constraint shows the rules that use it.",
+	api.CauseTicketExpired: "Check that boothd runs on this site and reaches the other sites: hcs booth status. " +
+		"Do not grant the ticket by hand: another site may hold it.",
 	api.CauseTimer: "Look for a failure-timeout, a date rule or a move with a lifetime that ended at that time.",
 }
 
@@ -69,7 +71,8 @@ func (m *Machine) startChange(now time.Time, ev Planned) *record {
 	r.Severity, r.Headline = api.Info, headlineOf(ev)
 	for i, t := range sortTriggers(ev.Triggers) {
 		m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: t.Code, Text: t.Text})
-		if i == 0 && (t.Code == api.CauseHealth || t.Code == api.CauseConnectivity) {
+		if i == 0 && (t.Code == api.CauseHealth || t.Code == api.CauseConnectivity ||
+			t.Code == api.CauseTicketExpired) {
 			r.Node, r.Severity = t.Node, api.Warning
 		}
 		if t.Code == api.CauseHealth {

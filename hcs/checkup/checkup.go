@@ -57,6 +57,7 @@ func Find(f Facts) []Problem {
 		c.devices()
 		c.nodes()
 		c.fencing()
+		c.checkTickets()
 		if f.Diagnosis != nil {
 			c.resources()
 			c.unpromoted()

@@ -41,7 +41,7 @@ func isUnavailable(f Facts) bool {
 	if !quorate && f.Cluster.QuorumPolicy != "ignore" && f.Cluster.QuorumPolicy != "freeze" {
 		return true
 	}
-	if len(f.Diagnosis.Unpromoted) > 0 {
+	if f.Diagnosis = f.Diagnosis.WithoutPassive(f.Cluster.Now); len(f.Diagnosis.Unpromoted) > 0 {
 		return true
 	}
 	resources := f.Cluster.Index()

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/sched/account"
 )
 
@@ -171,10 +170,7 @@ func (c *checker) ways(x account.Condition) string {
 		case account.InMaintenance:
 			way = "hcs node unmaintenance " + o.About
 		case account.Ungranted:
-			way = "if no other site has the ticket: crm_ticket --ticket " + o.About + " --grant --force"
-			if slices.ContainsFunc(c.Cluster.Tickets, func(t state.Ticket) bool { return t.ID == o.About && t.Granted }) {
-				way = "crm_ticket --ticket " + o.About + " --activate"
-			}
+			way = c.adviseTicket(o.About)
 		case account.Offline:
 			way = "on " + o.About + ": hcs cluster start"
 		}

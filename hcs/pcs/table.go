@@ -22,7 +22,6 @@ const (
 	bundles      = "A bundle is written in XML: hcs cib create --section resources, or [[xml]] in the cluster file."
 	format       = "--json prints it for programs; without it hcs prints the notation of the cluster file, which hcs apply reads"
 	oneRecipient = "an alert has each recipient once; for other options create a second alert"
-	noBooth      = "Booth has its own command, booth. To tie a resource to a ticket: hcs constraint ticket."
 )
 
 // Table are the commands of pcs that have another place, or none.
@@ -71,7 +70,6 @@ var Table = []Word{
 	{"qdevice disable", "", arbiter},
 	{"client", "", noPcsd},
 	{"pcsd", "", noPcsd},
-	{"booth", "", noBooth},
 	{"dr", "", "Run hcs --json status on the other site to see its state."},
 	{"status status", "status", ""},
 	{"status nodes", "node list", ""},
@@ -86,7 +84,7 @@ var Table = []Word{
 	{"property defaults", "property list --defaults", ""},
 	{"status groups", "resource group list", ""},
 	{"status pcsd", "", noPcsd},
-	{"status booth", "", noBooth},
+	{"status booth", "booth status", ""},
 	{"resource bundle", "", bundles},
 	{"resource master", "resource promotable", ""},
 	{"resource move-with-constraint", "resource move --keep", ""},

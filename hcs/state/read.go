@@ -46,11 +46,7 @@ func Read(doc *cibxml.Element, now time.Time) *Cluster {
 			}
 		})
 	}
-	for t := range doc.Child("status").Child("tickets").Tags("ticket_state") {
-		if k := m.Tickets[t.ID()]; k != nil {
-			c.Tickets = append(c.Tickets, Ticket{k.ID, k.Granted, k.Standby})
-		}
-	}
+	c.Tickets = readTickets(doc, now)
 	for _, p := range m.Log.Problems {
 		if p.Config && p.Severity >= report.Warning {
 			c.Warnings = append(c.Warnings, p.Text)

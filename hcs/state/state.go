@@ -132,6 +132,7 @@ type Ticket struct {
 	ID      string `json:"id"`
 	Granted bool   `json:"granted"`
 	Standby bool   `json:"standby,omitempty"`
+	TicketDetails
 }
 
 // Runs reports whether the resource, or anything in it, is active.

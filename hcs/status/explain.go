@@ -168,6 +168,7 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 	if s.CIBFile == "" {
 		why = unfenced(ctx, s, st)
 	}
+	markBoothTickets(s, st)
 	facts := checkup.Facts{}
 	if !s.Blind(doc) {
 		facts = checkup.Facts{Cluster: st, Diagnosis: diagnose(s, doc), Unfenced: why}

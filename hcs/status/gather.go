@@ -59,6 +59,7 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	switch {
 	case err == nil:
 		o.Cluster = state.Read(doc, s.Now())
+		markBoothTickets(s, o.Cluster)
 		diagnosis = diagnose(s, doc)
 		if o.CRM != nil {
 			o.Databases = fetchDatabases(ctx, s, doc)

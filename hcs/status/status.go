@@ -88,6 +88,7 @@ func overview(s *session.Session, o *Overview) {
 		} else {
 			show.Resources(s, o.Cluster.Resources)
 		}
+		printTickets(s, o.Cluster)
 		printDatabases(s, o.Databases)
 		printPlacement(s, o)
 	}

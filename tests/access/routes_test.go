@@ -71,6 +71,8 @@ crmd      GET    /v1/tokens               administrator
 crmd      DELETE /v1/tokens               administrator
 crmd      POST   /v1/renew                administrator
 crmd      POST   /v1/secrets              administrator
+crmd      GET    /v1/booth                administrator
+crmd      PUT    /v1/booth                administrator
 crmd      GET    /v1/cib/watch            judged
 crmd      GET    /metrics                 judged
 fenced    POST   /v1/fence                administrator

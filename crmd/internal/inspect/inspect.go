@@ -36,6 +36,7 @@ type Request struct {
 	Needs []readiness.Need
 	File  *clusterfile.File
 	View  *api.View
+	Booth []string // the config parameters of the booth-site resources
 	// Active also runs validate-all, tests the fence devices and connects to the ports of the other members.
 	Active bool
 }
@@ -88,6 +89,9 @@ func (i *Inspector) Inspect(ctx context.Context, r Request, within time.Duration
 	}
 	start("agents, files and interfaces", func(ctx context.Context) func(*api.NodeFacts) { return i.checkHost(ctx, r) })
 	start("links", i.askCorosync)
+	if len(r.Booth) > 0 {
+		start("booth", func(context.Context) func(*api.NodeFacts) { return i.readBooth(r) })
+	}
 	facts := api.NodeFacts{Node: i.Node}
 	i.askFencer(wait, &facts)
 	if r.Active {

@@ -135,7 +135,7 @@ func (c *checker) checkStopped() {
 		return // that is a finding already
 	}
 	stuck := []account.Cause{account.Blocked, account.Halted, account.Waiting, account.Forbidden, account.Multiple}
-	for _, x := range c.forecaster.Base.Conditions(nil) {
+	for _, x := range account.WithoutPassive(c.forecaster.Base.Result, c.forecaster.Base.Conditions(nil), c.Now) {
 		isService := slices.ContainsFunc(c.services, func(r *model.Resource) bool { return r.XMLID == x.Resource })
 		if x.Wanted && isService && slices.Contains(stuck, x.Cause) {
 			c.fail("service-down", x.Resource, x.Resource+" is already not running as configured",

@@ -56,6 +56,7 @@ func Evaluate(in Input) (api.Readiness, bool) {
 		c.checkMembers, c.checkFencing, c.checkNodeLosses, c.checkSiteLosses, c.checkLinks, c.checkFenceDeviceLosses,
 		c.checkQuorumDevice, c.checkHosts, c.checkClocks, c.checkMaintenance, c.checkMoves, c.checkFailCounts,
 		c.checkMonitors, c.checkStickiness, c.checkStopped, c.checkDLM,
+		c.checkBooth,
 	} {
 		check()
 	}

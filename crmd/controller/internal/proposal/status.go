@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ticket"
 	"github.com/holdfast-ha/holdfast/crmd/status"
 )
 
@@ -51,7 +52,12 @@ func (m *Machine) replaceStatus(next *cibxml.Element, replaced bool) {
 	if next.Equal(live.XML()) {
 		return
 	}
+	outputs, onlyTickets := ticket.ExplainWrite(live.XML(), next)
 	live.Load(next)
+	if onlyTickets {
+		m.out.Add(outputs...)
+		return
+	}
 	m.restoreStoppedNodes()
 	m.out.Replan("Status changed by a command")
 	m.out.Trigger(api.CauseAsked, "", "a command changed the status section, for example a ticket")

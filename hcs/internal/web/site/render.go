@@ -23,6 +23,7 @@ var tones = map[string]string{
 	"unavailable": "bad", "bad": "bad", "critical": "bad", "unclean": "bad", "offline": "bad", "failed": "bad",
 	"blocked": "bad", "degraded": "warn", "attention": "warn", "warning": "warn", "open": "warn", "standby": "warn",
 	"maintenance": "warn", "pending": "warn",
+	"granted": "good", "expired": "bad", "overdue": "bad", "unknown": "warn",
 }
 
 func describePlace(p state.Place) badge {
