@@ -52,7 +52,7 @@ var Own = []string{"cluster", "totem", "quorum", "logging", "fencing", "system",
 // restSections are the top-level keys that belong to the CRM.
 var restSections = []string{
 	"properties", "resource_defaults", "op_defaults", "resource", "group", "database", "stonith", "fencing_level", "constraint",
-	"tag", "alert", "acl", "xml", "throttle", "detector", "vitals", "monitor", "supervise",
+	"bundle", "remote_node", "tag", "alert", "acl", "xml", "throttle", "detector", "vitals", "monitor", "supervise",
 }
 
 // Parse reads a cluster file. name is the file name for problems. The error has the type Problems, except when the text is

@@ -94,6 +94,7 @@ func (r *reader) adviseFencing(conf *cibxml.Element) {
 			covered[strings.ToLower(name)] = true
 		}
 	}
+	r.adviseRemoteFencing(covered)
 	for _, n := range r.file.Nodes {
 		if !covered[strings.ToLower(n.Name)] {
 			r.advice(n.Rest, "name", fmt.Sprintf("no fence device lists node %s in pcmk_host_list or pcmk_host_map: when it is lost its resources stay down", n.Name))

@@ -74,6 +74,7 @@ func Read(f *clusterfile.File, src Source) *Config {
 		r.defaults("op_defaults", "op_defaults", opDefaults))...)
 	r.xml(conf)
 	r.inFileOrder(resources)
+	r.finishNodes(conf)
 	r.inFileOrder(constraints)
 	r.resolve(conf)
 	r.advise(conf)
@@ -107,6 +108,8 @@ type reader struct {
 	lines     map[*cibxml.Element]int // of resources and constraints
 	groups    []*group
 	groupByID map[string]*group
+	bundles   map[string]*cibxml.Element
+	defined   []definedNode
 	devices   []*device
 	databases []build.Database
 	told      bool // the longest possible time for fencing has been shown

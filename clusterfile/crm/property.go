@@ -50,30 +50,35 @@ func (r *reader) nodes() *cibxml.Element {
 	for _, n := range r.file.Nodes {
 		id := n.ID.String()
 		e := cibxml.New("node", "id", id, "uname", n.Name)
-		attrs := r.free(n.Rest, "attributes")
-		for _, a := range attrs {
-			if o := option.Node.Find(a.Name); o != nil {
-				n.Rest.Table("attributes").Problem(a.Name,
-					"is not an attribute: put it in the [[node]] section, next to name and id")
-			}
-			if strings.HasPrefix(a.Name, "#") {
-				r.checkHealth(n.Rest, a)
-			}
-		}
-		for _, key := range []string{"standby", "maintenance"} {
-			if n.Rest.Has(key) {
-				attrs = append(attrs, build.Pair{Name: key, Value: onOff(n.Rest.Bool(key, false))})
-			}
-		}
-		if len(attrs) > 0 {
-			e.Append(build.Set("instance_attributes", "nodes-"+id, attrs))
-		}
-		if use := r.utilization(n.Rest); len(use) > 0 {
-			e.Append(build.Set("utilization", "nodes-"+id+"-utilization", use))
-		}
+		r.readNodeAttributes(n.Rest, e)
 		list.Append(e)
 	}
 	return list
+}
+
+// readNodeAttributes adds the attributes and capacities in the section of a node to its entry.
+func (r *reader) readNodeAttributes(s *clusterfile.Section, e *cibxml.Element) {
+	attrs := r.free(s, "attributes")
+	for _, a := range attrs {
+		if o := option.Node.Find(a.Name); o != nil {
+			s.Table("attributes").Problem(a.Name,
+				"is not an attribute: put it in the [[node]] section, next to name and id")
+		}
+		if strings.HasPrefix(a.Name, "#") {
+			r.checkHealth(s, a)
+		}
+	}
+	for _, key := range []string{"standby", "maintenance"} {
+		if s.Has(key) {
+			attrs = append(attrs, build.Pair{Name: key, Value: onOff(s.Bool(key, false))})
+		}
+	}
+	if len(attrs) > 0 {
+		e.Append(build.Set("instance_attributes", "nodes-"+e.ID(), attrs))
+	}
+	if use := r.utilization(s); len(use) > 0 {
+		e.Append(build.Set("utilization", "nodes-"+e.ID()+"-utilization", use))
+	}
 }
 
 // onOff writes a boolean in the way in which pcs and crm_attribute write it to node attributes.

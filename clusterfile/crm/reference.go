@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 )
 
 // Kinds of objects to which other sections can refer.
@@ -26,7 +27,7 @@ type object struct {
 	kind    string
 	section *clusterfile.Section
 	key     string // key of the section, from which the line is found
-	// clone is the clone that contains a resource: constraints must name the clone.
+	// clone is the clone or bundle that contains a resource: constraints must name that.
 	clone string
 }
 
@@ -76,7 +77,11 @@ func (r *reader) resolve(conf *cibxml.Element) {
 		case !ok || !slices.Contains(ref.kinds, o.kind):
 			r.dangling(ref)
 		case o.clone != "" && ref.kinds[0] == kindResource && !slices.Contains(ref.kinds, kindOther):
-			ref.section.Problem(ref.key, "%q is inside a clone; refer to the clone: %q", ref.id, o.clone)
+			around := "clone"
+			if r.bundles[o.clone] != nil {
+				around = "bundle"
+			}
+			ref.section.Problem(ref.key, "%q is inside a %s; refer to the %[2]s: %q", ref.id, around, o.clone)
 		}
 	}
 }
@@ -119,27 +124,13 @@ func RemoteNodes(conf *cibxml.Element) []string {
 		case e.IsTag("nvpair") && e.Get("name") == "remote-node":
 			found[e.Get("value")] = true
 		case e.IsTag("bundle"):
-			for n := range replicas(e) {
+			for n := range outline.CountReplicas(e) {
 				found[e.ID()+"-"+strconv.Itoa(n)] = true
 			}
 		}
 		return true
 	})
 	return slices.Sorted(maps.Keys(found))
-}
-
-// maxReplicas limits the harm of a wrong number of replicas.
-const maxReplicas = 1000
-
-func replicas(bundle *cibxml.Element) int {
-	for c := range bundle.Tags("docker", "podman", "rkt") {
-		for _, name := range []string{"replicas", "promoted-max", "masters"} {
-			if n, err := strconv.Atoi(c.Get(name)); err == nil && n > 0 {
-				return min(n, maxReplicas)
-			}
-		}
-	}
-	return 1
 }
 
 // knowXML records the objects in [[xml]] sections.

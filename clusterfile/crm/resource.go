@@ -20,12 +20,14 @@ type device struct {
 	params  map[string]string
 }
 
-// resources reads [[stonith]], [[group]], [[resource]] and [[database]]. A group has the position of its first member.
+// resources reads the sections that define resources. A group has the position of its first member.
 func (r *reader) resources() *cibxml.Element {
 	list := cibxml.New("resources")
 	for _, s := range r.root.Tables("stonith") {
 		list.Append(r.from(s, r.stonith(s)))
 	}
+	r.readRemoteNodes(list)
+	r.readBundles(list)
 	r.readGroups()
 	for _, s := range r.root.Tables("resource") {
 		if e := r.resource(s); e != nil {
@@ -50,7 +52,12 @@ func (r *reader) resource(s *clusterfile.Section) *cibxml.Element {
 	ref, a := r.agent(s, p.ID)
 	p.Class, p.Provider, p.Type = ref.Class, ref.Provider, ref.Type
 	p.Params = r.params(s, p.ID, ref, a)
-	p.Meta = r.options(s, "meta", option.Resource)
+	bundle, known := s.Str("bundle", ""), option.Resource
+	if bundle != "" {
+		known = option.Clone
+	}
+	p.Meta = r.options(s, "meta", known)
+	p.Meta = append(p.Meta, r.readGuest(s, &p)...)
 	p.Ops = r.operations(s, ref, a)
 	p.Utilities = r.utilization(s)
 	group := s.Str("group", "")
@@ -63,6 +70,9 @@ func (r *reader) resource(s *clusterfile.Section) *cibxml.Element {
 		clone = ""
 	}
 	switch {
+	case bundle != "":
+		r.joinBundle(s, bundle, e)
+		return nil
 	case group != "":
 		return r.join(s, group, e)
 	case clone != "":
@@ -105,7 +115,7 @@ func (r *reader) agent(s *clusterfile.Section, id string) (agent.Ref, *metadata.
 
 func (r *reader) describe(s *clusterfile.Section, ref agent.Ref) *metadata.Agent {
 	a, known := r.src.Agents.Describe(ref)
-	if known && a == nil {
+	if known && a == nil && !s.Has("bundle") { // the image has the agent, and the host need not
 		r.objection(s, "agent", agent.Missing(r.src.Agents, ref), r.liveResource(s.Str("id", ""), ref) != nil)
 	}
 	return a

@@ -2,6 +2,7 @@
 package export
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/crm"
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 )
 
 // Input is what the export needs.
@@ -29,9 +31,10 @@ type Input struct {
 func Sections(in Input) string {
 	conf := in.Configuration
 	x := &exporter{in: in, nodes: append(crm.RemoteNodes(conf), in.Nodes...), cloned: map[string]bool{}, devices: map[string]bool{}}
+	x.remotes = indexRemoteNodes(in)
 	conf.Child("resources").Walk(func(e *cibxml.Element) bool {
 		x.devices[e.ID()] = x.devices[e.ID()] || e.IsTag("primitive") && e.Get("class") == "stonith"
-		if e.IsTag("clone") {
+		if e.IsTag("clone") || e.IsTag("bundle") {
 			e.Walk(func(in *cibxml.Element) bool {
 				if in.Name == "primitive" || in.Name == "group" {
 					x.cloned[in.ID()] = true
@@ -69,7 +72,7 @@ func Sections(in Input) string {
 		x.try("acls", e, x.acl)
 	}
 	for e := range conf.Child("nodes").Tags("node") {
-		if e.Get("type") == "remote" {
+		if e.Get("type") == "remote" && !slices.Contains(x.entries, e) {
 			x.xml("nodes", e)
 		}
 	}
@@ -80,19 +83,20 @@ func Sections(in Input) string {
 type exporter struct {
 	in    Input
 	nodes []string
-	// cloned are the ids of everything inside clones. Constraints in the cluster file cannot refer to these.
+	// cloned are the ids of everything inside clones and bundles. Constraints in the cluster file cannot refer to these.
 	cloned  map[string]bool
 	devices map[string]bool // the ids of fence devices
+	// remotes are the remote and guest nodes by their resources, and entries the node entries written with them.
+	remotes map[string]outline.RemoteNode
+	entries []*cibxml.Element
 	text    strings.Builder
 	ok      bool
 }
 
 // try writes an object in the notation of the cluster file. If that cannot express everything, it writes the object as XML.
 func (x *exporter) try(section string, e *cibxml.Element, write func(*table, *cibxml.Element)) {
-	x.ok = true
 	t := &table{x: x}
-	write(t, e)
-	if !x.ok {
+	if !x.attempt(func() { write(t, e) }) {
 		x.xml(section, e)
 		return
 	}

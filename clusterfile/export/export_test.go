@@ -98,7 +98,7 @@ func TestFile_ApplyingAnExportChangesNothing(t *testing.T) {
 // Configurations from other tools must not lose anything. What has no notation becomes [[xml]].
 func TestFile_KeepsWhatHasNoNotation(t *testing.T) {
 	text := roundTrip(t, parse(t, "testdata/odd.xml"))
-	for _, want := range []string{"[[xml]]", "<bundle", "<template", `value-source="param"`, "custom-meta", "id-ref"} {
+	for _, want := range []string{"[[xml]]", "[[bundle]]", "<template", `value-source="param"`, "custom-meta", "id-ref"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the export does not contain %s:\n%s", want, text)
 		}

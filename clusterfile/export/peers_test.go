@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +18,7 @@ import (
 // This test uses hundreds of real configurations. Exporting one and applying the result changes nothing, and most of the
 // file is not XML.
 func TestFile_OfPacemakersOwnCases(t *testing.T) {
-	files := testcorpus.Scheduler.Require(t)
+	files := slices.Concat(testcorpus.Scheduler.Require(t), testcorpus.Scheduler3.List(), testcorpus.RemoteCIBs.List())
 	objects, asXML := 0, 0
 	for _, path := range files {
 		raw, err := os.ReadFile(path)
@@ -40,7 +41,7 @@ func TestFile_OfPacemakersOwnCases(t *testing.T) {
 			t.Errorf("%s: %v", filepath.Base(path), err)
 			continue
 		}
-		again.Configuration = again.Configuration.WithChild(again.Configuration.Child("nodes"), conf.Child("nodes"))
+		again.Configuration = withClusterNodes(again.Configuration, conf)
 		merged := merge.Merge(merge.Inputs{Live: conf, File: again.Configuration})
 		if d := outline.Diff(conf, merged.Configuration); len(d) > 0 {
 			t.Errorf("%s: applying the export changes %+v", filepath.Base(path), d)
@@ -52,6 +53,19 @@ func TestFile_OfPacemakersOwnCases(t *testing.T) {
 	if asXML*4 > objects {
 		t.Errorf("%d of %d objects have no notation", asXML, objects)
 	}
+}
+
+// withClusterNodes takes the entries of the cluster nodes from live, because headFor has given them other ids.
+func withClusterNodes(file, live *cibxml.Element) *cibxml.Element {
+	nodes := cibxml.New("nodes")
+	for _, conf := range []*cibxml.Element{live, file} {
+		for n := range conf.Child("nodes").Tags("node") {
+			if (n.Get("type") == "remote") == (conf == file) {
+				nodes.Append(n)
+			}
+		}
+	}
+	return file.WithChild(file.Child("nodes"), nodes)
 }
 
 // headFor lists the nodes of a configuration with numbers for ids.

@@ -35,11 +35,15 @@ func (x *exporter) stonith(t *table, e *cibxml.Element) {
 	x.children(e, "instance_attributes", "meta_attributes", "operations")
 }
 
-// resource writes a primitive, a group or a clone of one of them.
+// resource writes a primitive, a group, a clone of one of them, or a bundle.
 func (x *exporter) resource(t *table, e *cibxml.Element) {
 	switch e.Name {
 	case "primitive":
-		x.primitive(t, e, "", nil)
+		if !x.writeRemoteNode(t, e) {
+			x.primitive(t, e, parent{}, nil)
+		}
+	case "bundle":
+		x.writeBundle(t, e)
 	case "group":
 		x.group(t, e, nil)
 	case "clone":
@@ -48,7 +52,7 @@ func (x *exporter) resource(t *table, e *cibxml.Element) {
 		inner := 0
 		for c := range e.Tags("primitive", "group") {
 			if inner++; c.Name == "primitive" {
-				x.primitive(t, c, "", e)
+				x.primitive(t, c, parent{}, e)
 			} else {
 				x.group(t, c, e)
 			}
@@ -59,8 +63,11 @@ func (x *exporter) resource(t *table, e *cibxml.Element) {
 	}
 }
 
-// primitive writes a resource. group is the group to which it belongs, and clone the clone that contains it.
-func (x *exporter) primitive(t *table, e *cibxml.Element, group string, clone *cibxml.Element) {
+// parent is the key group or bundle of a resource, with its value.
+type parent struct{ key, id string }
+
+// primitive writes a resource. in is the group or bundle to which it belongs, and clone the clone that contains it.
+func (x *exporter) primitive(t *table, e *cibxml.Element, in parent, clone *cibxml.Element) {
 	x.only(e, "id", "class", "provider", "type", "description")
 	x.children(e, "instance_attributes", "meta_attributes", "operations", "utilization")
 	x.ok = x.ok && e.Get("class") != "stonith" && e.Get("type") != ""
@@ -71,15 +78,19 @@ func (x *exporter) primitive(t *table, e *cibxml.Element, group string, clone *c
 	t.header("[[resource]]")
 	t.text("id", e.ID())
 	t.text("agent", agent+e.Get("type"))
-	if group != "" {
-		t.text("group", group)
+	if in.key != "" {
+		t.text(in.key, in.id)
 	}
 	t.optional("description", e, "description")
 	if clone != nil {
 		x.clone(t, clone, e.ID())
 	}
 	t.table("params", x.params(e))
-	t.table("meta", optionPairs(x.set(e, "meta_attributes", nil), option.Resource))
+	known := option.Resource
+	if in.key == "bundle" {
+		known = option.Clone
+	}
+	t.table("meta", optionPairs(x.writeGuest(t, e.ID(), x.set(e, "meta_attributes", nil)), known))
 	t.table("utilization", scalars(x.numbers(e)))
 	x.operations(t, e)
 }
@@ -108,16 +119,14 @@ func (x *exporter) group(t *table, e *cibxml.Element, clone *cibxml.Element) {
 
 // member writes a resource of a group. If it has no notation, it alone becomes XML.
 func (x *exporter) member(t *table, e *cibxml.Element, group string) {
-	groupOK, own := x.ok, &table{x: x}
-	x.ok = true
-	if x.primitive(own, e, group, nil); x.ok {
+	own := &table{x: x}
+	if x.attempt(func() { x.primitive(own, e, parent{"group", group}, nil) }) {
 		t.b.WriteString(own.String())
 	} else {
 		t.header("[[resource]]")
 		t.text("group", group)
 		t.line("xml", quoteXML(e))
 	}
-	x.ok = groupOK
 }
 
 // optionPairs writes options. Those that the file would refuse go below the key custom.

@@ -2,11 +2,13 @@
 package merge
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/clusterfile/crm"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
 )
 
@@ -139,7 +141,7 @@ func (m *merger) object(live, file, base *cibxml.Element) *cibxml.Element {
 	if file.Name == "acl_role" {
 		file = file.WithChildren(sameIDs(live, file).Children)
 	}
-	out := adoptSets(live, file)
+	out := adoptSets(live, withEmptySections(live, file))
 	inLive, inBase := indexChildren(live), indexChildren(base)
 	for i, c := range out.Children {
 		switch c.Name {
@@ -257,13 +259,30 @@ func Temporary(e *cibxml.Element) bool {
 	return strings.HasPrefix(e.ID(), "cli-prefer-") || strings.HasPrefix(e.ID(), "cli-ban-")
 }
 
-// otherNodes keeps the entries of remote and guest nodes, which are not in the file.
+// otherNodes keeps the entries of remote, guest and bundle nodes that are not in the file, unless the file removes the
+// resource that defines the node. It adds no entry that would be empty.
 func (m *merger) otherNodes(live, file *cibxml.Element) *cibxml.Element {
-	out, inFile := file.Clone(), indexChildren(file)
+	out, inFile, inLive := file.Clone(), indexChildren(file), indexChildren(live)
+	before, after := crm.RemoteNodes(m.in.Live), crm.RemoteNodes(m.in.File)
+	out.Children = slices.DeleteFunc(out.Children, func(e *cibxml.Element) bool {
+		return e.Get("type") == "remote" && len(e.Children) == 0 && inLive.counterpart(e) == nil &&
+			slices.Contains(after, e.Get("uname"))
+	})
 	for l := range live.Tags("node") {
-		if l.Get("type") == "remote" && inFile.counterpart(l) == nil {
+		isRemoved := slices.Contains(before, l.Get("uname")) && !slices.Contains(after, l.Get("uname"))
+		if l.Get("type") == "remote" && inFile.counterpart(l) == nil && !isRemoved {
 			out.Append(l)
 		}
 	}
 	return out
+}
+
+// withEmptySections keeps the empty sections network and storage of a bundle, for which the file has no notation.
+func withEmptySections(live, file *cibxml.Element) *cibxml.Element {
+	for l := range live.Tags("network", "storage") {
+		if len(l.Attrs)+len(l.Children) == 0 && file.Child(l.Name) == nil {
+			file = file.WithChild(nil, l)
+		}
+	}
+	return file
 }
