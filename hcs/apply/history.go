@@ -230,7 +230,7 @@ func viewCommand(s *session.Session) *cobra.Command {
 				return err
 			}
 			conf := outline.Secrets{Private: at.private}.WithFile(at.file).Hide(withoutAgentState(at.configuration()))
-			text := export.Sections(export.Input{Configuration: conf, Nodes: edit.Nodes(conf), Temporary: true})
+			text := export.Sections(export.Input{Configuration: conf, Nodes: edit.ClusterNodes(conf), Temporary: true})
 			if s.JSON {
 				return s.PrintJSON(map[string]string{"text": text})
 			}

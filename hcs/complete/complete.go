@@ -41,7 +41,7 @@ func Devices(s *session.Session) Words {
 }
 
 // Nodes suggests nodes.
-func Nodes(s *session.Session) Words { return Found(s, edit.Nodes) }
+func Nodes(s *session.Session) Words { return Found(s, edit.AllNodes) }
 
 // Elements suggests the ids in a section.
 func Elements(s *session.Session, section string) Words {

@@ -116,7 +116,7 @@ func onNodes(rsc string, nodes []string, avoid bool) maker {
 			if !given {
 				score = "INFINITY"
 			}
-			if apart := lone(nodes[i:]); i > 0 && apart != "" && slices.Contains(edit.Nodes(conf), nodes[i-1]) {
+			if apart := lone(nodes[i:]); i > 0 && apart != "" && slices.Contains(edit.AllNodes(conf), nodes[i-1]) {
 				return nil, session.Fail(api.CodeUsage, "write %s=%s, without spaces", nodes[i-1], apart)
 			}
 			if seen[strings.ToLower(node)] {

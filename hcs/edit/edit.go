@@ -150,14 +150,17 @@ func Nodes(conf *cibxml.Element) []string {
 	return names
 }
 
-// Node returns the entry of a node.
+// Node returns the entry of a node. For a remote, guest or bundle node without one, it is a new entry that is not in conf.
 func Node(conf *cibxml.Element, name string) (*cibxml.Element, error) {
 	for n := range conf.Child("nodes").Tags("node") {
 		if strings.EqualFold(n.Get("uname"), name) {
 			return n, nil
 		}
 	}
-	return nil, Missing("node", name, Nodes(conf))
+	if n, ok := FindRemoteNode(conf, name); ok {
+		return build.RemoteNodeEntry(n.Name), nil
+	}
+	return nil, Missing("node", name, AllNodes(conf))
 }
 
 // NodeName is the name of a node as the configuration has it. A user may write it with other capitals, as the scheduler allows.

@@ -165,5 +165,9 @@ func SetNode(conf *cibxml.Element, name string, utilization bool, pairs []build.
 	if utilization {
 		tag, id = "utilization", id+"-utilization"
 	}
-	return Replace(conf, n, SetPairs(n, tag, id, pairs)), nil
+	next := SetPairs(n, tag, id, pairs)
+	if next != n && conf.Child("nodes").Find("node", n.ID()) == nil {
+		return Append(conf, "nodes", next), nil
+	}
+	return Replace(conf, n, next), nil
 }

@@ -19,8 +19,9 @@ func Remove(conf *cibxml.Element, id string) (*cibxml.Element, []string, error) 
 	for p := Parent(conf, e.ID()); p != nil && onlyChild(p); p = Parent(conf, e.ID()) {
 		e = p
 	}
-	conf, removed := drop(conf, e, "")
-	return conf, removed, nil
+	next, removed := drop(conf, e, "")
+	next, nodes := dropRemovedNodes(conf, next)
+	return next, append(removed, nodes...), nil
 }
 
 // drop removes an element and what refers to it and to the resources in it, except references to keep.

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
+	"github.com/holdfast-ha/holdfast/hcs/resource/define"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/show"
 	"github.com/holdfast-ha/holdfast/hcs/state"
@@ -35,7 +36,7 @@ func Command(s *session.Session, others ...*cobra.Command) *cobra.Command {
 			`Nothing is started, stopped or monitored there until hcs node unmaintenance. The node is still fenced when it is lost, and its resources may
 be started elsewhere then.`, "maintenance", "on", "is in maintenance"),
 		mode(s, "unmaintenance", "Manage the resources on nodes again", "", "maintenance", "", "is out of maintenance"),
-		attribute(s), utilization.OfNodes(s), remove(s)}, others...)...)
+		attribute(s), utilization.OfNodes(s), remove(s)}, append(define.RemoteNodeCommands(s), others...)...)...)
 }
 
 func list(s *session.Session) *cobra.Command {
@@ -115,7 +116,7 @@ func mode(s *session.Session, name, short, more, attr, value, said string) *cobr
 			_, err = s.Change(ctx, who+" "+said+".", s.Effective(func(conf *cibxml.Element) (*cibxml.Element, error) {
 				names := nodes
 				if all {
-					names = edit.Nodes(conf)
+					names = edit.AllNodes(conf)
 				}
 				for _, n := range names {
 					next, err := edit.SetNode(conf, n, false, []build.Pair{{Name: attr, Value: value}})

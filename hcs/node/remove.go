@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
+	"github.com/holdfast-ha/holdfast/hcs/resource/define"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 )
@@ -20,7 +21,9 @@ func remove(s *session.Session) *cobra.Command {
 		Use: "remove NODE", Aliases: []string{"delete"}, Short: "Remove a node from the cluster permanently",
 		Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
 		Long: `Stop the node first, with hcs cluster stop on that node. It is then removed from the cluster file, from the configuration and from the votes.
-hcs cluster destroy, run on the machine itself, removes the rest. To come back, the machine has to join again.`,
+hcs cluster destroy, run on the machine itself, removes the rest. To come back, the machine has to join again.
+
+For a remote or guest node, this does the same as remove-remote or remove-guest.`,
 		Run: func(ctx context.Context, args []string) error { return removeNode(ctx, s, args[0]) },
 	})
 }
@@ -52,6 +55,12 @@ func removeNode(ctx context.Context, s *session.Session, name string) error {
 		}
 		if _, err := edit.Node(doc.Child("configuration"), name); err != nil {
 			return err
+		}
+		if n, isRemote := edit.FindRemoteNode(doc.Child("configuration"), name); isRemote {
+			if err := s.Confirm("Remove the " + string(n.Kind) + " node " + n.Name + "?"); err != nil {
+				return err
+			}
+			return define.RemoveRemoteNode(ctx, s, n)
 		}
 	}
 	if err := s.Confirm("Remove " + name + " from the cluster permanently?"); err != nil {

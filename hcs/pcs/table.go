@@ -15,11 +15,9 @@ const (
 		"join on the machine."
 	file = "Links, votes and timeouts are in the cluster file: hcs config export shows it, hcs apply " +
 		"applies a changed one on every node."
-	remote  = "There are no remote or guest nodes: a machine joins as a full node, with hcs cluster join."
 	arbiter = "The server is the systemd service holdfast-qdevice on its machine: use systemctl start, stop, " +
 		"enable or disable."
 	noPcsd       = "hcs needs no pcsd: the nodes authenticate each other with certificates."
-	bundles      = "A bundle is written in XML: hcs cib create --section resources, or [[xml]] in the cluster file."
 	format       = "--json prints it for programs; without it hcs prints the notation of the cluster file, which hcs apply reads"
 	oneRecipient = "an alert has each recipient once; for other options create a second alert"
 	noBooth      = "Booth has its own command, booth. To tie a resource to a ticket: hcs constraint ticket."
@@ -45,7 +43,8 @@ var Table = []Word{
 	{"cluster quorum unblock", "quorum unblock", ""},
 	{"cluster pcsd-status", "", noPcsd},
 	{"cluster certkey", "", noPcsd},
-	{"cluster remote-node", "", remote},
+	{"cluster remote-node add", "node add-guest", ""},
+	{"cluster remote-node remove", "node remove-guest", ""},
 	{"config import-cman", "", "hcs cluster import /etc/cluster/cluster.conf converts it to a cluster file."},
 	{"cluster edit", "", "hcs cib query FILE writes the configuration to a file, hcs cib push FILE loads the changed file."},
 	{"cluster standby", "node standby", ""},
@@ -55,12 +54,12 @@ var Table = []Word{
 	{"cluster node delete", "node remove", ""},
 	{"cluster node remove", "node remove", ""},
 	{"cluster node clear", "node remove", ""},
-	{"cluster node add-remote", "", remote},
-	{"cluster node delete-remote", "", remote},
-	{"cluster node remove-remote", "", remote},
-	{"cluster node add-guest", "", remote},
-	{"cluster node delete-guest", "", remote},
-	{"cluster node remove-guest", "", remote},
+	{"cluster node add-remote", "node add-remote", ""},
+	{"cluster node delete-remote", "node remove-remote", ""},
+	{"cluster node remove-remote", "node remove-remote", ""},
+	{"cluster node add-guest", "node add-guest", ""},
+	{"cluster node delete-guest", "node remove-guest", ""},
+	{"cluster node remove-guest", "node remove-guest", ""},
 	{"host auth", "", joining},
 	{"host deauth", "", "hcs node remove removes a node from the cluster, and revokes all its access."},
 	{"quorum device heuristics", "", "hcs quorum device update heuristics mode=off disables them."},
@@ -87,7 +86,6 @@ var Table = []Word{
 	{"status groups", "resource group list", ""},
 	{"status pcsd", "", noPcsd},
 	{"status booth", "", noBooth},
-	{"resource bundle", "", bundles},
 	{"resource master", "resource promotable", ""},
 	{"resource move-with-constraint", "resource move --keep", ""},
 	{"resource failcount show", "resource failcount", ""},

@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 )
 
-// missing are the primitives of a configuration that another one does not have.
+// missing are the primitives and bundles of a configuration that another one does not have.
 func missing(before, after *cibxml.Element) []string {
 	var ids []string
 	was, now := edit.IndexResources(before), edit.IndexResources(after)
 	for _, id := range edit.Resources(before) {
-		if was[id].Name == "primitive" && now[id] == nil {
+		if (was[id].Name == "primitive" || was[id].Name == "bundle") && now[id] == nil {
 			ids = append(ids, id)
 		}
 	}

@@ -24,18 +24,28 @@ func stuck(s *session.Session, doc *cibxml.Element, ids []string) string {
 // explainStuck is stuck for a state and a forecast that the caller already has.
 func explainStuck(c *state.Cluster, f *session.Forecast, ids []string) string {
 	for _, id := range ids {
-		r := c.Find(id)
-		if r == nil {
-			continue
-		}
-		for _, p := range r.Active {
-			if p.Pending != "" || slices.ContainsFunc(f.Effects, func(e session.Effect) bool { return ends(e, id, p.Node) }) {
-				continue
+		for _, r := range findPrimitives(c, id) {
+			for _, p := range r.Active {
+				isStopped := slices.ContainsFunc(f.Effects, func(e session.Effect) bool { return ends(e, r.ID, p.Node) })
+				if p.Pending == "" && !isStopped {
+					return fmt.Sprintf("the cluster cannot stop %s on %s now: %s", r.ID, p.Node, why(c, &r, p, f))
+				}
 			}
-			return fmt.Sprintf("the cluster cannot stop %s on %s now: %s", id, p.Node, why(c, r, p, f))
 		}
 	}
 	return ""
+}
+
+// findPrimitives returns the primitive with an id, or the parts of the bundle with it.
+func findPrimitives(c *state.Cluster, id string) []state.Resource {
+	switch r := c.Find(id); {
+	case r == nil:
+		return nil
+	case r.Kind == "bundle":
+		return r.Parts
+	default:
+		return []state.Resource{*r}
+	}
 }
 
 // ends tells that an effect ends a resource on a node.
@@ -72,8 +82,10 @@ func why(c *state.Cluster, r *state.Resource, p state.Place, f *session.Forecast
 // blocked says which of the resources will not stop any more, because its stop has failed; "" if none.
 func blocked(c *state.Cluster, ids []string) string {
 	for _, id := range ids {
-		if r := c.Find(id); r != nil && r.Blocked && len(r.Active) > 0 {
-			return fmt.Sprintf("%s did not stop on %s: %s", id, r.Active[0].Node, failed(c, id, r.Active[0].Node))
+		for _, r := range findPrimitives(c, id) {
+			if r.Blocked && len(r.Active) > 0 {
+				return fmt.Sprintf("%s did not stop on %s: %s", r.ID, r.Active[0].Node, failed(c, r.ID, r.Active[0].Node))
+			}
 		}
 	}
 	return ""
@@ -121,7 +133,7 @@ func Risks(s *session.Session, doc, next *cibxml.Element) []string {
 			continue
 		}
 		r := cluster.Find(id)
-		if r == nil { // in a bundle
+		if r == nil {
 			continue
 		}
 		for _, p := range r.Active {

@@ -214,10 +214,19 @@ func running(doc *cibxml.Element, c *state.Cluster, ids []string) []string {
 			note(r.ID)
 		}
 	})
+	for _, bundle := range c.Resources {
+		for _, part := range bundle.Parts {
+			if len(part.Active) > 0 {
+				note(part.ID)
+				note(bundle.ID)
+			}
+		}
+	}
 	for n := range doc.Child("status").Tags("node_state") {
+		isOnline := n.Get("crmd") == "online" || n.Get("remote_node") == "true" && n.Get("in_ccm") == "true"
 		for r := range n.Child("lrm").Child("lrm_resources").Tags("lrm_resource") {
 			for op := range r.Tags("lrm_rsc_op") {
-				if op.Get("op-status") == pending && r.Get("class") != "stonith" && n.Get("crmd") == "online" {
+				if op.Get("op-status") == pending && r.Get("class") != "stonith" && isOnline {
 					id, _, _ := strings.Cut(r.ID(), ":")
 					note(id)
 				}
@@ -242,7 +251,10 @@ func nodes(c *state.Cluster, ids []string) []string {
 
 // lost are the nodes that are no members now: a failed stop may have had them fenced.
 func lost(c *state.Cluster, names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { n := c.Node(name); return n == nil || n.Online })
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		n := c.Node(name)
+		return n == nil || n.Online || n.Remote != nil && !n.Unclean // its connection may have been stopped too
+	})
 }
 
 // neverRan reports whether a node says that it failed to stop what never ran there: the cluster forgets it with the

@@ -20,7 +20,7 @@ func Command(s *session.Session) *cobra.Command {
 	c := verb.Default(verb.Noun("resource", "Create, change, move and show resources", "",
 		operate.Status(s), define.Config(s, false), define.List(s, false), define.Describe(s, false),
 		define.Create(s, false), define.Update(s, false), define.Meta(s, false), utilization.OfResources(s), define.Delete(s, false),
-		define.Op(s), define.Defaults(s, "rsc_defaults"),
+		define.Bundle(s), define.Op(s), define.Defaults(s, "rsc_defaults"),
 		collect.Group(s), collect.Ungroup(s), collect.Clone(s, false), collect.Clone(s, true), collect.Unclone(s), constraint.Relations(s),
 		place.Move(s), place.Ban(s), place.Clear(s), place.Relocate(s), inspect.Standards(s), inspect.Providers(s),
 		operate.Enable(s), operate.Disable(s), operate.Manage(s), operate.Unmanage(s), operate.Restart(s),

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/model"
-	"github.com/holdfast-ha/holdfast/sched/remote"
 	"github.com/holdfast-ha/holdfast/sched/report"
 	"github.com/holdfast-ha/holdfast/sched/score"
 )
@@ -76,9 +75,7 @@ func (r *reader) node(n *model.Node) Node {
 	case n.IsRemoteType():
 		out.Kind = "remote"
 	}
-	if n.IsRemoteType() && !st.Online {
-		out.State, out.Unclean = "offline", false // it never was there
-	}
+	out.Remote = r.remote(n)
 	for _, x := range st.Running {
 		out.Runs = append(out.Runs, x.Name())
 	}
@@ -113,7 +110,7 @@ func word(st *model.NodeState) string {
 func (r *reader) resource(x *model.Resource) Resource {
 	st := r.s.Rsc(x)
 	out := Resource{ID: x.XMLID, Kind: "primitive", Promotable: x.Promotable, Unique: x.Unique && x.Kind == model.Clone, Managed: st.Managed,
-		Maintenance: st.Maintenance, Disabled: disabled(x), Demoted: demoted(x), Orphan: x.Orphan, Blocked: st.Blocked, Lacks: remote.Why(x), Active: []Place{}}
+		Maintenance: st.Maintenance, Disabled: disabled(x), Demoted: demoted(x), Orphan: x.Orphan, Blocked: st.Blocked, Active: []Place{}}
 	switch x.Kind {
 	case model.Primitive:
 		out.Agent = agentName(x)
@@ -133,7 +130,8 @@ func (r *reader) resource(x *model.Resource) Resource {
 		}
 	case model.Bundle:
 		out.Kind = "bundle"
-		out.Members = r.replicas(x)
+		out.Members, out.Parts = r.replicas(x), r.bundleParts(x)
+		out.Promotable, out.Image = x.Bundle.Child != nil && x.Bundle.PromotedMax > 0, x.Bundle.Image
 	}
 	if x.Kind != model.Primitive {
 		st := settle(out.Members)
@@ -195,7 +193,7 @@ func (r *reader) places(x *model.Resource) []Place {
 	st := r.s.Rsc(x)
 	list := []Place{}
 	role := st.Role
-	if role == model.Started && x.Top().Promotable {
+	if role == model.Started && isPromotable(x) {
 		role = model.Unpromoted
 	}
 	for _, n := range st.Running {
@@ -211,34 +209,17 @@ func (r *reader) places(x *model.Resource) []Place {
 	return list
 }
 
-func (r *reader) replicas(x *model.Resource) []Resource {
-	var list []Resource
-	for _, rep := range x.Bundle.List {
-		part := rep.Container
-		if rep.Child != nil {
-			part = rep.Child
-		}
-		m := r.resource(part)
-		m.ID = rep.Container.ID
-		if rep.Remote != nil {
-			m.ID = rep.Remote.Name()
-		}
-		if host := r.s.Current(rep.Container); host != nil {
-			for i := range m.Active {
-				m.Active[i].Node = host.Name
-			}
-		}
-		list = append(list, m)
-	}
-	return list
-}
-
 func disabled(x *model.Resource) bool {
 	return model.ParseRole(x.Meta.Get("target-role")) == model.Stopped || demoted(x)
 }
 
 func demoted(x *model.Resource) bool {
-	return model.ParseRole(x.Meta.Get("target-role")) == model.Unpromoted && x.Top().Promotable
+	return model.ParseRole(x.Meta.Get("target-role")) == model.Unpromoted && isPromotable(x)
+}
+
+// isPromotable reports whether a resource is a promotable clone or is in one. A bundle has such a clone inside.
+func isPromotable(x *model.Resource) bool {
+	return x != nil && (x.Promotable || isPromotable(x.Parent))
 }
 
 func agentName(x *model.Resource) string {

@@ -2,6 +2,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -51,6 +52,8 @@ type Node struct {
 	// Runs are the resources that are active on the node.
 	Runs       []string          `json:"runs"`
 	Attributes map[string]string `json:"attributes"`
+	// Remote is nil for a cluster node.
+	Remote *Remote `json:"remote,omitempty"`
 }
 
 // Resource is a resource or a collection of them.
@@ -68,18 +71,23 @@ type Resource struct {
 	Demoted bool `json:"demoted,omitempty"`
 	Orphan  bool `json:"orphan,omitempty"`
 	Blocked bool `json:"blocked,omitempty"`
-	// Lacks says what keeps it, or a part of its purpose, from working on this stack.
+	// Lacks is always "": this stack runs every kind of resource.
 	Lacks string `json:"lacks,omitempty"`
 	// Active are the places where it is or is about to be, one for each instance.
 	Active []Place `json:"active"`
 	// Members are the parts of a group, the resource in a clone, the replicas of a bundle.
 	Members []Resource `json:"members,omitempty"`
+	// Image is the container image of a bundle. Parts are its addresses, containers and connections, and its resource.
+	Image string     `json:"image,omitempty"`
+	Parts []Resource `json:"parts,omitempty"`
+	// Replica is set for a member of a bundle.
+	Replica *Replica `json:"replica,omitempty"`
 }
 
 // ActiveOn reports whether it, or a part of it, is active on a node, "" for any.
 func (r *Resource) ActiveOn(node string) bool {
 	return slices.ContainsFunc(r.Active, func(p Place) bool { return node == "" || p.Node == node }) ||
-		slices.ContainsFunc(r.Members, func(m Resource) bool { return m.ActiveOn(node) })
+		slices.ContainsFunc(slices.Concat(r.Members, r.Parts), func(m Resource) bool { return m.ActiveOn(node) })
 }
 
 // Place is an instance of a resource on a node.
@@ -137,7 +145,7 @@ type Ticket struct {
 // Runs reports whether the resource, or anything in it, is active.
 func (r *Resource) Runs() bool {
 	return slices.ContainsFunc(r.Active, func(p Place) bool { return p.Role != "Stopped" }) ||
-		slices.ContainsFunc(r.Members, func(m Resource) bool { return m.Runs() })
+		slices.ContainsFunc(slices.Concat(r.Members, r.Parts), func(m Resource) bool { return m.Runs() })
 }
 
 // Find returns the resource with that id at any depth, nil when there is none.
@@ -148,7 +156,7 @@ func find(list []Resource, id string) *Resource {
 		if list[i].ID == id {
 			return &list[i]
 		}
-		if r := find(list[i].Members, id); r != nil {
+		if r := cmp.Or(find(list[i].Members, id), find(list[i].Parts, id)); r != nil {
 			return r
 		}
 	}
@@ -165,6 +173,7 @@ func (c *Cluster) Index() map[string]*Resource {
 				index[list[i].ID] = &list[i]
 			}
 			add(list[i].Members)
+			add(list[i].Parts)
 		}
 	}
 	add(c.Resources)

@@ -179,7 +179,7 @@ func levelVerify(s *session.Session) *cobra.Command {
 // verify names what levels refer to and does not exist.
 func verify(conf *cibxml.Element) []string {
 	wrong := []string{}
-	nodes := edit.Nodes(conf)
+	nodes := edit.AllNodes(conf)
 	for _, l := range levels(conf) {
 		note := func(format string, args ...any) {
 			wrong = append(wrong, fmt.Sprintf("level %d of %s: ", l.Level, l.Target)+fmt.Sprintf(format, args...))

@@ -59,7 +59,7 @@ func node(ctx context.Context, s *session.Session, st *api.CorosyncStatus, name 
 	if err != nil || state.Read(doc, s.Now()).Node(name) != nil {
 		return nil
 	}
-	return edit.Missing("node", name, edit.Nodes(doc.Child("configuration")))
+	return edit.Missing("node", name, edit.AllNodes(doc.Child("configuration")))
 }
 
 func fence(s *session.Session) *cobra.Command {

@@ -28,7 +28,7 @@ type kind struct {
 
 // OfNodes is "node utilization".
 func OfNodes(s *session.Session) *cobra.Command {
-	return command(s, kind{noun: "node", short: "Show or set the capacity of nodes", names: edit.Nodes, find: edit.Node, complete: complete.Nodes(s),
+	return command(s, kind{noun: "node", short: "Show or set the capacity of nodes", names: edit.AllNodes, find: edit.Node, complete: complete.Nodes(s),
 		set: func(conf *cibxml.Element, name string, pairs []build.Pair) (*cibxml.Element, error) {
 			return edit.SetNode(conf, name, true, pairs)
 		}})

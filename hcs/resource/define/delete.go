@@ -77,6 +77,9 @@ func remove(ctx context.Context, s *session.Session, ids []string, force bool) e
 	s.Say("Removed %s.", strings.Join(removed, ", "))
 	e := &session.Edited{Before: doc, After: doc.WithChild(conf, next), Version: version}
 	s.Unprotected(e)
+	if !force { // resources that are still running are stopped by their history
+		removal.PurgeNodes(ctx, s, e)
+	}
 	if err := s.WaitFor(ctx, e); err != nil {
 		return err
 	}

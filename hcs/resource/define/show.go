@@ -45,7 +45,7 @@ func Config(s *session.Session, stonith bool) *cobra.Command {
 			if s.JSON {
 				return s.PrintJSON(objects(part))
 			}
-			fmt.Fprint(s.Out, export.Sections(export.Input{Configuration: part, Nodes: edit.Nodes(doc.Child("configuration"))}))
+			fmt.Fprint(s.Out, export.Sections(export.Input{Configuration: part, Nodes: edit.ClusterNodes(doc.Child("configuration"))}))
 			return nil
 		},
 	}

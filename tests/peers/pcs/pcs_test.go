@@ -82,6 +82,27 @@ var stories = map[string][]string{
 		"stonith op add f5 monitor interval=10s", "stonith op delete f5 monitor interval=10s", "stonith enable f4 f5", "stonith disable f5", "stonith level add 1 n1 f5", "stonith level add 2 regexp%n[12] f4",
 		"stonith level add 3 attrib%rack=a f4 f5", "stonith level remove 2", "stonith level clear target n1", "stonith delete f5", "stonith remove f1", "stonith level clear", "stonith level clear",
 	},
+	"remote nodes": {
+		"cluster node add-remote r1 10.0.0.21 port=3122 reconnect_interval=30s op monitor interval=10s meta priority=1",
+		"cluster node add-remote r2 --no-default-ops", "cluster node add-guest vm1 a remote-port=3130",
+		"cluster node add-guest vm2 g1 remote-addr=10.0.0.31 remote-connect-timeout=90s",
+		"constraint location b prefers r2 vm1=5", "constraint location c avoids r1", "resource ban c vm2",
+		"cluster node remove-remote r2", "cluster node delete-guest a", "cluster node remove-guest 10.0.0.31",
+		"node standby r1", "node attribute r1 rack=7", "node utilization r1 cpu=2",
+	},
+	"bundles": {
+		"resource bundle create box container podman image=x replicas=2 promoted-max=1 network control-port=3200 " +
+			"port-map port=80 internal-port=8080 port-map range=1-2 id=low storage-map source-dir=/a target-dir=/b " +
+			"storage-map source-dir-root=/c target-dir=/d options=ro meta priority=2 --disabled",
+		"resource create inner ocf:pacemaker:Stateful bundle box", "resource enable box",
+		"resource bundle update box container image=y replicas= network ip-range-start=10.0.0.200 control-port= " +
+			"port-map remove low port-map add port=443 storage-map delete box-storage-map meta priority=",
+		"constraint order promote box then a", "constraint colocation add a with Promoted box",
+		"constraint location box avoids n1", "resource ban box n2", "resource clear box",
+		"resource bundle reset box container image=z network control-port=3121", "resource delete inner",
+		"resource bundle create bare container docker image=x", "resource disable bare", "resource unmanage bare",
+		"resource manage bare", "resource delete box",
+	},
 	"access": {
 		"acl role create r1 description=all read xpath /cib write id a", "acl role create r2", "acl permission add r2 deny xpath //nodes", "acl user create anna r1 r2", "acl user create bert r2",
 		"acl group create ops", "acl role assign r2 to group ops", "acl role assign r1 bert", "acl role unassign r1 from user anna", "acl enable", "acl role remove r1", "acl group remove ops",
@@ -141,10 +162,10 @@ func run(t *testing.T, words []string) {
 }
 
 // named are the elements whose ids mean something to people or are referred to.
-var named = []string{"primitive", "group", "clone", "node", "tag", "obj_ref", "resource_ref", "alert", "acl_role", "acl_target", "acl_group", "role"}
+var named = []string{"primitive", "group", "clone", "bundle", "port-mapping", "storage-mapping", "node", "tag", "obj_ref", "resource_ref", "alert", "acl_role", "acl_target", "acl_group", "role"}
 
 // unordered are the elements whose children stand in no order that means anything.
-var unordered = []string{"configuration", "resources", "constraints", "operations", "instance_attributes", "meta_attributes", "utilization", "cluster_property_set", "primitive", "clone", "alert", "recipient"}
+var unordered = []string{"configuration", "resources", "constraints", "operations", "instance_attributes", "meta_attributes", "utilization", "cluster_property_set", "primitive", "clone", "bundle", "alert", "recipient"}
 
 // meaning is a configuration without what may differ: the ids that programs make up, and the order where it says nothing.
 func meaning(t *testing.T, path string) string {
@@ -172,7 +193,7 @@ func plain(e *cibxml.Element) {
 	}
 	// A section or set that is empty says as much as none.
 	e.Children = slices.DeleteFunc(e.Children, func(c *cibxml.Element) bool {
-		return len(c.Children) == 0 && len(c.Attrs) == 0 && (e.Name == "configuration" || slices.Contains(unordered, c.Name))
+		return len(c.Children) == 0 && len(c.Attrs) == 0 && (e.Name == "configuration" || e.Name == "bundle" || slices.Contains(unordered, c.Name))
 	})
 	if slices.Contains(unordered, e.Name) {
 		slices.SortStableFunc(e.Children, func(a, b *cibxml.Element) int { return strings.Compare(a.Compact(), b.Compact()) })
