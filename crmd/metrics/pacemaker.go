@@ -18,6 +18,7 @@ import (
 // Pacemaker adds what ha_cluster_exporter tells of Pacemaker.
 func Pacemaker(p *exposition.Page, m *model.Model) {
 	nodes(p, m)
+	addRemoteNodes(p, m)
 	for _, r := range m.Resources {
 		resource(p, m, r, "", "")
 	}
@@ -90,7 +91,7 @@ func role(r *model.Resource, st *model.RscState) string {
 	if w := pending[st.Pending]; w != "" {
 		return w
 	}
-	if st.Role == model.Started && r.Top().Promotable {
+	if st.Role == model.Started && (r.Top().Promotable || r.Parent != nil && r.Parent.Promotable) {
 		return strings.ToLower(model.Unpromoted.String())
 	}
 	return strings.ToLower(st.Role.String())

@@ -172,8 +172,8 @@ func (c *checker) missing() []string {
 
 func (c *checker) nodes() {
 	for _, n := range c.Cluster.Nodes {
-		if n.Kind != "member" {
-			continue // its connection says what is wrong
+		if n.Remote != nil && c.checkRemoteNode(&n) {
+			continue
 		}
 		if away := n.State == "unclean" || n.State == "offline"; away && !c.quorate() {
 			// Nobody here can know whether it runs: the others may go on without this node.

@@ -27,7 +27,7 @@ func (c *checker) failures() {
 			what += " (" + f.Reason + ")"
 		}
 		what += c.lasting(&f)
-		c.add(Bad, "after fixing the cause: hcs resource cleanup "+f.Resource, "%s", what)
+		c.add(Bad, c.adviseOnFailure(&f), "%s", what)
 	}
 }
 

@@ -44,16 +44,19 @@ func isUnavailable(f Facts) bool {
 	if len(f.Diagnosis.Unpromoted) > 0 {
 		return true
 	}
-	resources := f.Cluster.Index()
+	resources, parts := f.Cluster.Index(), indexBundleParts(f.Cluster)
 	return slices.ContainsFunc(f.Diagnosis.Conditions, func(c account.Condition) bool {
+		if p, ok := parts[c.Resource]; ok && p.hasRunningReplica() {
+			return false
+		}
 		return c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged &&
 			isDown(resources[c.Resource])
 	})
 }
 
-// isDown reports whether a service has no instance that works. A fence device is no service.
+// isDown reports whether a service has no instance that works. Fence devices and connections are not services.
 func isDown(r *state.Resource) bool {
-	if r == nil || r.Kind == "fence" {
+	if r == nil || r.Kind == "fence" || r.Agent == connectionAgent {
 		return false
 	}
 	return !slices.ContainsFunc(r.Active, func(p state.Place) bool {

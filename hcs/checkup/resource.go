@@ -16,18 +16,18 @@ func (c *checker) resources() {
 		source string
 		ofNode bool
 	}
-	said, resources := map[setting]bool{}, c.Cluster.Index()
+	said, parts := map[setting]bool{}, indexBundleParts(c.Cluster)
 	bySetting := map[setting][]*account.Condition{}
 	for i, x := range c.Diagnosis.Conditions {
 		key := setting{x.Cause, x.Source, x.OfNode}
 		bySetting[key] = append(bySetting[key], &c.Diagnosis.Conditions[i])
 	}
 	for _, x := range causesFirst(c.Diagnosis.Conditions) {
-		if r := resources[x.Resource]; r != nil && r.Lacks != "" {
-			c.add(Attention, "", "%s %s", r.ID, r.Lacks)
-			if len(x.On) == 0 {
-				continue
-			}
+		if p, ok := parts[x.Resource]; ok && c.checkBundlePart(x, p) {
+			continue
+		}
+		if n := c.Cluster.Node(x.Resource); n != nil && n.Kind == "remote" && isBannedByFailures(x) {
+			continue // the lines about the node and its failures say it
 		}
 		switch key := (setting{x.Cause, x.Source, x.OfNode}); x.Cause {
 		case account.Disabled, account.Maintenance, account.Unmanaged, account.Inquorate:
@@ -155,7 +155,7 @@ func (c *checker) ways(x account.Condition) string {
 	if ruled {
 		ways = append(ways, "check the node attributes that the rule tests: hcs node attribute")
 	}
-	for _, o := range x.Obstacles {
+	for _, o := range c.putRemoteNodesFirst(x.Obstacles) {
 		way := ""
 		switch o.Is {
 		case account.Failures:
@@ -176,7 +176,7 @@ func (c *checker) ways(x account.Condition) string {
 				way = "crm_ticket --ticket " + o.About + " --activate"
 			}
 		case account.Offline:
-			way = "on " + o.About + ": hcs cluster start"
+			way = c.adviseStarting(o.About)
 		}
 		if later, ok := strings.CutPrefix(way, whenGone); ok && slices.ContainsFunc(ways, func(w string) bool { return strings.HasPrefix(w, whenGone) }) {
 			if !slices.Contains(ways, way) {

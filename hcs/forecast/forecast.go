@@ -61,12 +61,12 @@ func plan(doc *cibxml.Element, now time.Time, opt sched.Options) *whatif.Decisio
 // blockUnfenceable marks a fence for which the configuration has no device, and the effects that wait for it.
 func blockUnfenceable(f *session.Forecast, d *whatif.Decision) {
 	for _, e := range slices.Clone(f.Effects) {
-		if e.Verb != "Fence" || !d.Model.State.Node(d.Model.NodeNamed(e.From)).Unclean {
+		if e.Verb != "Fence" || !d.Model.State.Node(d.Model.NodeNamed(e.From)).Unclean || d.IsGuest(e.From) {
 			continue
 		}
 		coverage := devices.Coverage{Config: devices.From(d.Input.Doc, nil), Excludes: d.Excludes}
 		survivors := slices.DeleteFunc(d.Online(), func(n string) bool { return n == e.From })
-		route := coverage.Route(e.From, survivors, d.Model.Quorum)
+		route := coverage.Router(d.IsRemote)(e.From, survivors, d.Model.Quorum)
 		if route.Problem == "" || len(survivors) == 0 { // the last node fences itself
 			continue
 		}

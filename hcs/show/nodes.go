@@ -14,8 +14,9 @@ import (
 // Nodes writes a table of nodes. links may be empty.
 func Nodes(s *session.Session, st *state.Cluster, links []api.LinkStatus) {
 	t := render.NewTable(s, "node", "id", "state", "remarks", "links", "resources")
-	for i := range st.Nodes {
-		n := &st.Nodes[i]
+	nodes := SortNodes(st.Nodes)
+	for i := range nodes {
+		n := &nodes[i]
 		word, tone := NodeWord(n)
 		t.Row(render.T(render.Strong, n.Name), render.C(nodeID(n)), render.T(tone, word), render.C(strings.Join(nodeRemarks(st, n), ", ")),
 			render.C(linkCount(n, links)), render.C(runs(n)))
@@ -38,6 +39,9 @@ func NodeWord(n *state.Node) (string, render.Tone) {
 	case "unclean":
 		return "UNCLEAN", render.Bad
 	case "offline":
+		if n.Remote != nil && n.Remote.Disabled {
+			return n.State, render.Quiet
+		}
 		return n.State, render.Bad
 	}
 	return n.State, render.Attention
@@ -48,8 +52,8 @@ func nodeRemarks(st *state.Cluster, n *state.Node) []string {
 	if n.Name == st.DC {
 		list = append(list, "DC")
 	}
-	if n.Kind != "member" {
-		list = append(list, n.Kind)
+	if n.Remote != nil {
+		list = append(list, NodeKind(n))
 	}
 	if n.State != "standby" && n.Standby {
 		list = append(list, "standby")

@@ -22,20 +22,13 @@ func Resources(s *session.Session, list []state.Resource) {
 // resource writes a row for a resource and below it those of what is in it; around is the collection that it is in.
 func resource(t *render.Table, r *state.Resource, depth int, around *state.Resource) {
 	name := strings.Repeat("  ", depth) + r.ID
-	remarks := Remarks(r, around)
+	remarks := append(describeKind(r), Remarks(r, around)...)
 	if len(r.Members) > 0 {
-		kind := r.Kind
-		if r.Promotable {
-			kind = "promotable clone"
-		}
-		t.Row(render.T(render.Strong, name), render.C(""), render.C(""), render.C(strings.Join(append([]string{kind}, remarks...), ", ")))
+		t.Row(render.T(render.Strong, name), render.C(""), render.C(""), render.C(strings.Join(remarks, ", ")))
 		for i := range r.Members {
 			resource(t, &r.Members[i], depth+1, r)
 		}
 		return
-	}
-	if r.Kind == "fence" {
-		remarks = append([]string{"fence device"}, remarks...)
 	}
 	lines := placed(r)
 	for i, l := range lines {

@@ -109,9 +109,15 @@ func (e *Explanation) about() []string {
 			names = append(names, r.Members[i].ID)
 			add(&r.Members[i])
 		}
+		for _, part := range r.Parts {
+			names = append(names, part.ID)
+		}
 	}
 	if e.Resource != nil {
 		add(e.Resource)
+	}
+	if e.Node != nil && e.Node.Remote != nil && e.Node.Remote.Container != "" {
+		names = append(names, e.Node.Remote.Container)
 	}
 	return names
 }
@@ -214,7 +220,7 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 
 // inside reports whether a resource contains another.
 func inside(r *state.Resource, id string) bool {
-	return r != nil && (&state.Cluster{Resources: r.Members}).Find(id) != nil
+	return r != nil && (&state.Cluster{Resources: slices.Concat(r.Members, r.Parts)}).Find(id) != nil
 }
 
 // mentions reports whether a text contains a name as a word of its own.
@@ -231,11 +237,14 @@ func concerns(ev api.TimelineEvent, name string) bool {
 func (e *Explanation) write(s *session.Session, since time.Duration, steps bool) {
 	paint := render.NewPainter(s)
 	title := func(text string) { s.Say("\n%s", paint.Paint(render.Strong, text)) }
-	if e.Resource != nil {
+	if e.Resource != nil && (e.Node == nil || e.Node.Remote == nil) { // else it is the node's connection
 		s.Say("%s %s", paint.Paint(render.Strong, e.Resource.ID), whereIs(e.Resource))
 	}
 	if e.Node != nil {
 		s.Say("%s is %s. It runs %s.", paint.Paint(render.Strong, e.Node.Name), e.Node.State, orNothing(strings.Join(e.Node.Runs, ", ")))
+		if text := show.DescribeRemote(e.Node); text != "" {
+			s.Say("%s", text)
+		}
 	}
 	if len(e.Problems) > 0 {
 		title("What needs attention")

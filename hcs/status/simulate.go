@@ -26,8 +26,9 @@ func Simulate(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "simulate [NODE...]", Short: "Predict what would happen if a node failed", Min: 0, Max: -1,
 		Complete: complete.Nodes(s),
-		Long: `For each node, or for the given nodes: whether it would be fenced, where its resources would be
-recovered, and which would be lost and why. The scheduler computes this from the present state; nothing is changed.
+		Long: `For each cluster node and remote node, or for the given nodes, which may be guest and bundle nodes too:
+whether it would be fenced, where its resources would be recovered, and which would be lost and why.
+The scheduler computes this from the present state; nothing is changed.
 The forecast takes the votes, the quorum device, the state of the fence devices and what is installed on each node
 into account. With --cib only the configuration is known, and quorum is assumed unless --without-quorum is given.
 With --check the exit status is 1 when a service would be lost or the node could not be fenced.`,
@@ -51,7 +52,7 @@ With --check the exit status is 1 when a service would be lost or the node could
 			f := whatif.NewForecaster(whatif.Input{Input: in, NoQuorum: noQuorum})
 			facts := fetchFacts(ctx, s)
 			coverage := devices.Coverage{Config: devices.From(f.Base.Input.Doc, nil), Excludes: f.Base.Excludes, Facts: facts}
-			f.Use(&whatif.Live{Facts: facts, Route: coverage.Route})
+			f.Use(&whatif.Live{Facts: facts, Route: coverage.Router(f.Base.IsRemote)})
 			forecasts, err := foresee(f, nodes)
 			if err != nil {
 				return session.Fail(api.CodeNoSuchObject, "%v", err)
@@ -76,7 +77,7 @@ With --check the exit status is 1 when a service would be lost or the node could
 // foresee asks for each node. The names are in the order of the cluster when none is given.
 func foresee(f *whatif.Forecaster, nodes []string) (list []*whatif.Forecast, err error) {
 	if len(nodes) == 0 {
-		nodes = f.Base.Online()
+		nodes = append(f.Base.Online(), f.Base.OnlineRemotes()...)
 	}
 	for _, n := range nodes {
 		x, err := f.NodesFail(n)

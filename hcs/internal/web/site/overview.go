@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/checkup"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
+	"github.com/holdfast-ha/holdfast/hcs/show"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 )
 
@@ -65,12 +66,13 @@ func loadOverview(r *request) (p overviewPage, err error) {
 			chips[place.Node] = append(chips[place.Node], chip{rsc.ID, describePlace(place)})
 		}
 	})
+	addBundleChips(chips, p.Cluster)
 	limit := chipsPerCard
 	if len(p.Cluster.Nodes) > denseNodes {
 		limit = chipsPerDenseCard
 	}
 	rank := func(c chip) int { return -slices.Index([]string{"warn", "bad"}, c.Tone) }
-	for _, n := range p.Cluster.Nodes {
+	for _, n := range show.SortNodes(p.Cluster.Nodes) {
 		all := chips[n.Name]
 		slices.SortStableFunc(all, func(a, b chip) int { return cmp.Compare(rank(a), rank(b)) })
 		card := nodeCard{Node: n, Chips: all[:min(len(all), limit)], More: max(0, len(all)-limit)}
@@ -79,6 +81,20 @@ func loadOverview(r *request) (p overviewPage, err error) {
 	}
 	p.Stopped = p.Stopped[:min(len(p.Stopped), 2*chipsPerCard)]
 	return p, nil
+}
+
+// addBundleChips puts the resource of each bundle on the cards of its bundle nodes. Their hosts show the replicas.
+func addBundleChips(chips map[string][]chip, cluster *state.Cluster) {
+	for _, bundle := range cluster.Resources {
+		for _, m := range bundle.Members {
+			if m.Replica == nil || m.Replica.Resource == "" {
+				continue
+			}
+			for _, place := range m.Active {
+				chips[m.ID] = append(chips[m.ID], chip{m.Replica.Resource, describePlace(place)})
+			}
+		}
+	}
 }
 
 func (p *overviewPage) fillCard(c *nodeCard, scenarios []api.Scenario) {

@@ -123,7 +123,11 @@ func (h *helper) listFenceRoutes(ctx context.Context, c *state.Cluster) []api.Fe
 	for _, n := range c.Nodes {
 		if n.Kind == "member" || n.Kind == "remote" {
 			others := slices.DeleteFunc(slices.Clone(online), func(name string) bool { return name == n.Name })
-			routes = append(routes, coverage.Route(n.Name, others, c.Quorate))
+			route := coverage.Route
+			if n.Remote != nil {
+				route = coverage.RouteRemote
+			}
+			routes = append(routes, route(n.Name, others, c.Quorate))
 		}
 	}
 	return routes
