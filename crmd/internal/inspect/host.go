@@ -49,6 +49,10 @@ func (i *Inspector) checkNeed(ctx context.Context, need readiness.Need) string {
 		return i.FindAgent(ctx, need)
 	case api.NeedsProgram, api.NeedsAlert:
 		return checkExecutable(i.Root + need.Name)
+	case api.NeedsRuntime:
+		if i.findRuntime(need.Name) == "" {
+			return need.Name + " is not installed"
+		}
 	case api.NeedsDevice:
 		if _, err := os.Stat(i.Root + need.Name); errors.Is(err, fs.ErrNotExist) {
 			return "the device " + need.Name + " does not exist"

@@ -99,6 +99,11 @@ func (i *Inspector) Inspect(ctx context.Context, r Request, within time.Duration
 		}
 		slots := make(chan struct{}, maxValidations)
 		for _, need := range r.Needs {
+			if need.Kind == api.NeedsImage {
+				start("the image of "+need.Owner, func(ctx context.Context) func(*api.NodeFacts) {
+					return i.checkImage(ctx, need)
+				})
+			}
 			if need.Kind == api.NeedsSoftware {
 				start("validate-all of "+need.Owner, func(ctx context.Context) func(*api.NodeFacts) {
 					return i.validate(ctx, wait, slots, need)

@@ -94,7 +94,7 @@ func (c *checker) checkMonitors() {
 			enabled, err := value.Bool(op.Get("enabled"))
 			monitored = monitored || op.Get("name") == "monitor" && interval > 0 && (enabled || err != nil)
 		}
-		if !monitored && c.model.State.Rsc(r).Managed && c.model.State.Active(r.Top(), false) {
+		if !monitored && !r.Connection && c.model.State.Rsc(r).Managed && c.model.State.Active(r.Top(), false) {
 			c.warn("no-monitor", r.XMLID, "a failure of "+r.XMLID+" would not be noticed",
 				"hcs resource op add "+r.XMLID+" monitor interval=10s", "it has no enabled recurring monitor")
 		}
@@ -108,7 +108,7 @@ func (c *checker) checkStickiness() {
 	prefers := false
 	for _, r := range c.services {
 		top := r.Top()
-		if top.Kind == model.Clone || top.Kind == model.Bundle {
+		if top.Kind == model.Clone || top.Kind == model.Bundle || r.Connection {
 			continue
 		}
 		if units = appendOnce(units, top.XMLID); r.Meta.Has("resource-stickiness") {
@@ -136,7 +136,9 @@ func (c *checker) checkStopped() {
 	}
 	stuck := []account.Cause{account.Blocked, account.Halted, account.Waiting, account.Forbidden, account.Multiple}
 	for _, x := range c.forecaster.Base.Conditions(nil) {
-		isService := slices.ContainsFunc(c.services, func(r *model.Resource) bool { return r.XMLID == x.Resource })
+		isService := slices.ContainsFunc(c.services, func(r *model.Resource) bool {
+			return r.XMLID == x.Resource && !c.isSpareReplica(r)
+		})
 		if x.Wanted && isService && slices.Contains(stuck, x.Cause) {
 			c.fail("service-down", x.Resource, x.Resource+" is already not running as configured",
 				"hcs explain "+x.Resource,

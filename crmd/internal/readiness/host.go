@@ -54,11 +54,17 @@ func (c *checker) checkMissing(node string, p api.Prerequisite) {
 	if c.forecaster.Base.Excludes(p.Owner, node) {
 		return
 	}
+	if p.Kind == api.NeedsImage {
+		c.warn("missing-image", node, fmt.Sprintf("%s would have to pull its image within the start timeout on %s",
+			p.Owner, node), "on "+node+": pull or load the image "+p.Name, p.Detail)
+		return
+	}
 	fix := map[api.PrerequisiteKind]string{
 		api.NeedsAgent: "install the agent " + p.Name, api.NeedsProgram: "install " + p.Name,
 		api.NeedsDevice: "attach " + p.Name + " (lsblk)", api.NeedsInterface: "create the interface " + p.Name,
 		api.NeedsNetwork:  "configure an address in the network of " + p.Name,
 		api.NeedsSoftware: "install the software that the agent reports as missing",
+		api.NeedsRuntime:  "install " + p.Name,
 		api.NeedsSecret:   "restore the secret (cibsecret sync)",
 	}[p.Kind]
 	c.warn("missing-"+string(p.Kind), node, fmt.Sprintf("%s could not start on %s", p.Owner, node),
@@ -70,7 +76,7 @@ func (c *checker) checkMissing(node string, p api.Prerequisite) {
 func (c *checker) constrainable(id string) string {
 	for _, r := range c.services {
 		if r.XMLID == id {
-			return r.Top().XMLID
+			return r.Outermost().XMLID
 		}
 	}
 	return id

@@ -67,7 +67,7 @@ func describeLosses(s *api.Scenario) (names, evidence []string) {
 }
 
 func (c *checker) checkNodeLosses() {
-	for _, node := range c.online {
+	for _, node := range slices.Concat(c.online, c.listForecastRemotes()) {
 		s, quorum := c.forecast(api.ScenarioNode, node, node)
 		if s == nil || s.Survives || len(c.Facts.View.Nodes) == 1 || c.model.Options.Maintenance {
 			continue
@@ -79,6 +79,7 @@ func (c *checker) checkNodeLosses() {
 			c.fail("quorum", node, summary+"the other nodes would have no quorum ("+quorum.Reason+")", c.quorumFix(),
 				append([]string{quorum.Reason}, evidence...)...)
 			c.alarm(api.Warning)
+		case route != nil && c.forecaster.Base.IsRemote(node): // checkRemoteFencing reports it
 		case route != nil:
 			c.fail("unfenceable", node, summary+route.Problem, c.fenceFix(route),
 				append(c.describeDevices(route), evidence...)...)

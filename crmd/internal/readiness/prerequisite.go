@@ -20,7 +20,7 @@ const secretMark = "lrm://"
 type Need struct {
 	api.Prerequisite
 	Agent rule.Agent
-	// Params are set for api.NeedsSoftware.
+	// Params are set for api.NeedsSoftware. For api.NeedsImage they have the key runtime.
 	Params map[string]string
 }
 
@@ -48,8 +48,14 @@ func ListNeeds(m *model.Model, node string) (needs []Need, unchecked []string) {
 		}
 	}
 	for _, r := range all {
-		if role, _ := r.Top().TargetRole(); !r.FenceDevice && role != model.Stopped {
+		isBuiltIn := r.FenceDevice || r.Connection
+		if role, _ := r.Top().TargetRole(); !isBuiltIn && !r.Bundled() && role != model.Stopped {
 			l.addResource(r)
+		}
+	}
+	for _, r := range m.Resources {
+		if role, _ := r.TargetRole(); r.Bundle != nil && role != model.Stopped {
+			l.addBundle(r)
 		}
 	}
 	for _, a := range alert.Parse(m.Doc.Child("configuration").Child("alerts")) {

@@ -50,10 +50,13 @@ func Evaluate(in Input) (api.Readiness, bool) {
 			Facts: in.Facts}}
 	c.coverage = devices.Coverage{Config: devices.From(f.Base.Input.Doc, nil), Excludes: f.Base.Excludes,
 		Facts: &in.Facts}
-	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.coverage.Route})
-	c.services = slices.DeleteFunc(primitivesOf(c.model), func(r *model.Resource) bool { return r.FenceDevice })
+	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.coverage.Router(f.Base.IsRemote)})
+	c.services = slices.DeleteFunc(primitivesOf(c.model), func(r *model.Resource) bool {
+		return r.FenceDevice || r.Bundled() && isPlumbing(r)
+	})
 	for _, check := range []func(){
-		c.checkMembers, c.checkFencing, c.checkNodeLosses, c.checkSiteLosses, c.checkLinks, c.checkFenceDeviceLosses,
+		c.checkMembers, c.checkFencing, c.checkNodeLosses, c.checkRemoteFencing, c.checkBundles,
+		c.checkSiteLosses, c.checkLinks, c.checkFenceDeviceLosses,
 		c.checkQuorumDevice, c.checkHosts, c.checkClocks, c.checkMaintenance, c.checkMoves, c.checkFailCounts,
 		c.checkMonitors, c.checkStickiness, c.checkStopped, c.checkDLM,
 	} {
