@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/foreign"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/hcs/state"
 )
 
 // running reads the configuration of the Pacemaker cluster that runs on this node.
@@ -54,6 +55,8 @@ func adopt(ctx context.Context, s *session.Session, r reach) error {
 	if err != nil {
 		return err
 	}
+	// --check lists these as manual steps, which must have been taken by now.
+	report.Refused = append(report.Refused, survey.CheckRemoteNodes(state.Read(in.CIB, s.Now()), "pcs")...)
 	if !s.JSON {
 		write(s, report)
 	}
@@ -238,7 +241,8 @@ func sameNodes(ctx context.Context, s *session.Session, file *clusterfile.File, 
 		return session.Fail(api.CodeConfig,
 			"%s lists nodes that have since been removed; correct that file on every node first", path)
 	}
-	if found := survey.CheckSCSIKeys(doc, in.Options); len(found) > 0 {
+	found := append(survey.CheckSCSIKeys(doc, in.Options), survey.CheckRemoteNodes(state.Read(doc, s.Now()), "hcs")...)
+	if len(found) > 0 {
 		return session.Fail(api.CodeUnsafe, "%s: %s. Nothing was changed; %s", found[0].Subject, found[0].Text,
 			found[0].Advice)
 	}

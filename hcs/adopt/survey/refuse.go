@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/corosyncconf"
 	"github.com/holdfast-ha/holdfast/clusterfile/export"
 	"github.com/holdfast-ha/holdfast/sched/model"
-	"github.com/holdfast-ha/holdfast/sched/remote"
 )
 
 // locking are agents whose programs use Corosync's own libraries, and end with it.
@@ -18,10 +17,6 @@ var locking = []string{"ocf:pacemaker:o2cb", "ocf:ocfs2:o2cb", "ocf:heartbeat:cl
 func (s *surveyor) resources() {
 	for _, r := range s.model.All {
 		if r.Internal || r.Orphan || !firstInstance(r) {
-			continue
-		}
-		if why := remote.Why(r); why != "" {
-			s.refuse(r.XMLID, "", "with Holdfast it %s", why)
 			continue
 		}
 		if r.Kind != model.Primitive {

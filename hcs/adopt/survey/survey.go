@@ -94,6 +94,7 @@ func Look(f Facts) *Report {
 		s.plans()
 	}
 	s.byHand()
+	s.listRemoteSteps()
 	if len(s.out.Refused) == 0 {
 		s.steps()
 	}
