@@ -48,6 +48,7 @@ func (f *fake) crmd() *http.ServeMux {
 	})
 	f.handle(mux, "POST "+api.PathAttrs, noted[api.AttrUpdate](f, nil))
 	f.handle(mux, "POST "+api.PathShutdown, noted[api.ShutdownRequest](f, nil))
+	f.handle(mux, "POST "+api.PathFail, noted(f, func(api.FailRequest) any { return nil }))
 	f.handle(mux, "DELETE "+api.PathRemove, func(r *http.Request) (any, error) { f.call(r, nil); return nil, nil })
 	f.handle(mux, "GET "+api.PathFile, func(*http.Request) (any, error) { return f.file, nil })
 	f.handle(mux, "PUT "+api.PathFile, func(r *http.Request) (any, error) {

@@ -24,7 +24,7 @@ func disableCommand(s *session.Session) *cobra.Command {
 func bootCommand(s *session.Session, action control.Action, short string) *cobra.Command {
 	var all bool
 	return verb.New(verb.Verb{
-		Use: string(action) + " [NODE...]", Short: short, Max: -1, Complete: complete.Nodes(s),
+		Use: string(action) + " [NODE...]", Short: short, Max: -1, Complete: complete.ClusterNodes(s),
 		Long: "Runs systemctl " + string(action) + " holdfast on the nodes. Nothing is started or stopped now.\n\n" +
 			remoteHelp,
 		Flags: func(f *pflag.FlagSet) { f.BoolVar(&all, "all", false, "every node of the cluster") },

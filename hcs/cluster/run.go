@@ -18,7 +18,7 @@ func start(s *session.Session) *cobra.Command {
 	var all bool
 	limit := startLimit
 	return verb.New(verb.Verb{
-		Use: "start [NODE...]", Short: "Start the stack on this node or on others", Max: -1, Complete: complete.Nodes(s),
+		Use: "start [NODE...]", Short: "Start the stack on this node or on others", Max: -1, Complete: complete.ClusterNodes(s),
 		Long: `On a systemd machine, systemd starts the daemons; otherwise hcs node run does, in the background.
 The command returns when the node has joined the running nodes and could take over their services. If no other node
 runs, it returns when the daemons answer. Resources start when there is quorum.

@@ -32,7 +32,7 @@ command warns, and at a terminal asks first.
 
 ` + remoteHelp + `
 While this node runs, the other members can be stopped without that socket.`,
-		Complete: complete.Nodes(s),
+		Complete: complete.ClusterNodes(s),
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&all, "all", false, "every node of the cluster")
 			verb.Span(f, &limit, "limit", "how long to wait for the resources")

@@ -43,6 +43,9 @@ func Devices(s *session.Session) Words {
 // Nodes suggests nodes.
 func Nodes(s *session.Session) Words { return Found(s, edit.AllNodes) }
 
+// ClusterNodes suggests the nodes that vote.
+func ClusterNodes(s *session.Session) Words { return Found(s, edit.ClusterNodes) }
+
 // Elements suggests the ids in a section.
 func Elements(s *session.Session, section string) Words {
 	return Found(s, func(conf *cibxml.Element) []string {

@@ -13,6 +13,13 @@ type Position struct{ Before, After string }
 
 // Place inserts a primitive into a group, which is made when it does not exist.
 func Place(conf *cibxml.Element, group string, e *cibxml.Element, at Position) (*cibxml.Element, error) {
+	into := "group"
+	if Parent(conf, group) != nil {
+		into = "clone"
+	}
+	if err := checkKeepsNodes(e, into); err != nil {
+		return nil, err
+	}
 	g := Find(conf, group)
 	if g == nil {
 		if at.Before != "" || at.After != "" {
@@ -62,6 +69,10 @@ func TakeOut(conf *cibxml.Element, id string) (rest, e *cibxml.Element, removed 
 		return nil, nil, nil, err
 	}
 	p := Parent(conf, id)
+	if p != nil && p.Name == "bundle" {
+		return nil, nil, nil, fail(api.CodeUsage, "cannot take %s out of the bundle %s; delete it, and create it again",
+			id, p.ID())
+	}
 	if p != nil && p.Name != "group" {
 		return nil, nil, nil, fail(api.CodeUsage, "%s is part of the %s %s; unclone it first (hcs resource unclone %s)",
 			id, p.Name, p.ID(), p.ID())
@@ -92,6 +103,9 @@ func Clone(conf *cibxml.Element, id, clone string, meta []build.Pair) (*cibxml.E
 				"(hcs resource ungroup %s %s)", id, p.ID(), p.ID(), id)
 		}
 		return nil, fail(api.CodeExists, "%s is already in %s %s", id, p.Name, p.ID())
+	}
+	if err := checkKeepsNodes(e, "clone"); err != nil {
+		return nil, err
 	}
 	if clone == "" {
 		clone = id + "-clone"

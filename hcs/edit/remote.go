@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -106,6 +107,34 @@ func dropRemovedNodes(before, conf *cibxml.Element) (*cibxml.Element, []string) 
 		}
 	}
 	return conf, removed
+}
+
+// IsImplicit reports whether the scheduler makes a resource for a configured one: the connection of a guest, or an
+// address, a container or a connection of a bundle.
+func IsImplicit(conf *cibxml.Element, owner, id string) bool {
+	e := Find(conf, owner)
+	if e == nil || Find(conf, id) != nil {
+		return false
+	}
+	if e.Name == "bundle" {
+		suffix, ok := strings.CutPrefix(id, owner+"-")
+		return ok && bundlePartSuffix.MatchString(suffix)
+	}
+	n, ok := FindRemoteNode(conf, id)
+	return ok && n.Kind == outline.KindGuest && (n.Resource == owner || slices.Contains(Inside(e), n.Resource))
+}
+
+var bundlePartSuffix = regexp.MustCompile(`^(ip-[0-9.]+|(podman-|docker-|rkt-)?[0-9]+)$`)
+
+// checkKeepsNodes refuses to put a resource into a group or clone in which the scheduler would not see the node that it
+// defines. The cluster would fence that node, or lose it.
+func checkKeepsNodes(e *cibxml.Element, into string) error {
+	for _, n := range outline.ListRemoteNodes(cibxml.New("configuration").Append(cibxml.New("resources").Append(e))) {
+		if n.Kind == outline.KindRemote || into == "clone" {
+			return fail(api.CodeUsage, "cannot put %s into a %s: it defines the %s node %s", n.Resource, into, n.Kind, n.Name)
+		}
+	}
+	return nil
 }
 
 // MakeGuest turns a primitive into the virtual machine or container of a guest node.

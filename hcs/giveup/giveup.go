@@ -37,7 +37,7 @@ func Command(s *session.Session) *cobra.Command {
 	site := ""
 	return verb.New(verb.Verb{
 		Use: "give-up [NODE]...", Short: "Continue without lost nodes, or a lost site",
-		Min: 0, Max: -1, Complete: complete.Each(complete.Nodes(s)),
+		Min: 0, Max: -1, Complete: complete.Each(complete.ClusterNodes(s)),
 		Long: `Use this for disaster recovery, when machines will not be back soon. The remaining nodes get quorum,
 the lost nodes count as fenced, and their services start elsewhere. A replicated database continues with the data of
 the remaining servers; the command shows that first, and asks for confirmation.
@@ -141,6 +141,9 @@ func (x *disaster) rest() (votes int, absent []string) {
 func at(doc *cibxml.Element, site string) (nodes []string, err error) {
 	var sites []string
 	for _, n := range state.Read(doc, time.Time{}).Nodes {
+		if n.Remote != nil {
+			continue // it has no vote to give up
+		}
 		if name := n.Attributes["site"]; name == site {
 			nodes = append(nodes, n.Name)
 		} else if name != "" {

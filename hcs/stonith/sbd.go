@@ -84,7 +84,7 @@ func sbdMessage(s *session.Session) *cobra.Command {
 		Use: "message PATH NODE MESSAGE", Short: "Write a message into a node's slot", Min: 3, Max: 3,
 		Long: "MESSAGE is " + strings.Join(kinds, ", ") + ". reset, off and crashdump take the node down at " +
 			"once without notifying the cluster, so prefer hcs stonith fence.",
-		Complete: complete.Each(complete.Fixed(), complete.Nodes(s), complete.Fixed(kinds...)), Flags: unasked(s),
+		Complete: complete.Each(complete.Fixed(), complete.ClusterNodes(s), complete.Fixed(kinds...)), Flags: unasked(s),
 		Run: func(ctx context.Context, args []string) error {
 			if m := args[2]; m == "reset" || m == "off" || m == "crashdump" {
 				if err := s.Confirm(fmt.Sprintf("Send %s to node %s? Everything that runs there is killed.", m, args[1])); err != nil {

@@ -67,7 +67,8 @@ func fence(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "fence NODE", Short: "Fence a node: reboot it, or power it off or on",
 		Min: 1, Max: 1, Complete: complete.First(complete.Nodes(s)),
-		Long: "Everything that runs on the node is killed. The cluster starts its resources elsewhere.",
+		Long: "Everything that runs on the node is killed. The cluster starts its resources elsewhere.\n" +
+			"A guest or bundle node that no device lists is fenced by restarting its virtual machine or container.",
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&off, "off", false, "power it off")
 			f.BoolVar(&on, "on", false, "power it on")
@@ -81,6 +82,9 @@ func fence(s *session.Session) *cobra.Command {
 				action = "off"
 			case on:
 				action = "on"
+			}
+			if guest := findDevicelessGuest(ctx, s, args[0]); guest != nil {
+				return fenceGuest(ctx, s, guest, action)
 			}
 			return shoot(ctx, s, args[0], action)
 		},

@@ -126,6 +126,11 @@ func FailCount(s *session.Session) *cobra.Command {
 			}
 			node := edit.NodeName(doc.Child("configuration"), node)
 			st := state.Read(doc, s.Now())
+			if len(args) == 1 && st.Find(args[0]) != nil {
+				for _, part := range st.Find(args[0]).Parts {
+					ids = append(ids, part.ID)
+				}
+			}
 			if err := exist(s, doc.Child("configuration"), st, "", node); err != nil {
 				return err
 			}

@@ -86,7 +86,8 @@ func foresee(
 		all = append(all, e)
 		id, _, _ := strings.Cut(e.Resource, ":")
 		harms := e.Verb == "Stop" || e.Verb == "Demote" || !mayMove && e.Verb != "Start" && e.Verb != "Promote"
-		if harms && !slices.Contains(meant, id) {
+		isMeant := slices.ContainsFunc(meant, func(m string) bool { return m == id || edit.IsImplicit(conf, m, id) })
+		if harms && !isMeant {
 			others = append(others, show.Effect(e))
 		}
 	}

@@ -49,6 +49,9 @@ func Ban(s *session.Session) *cobra.Command {
 				if w.node, err = current(st, w); err != nil {
 					return err
 				}
+				if err := w.resolveReplica(st); err != nil {
+					return err
+				}
 			}
 			said := "Banned " + w.resource + " from " + w.node + " until: hcs resource clear " + w.resource
 			if w.lifetime > 0 {

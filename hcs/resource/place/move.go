@@ -29,7 +29,7 @@ func Move(s *session.Session) *cobra.Command {
 		Long: `The command adds a location constraint, waits for the move, and removes the constraint again. The
 constraint stays with --keep, or if the resource would move back at once without it. Without NODE the resource moves
 to the best other node. A move that the cluster would not carry out is refused, except with --keep or --promoted.
-For a promotable clone, the promoted instance is moved.`,
+For a promotable clone or bundle, the promoted instance is moved.`,
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&promoted, "promoted", false, "move the promoted instance")
 			verb.Older(f, "promoted", "master")
@@ -84,6 +84,9 @@ func move(ctx context.Context, s *session.Session, w wish, keep bool) error {
 	if w.node == "" {
 		w.ban = true
 		if w.node, err = current(st, w); err != nil {
+			return err
+		}
+		if err := w.resolveReplica(st); err != nil {
 			return err
 		}
 	}
@@ -168,6 +171,9 @@ func wouldStay(ctx context.Context, s *session.Session, w wish, id string, at []
 	}
 	f := s.Foresee(doc.WithChild(doc.Child("configuration"), conf))
 	return f == nil || !slices.ContainsFunc(f.Effects, func(e session.Effect) bool {
+		if w.replica != "" { // the roles change on the replicas' nodes
+			return e.Verb == "Demote" && touches(doc, w.resource, e.Resource)
+		}
 		return e.From != "" && slices.Contains(at, e.From) && e.From != e.To && touches(doc, w.resource, e.Resource)
 	}), nil
 }
@@ -177,7 +183,7 @@ func touches(doc *cibxml.Element, id, rsc string) bool {
 	if id == rsc {
 		return true
 	}
-	found := false
+	found := edit.IsImplicit(doc.Child("configuration"), id, rsc)
 	edit.Find(doc.Child("configuration"), id).Walk(func(e *cibxml.Element) bool {
 		found = found || e.ID() == rsc
 		return !found

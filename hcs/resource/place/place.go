@@ -2,6 +2,7 @@
 package place
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 // wish is what is asked for.
 type wish struct {
 	resource, node string
+	replica        string // the bundle node on node, which the constraint names instead
 	ban, promoted  bool
 	strict         bool // no other resource may be affected
 	lifetime       time.Duration
@@ -25,6 +27,7 @@ type wish struct {
 
 // constraint makes the constraint of a wish with the ids that crm_resource gives it.
 func (w wish) constraint(now time.Time) *cibxml.Element {
+	w.node = cmp.Or(w.replica, w.node)
 	id, score := "cli-prefer-"+w.resource, "INFINITY"
 	rule := []string{"cli-prefer-rule-" + w.resource, "cli-prefer-expr-" + w.resource, "cli-prefer-lifetime-end-" + w.resource}
 	if w.ban {
@@ -58,7 +61,7 @@ func (w wish) add(conf *cibxml.Element, now time.Time) *cibxml.Element {
 	kept := list.WithChildren(slices.DeleteFunc(slices.Clone(list.Children), func(c *cibxml.Element) bool {
 		old := c.ID() == e.ID()
 		if !w.ban {
-			old = old || c.ID() == build.SafeID("cli-ban-"+w.resource+"-on-"+w.node)
+			old = old || c.ID() == build.SafeID("cli-ban-"+w.resource+"-on-"+cmp.Or(w.replica, w.node))
 		}
 		return old
 	}))
@@ -86,7 +89,7 @@ func checked(conf *cibxml.Element, st *state.Cluster, w *wish) error {
 			return err
 		}
 	}
-	return nil
+	return w.resolveReplica(st)
 }
 
 // where are the nodes on which a resource is active; with promoted only those with a promoted instance.
