@@ -25,9 +25,10 @@ func addRemoteNodes(p *exposition.Page, m *model.Model) {
 		if n.IsBundleNode() {
 			kind = "bundle"
 		}
-		p.Gauge("holdfast_remote_node_info", "Remote, guest and bundle nodes, with the hosts of their connection "+
-			"and container; value is always 1.").Add(1, "node", n.Name, "kind", kind,
-			"connected_from", hostOf(n.Connection), "container", container, "host", hostOf(n.Connection.Container))
+		p.Gauge("holdfast_remote_node_info",
+			"Remote, guest and bundle nodes, with the hosts of their connection and container; value is always 1.").
+			Add(1, "node", n.Name, "kind", kind,
+				"connected_from", hostOf(n.Connection), "container", container, "host", hostOf(n.Connection.Container))
 	}
 	for _, r := range m.Resources {
 		if r.Bundle != nil {

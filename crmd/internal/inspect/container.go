@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os/exec"
@@ -47,7 +48,7 @@ func (i *Inspector) checkImage(ctx context.Context, need readiness.Need) func(*a
 			need.Detail = runtime + " does not have the image " + need.Name
 			f.Missing = append(f.Missing, need.Prerequisite)
 		case err != nil:
-			reason, _, _ := strings.Cut(strings.TrimSpace(stderr+" ("+err.Error()+")"), "\n")
+			reason := cmp.Or(stderr[strings.LastIndexByte(stderr, '\n')+1:], err.Error()) // warnings come first
 			f.Unchecked = append(f.Unchecked, "the image of "+need.Owner+": "+reason)
 		}
 	}
