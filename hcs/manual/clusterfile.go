@@ -1,6 +1,8 @@
 package manual
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
 )
 
@@ -40,6 +42,13 @@ node runs. hcs plan says so.`)
 	r.heading("OPERATIONS")
 	r.text("Keys of op.NAME. All but interval and role are keys of [op_defaults] too.")
 	table(r, option.Operation)
+	r.heading("OPTIONS OF BUNDLES")
+	r.text("Keys of [[bundle]].")
+	table(r, slices.Concat(option.Container, option.BundleNetwork))
+	r.sub("Keys of each table in ports")
+	table(r, option.PortMap)
+	r.sub("Keys of each table in storage")
+	table(r, option.StorageMap)
 	r.heading("PARAMETERS OF EVERY FENCE DEVICE")
 	table(r, option.Fence)
 	files(r)
@@ -114,6 +123,15 @@ var sections = []section{
 		{"attributes, utilization", "Tables with names and values: attributes are for rules, utilization is the node's capacity."},
 		{"throttle", "A table with the settings of [throttle] that are different for this node."},
 	}},
+	{"[[remote_node]]", "A machine that runs resources with holdfast-remote, but has no vote. It needs a fence device.",
+		[][2]string{
+			{"name, description", "The name of the node, which is also the id of its connection."},
+			{"address, port", "Where the cluster connects to. Default: the node's name, and 3121."},
+			{"reconnect_interval", "How long to wait after a lost connection before connecting again."},
+			{"standby, maintenance, attributes, utilization", "As for a cluster node."},
+			{"meta, op.NAME", "As for a resource; they belong to the connection. Without op.monitor it is monitored " +
+				"every 60s."},
+		}},
 	{"[quorum]", "The options of votequorum(5). Only two_node, expected_votes and the quorum device change in a running cluster.", [][2]string{
 		{"two_node", "For two nodes: one node alone has quorum, once both have been members. When the nodes lose " +
 			"contact, a fence race decides which one continues. Default: true for two nodes with one vote each, but " +
@@ -281,6 +299,10 @@ var sections = []section{
 	{"[[resource]]", "A service that the cluster manages.", [][2]string{
 		{"id, agent, description", "Its name and its agent: ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME."},
 		{"group", "The group that it is a member of. Members run on one node and start in the order of the file."},
+		{"bundle", "The bundle in whose containers it runs. Its agent must be in the image."},
+		{"guest", "A table that makes this virtual machine or container a guest node. It has the keys name, address " +
+			"(default: the name), port (3121) and connect_timeout (60s), and standby, maintenance, attributes and " +
+			"utilization as for a cluster node."},
 		{"clone", "true, or a table with meta attributes of the clone and optionally its id. The resource then runs " +
 			"on several nodes. With { promotable = true } some instances are promoted."},
 		{"params", "Parameters of the agent. { file = \"PATH\" } takes a secret from a file, which is read on the node where hcs apply runs."},
@@ -298,6 +320,14 @@ var sections = []section{
 		{"meta, op.NAME, description", "Meta attributes of the clone, and operations in place of those that the agent advises."},
 	}},
 	{"[[group]]", "Settings of a group. Its members are the resources that name it.", [][2]string{{"id, description, meta, clone", "As for a resource."}}},
+	{"[[bundle]]", "Replicas of a container. The resource that names the bundle runs in each of them.", [][2]string{
+		{"id, description, meta", "As for a resource; meta also takes the meta attributes of clones."},
+		{"runtime", "podman (the default) or docker."},
+		{"image, replicas, ip-range-start, ...", "The options of bundles, below. A bundle with a resource needs " +
+			"ip-range-start or control-port."},
+		{"ports", "A list of tables, one for each forwarded port: [{ port = 80 }]."},
+		{"storage", `A list of tables, one for each mount: [{ source-dir = "/srv/www", target-dir = "/var/www" }].`},
+	}},
 	{"[[stonith]]", "A fence device.", [][2]string{
 		{"id, agent, description, params, meta, op.NAME", "As for a resource; the agent is a fence agent such as fence_ipmilan."},
 		{"driver", "legacy: run the installed fence agent. native: use Holdfast's own driver if there is one."},
@@ -328,7 +358,7 @@ var sections = []section{
 			"A program that is run for node, fencing, resource or attribute events."},
 		{"[[acl.role]] id, description, permissions; [[acl.user]] and [[acl.group]] id, roles", "Who may read and write which part of the configuration, when the property enable-acl is true."},
 	}},
-	{"[[xml]]", "Parts of the configuration for which this file has no notation, such as bundles, templates and rules in sets of options.", [][2]string{
+	{"[[xml]]", "Parts of the configuration for which this file has no notation, such as templates and rules in sets of options.", [][2]string{
 		{"section, text", "The section of the CIB, and one element in Pacemaker's XML."},
 	}},
 }
