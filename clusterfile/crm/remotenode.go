@@ -126,7 +126,9 @@ func (r *reader) finishNodes(conf *cibxml.Element) {
 			d.section.Problem("name", "the section nodes already has an entry with the id %q", d.entry.ID())
 		default:
 			// Of two nodes that conflict, the later one is blamed, unless that is a bundle's replica.
-			later := slices.DeleteFunc(slices.Clone(all[at+1:]), func(n outline.RemoteNode) bool { return n.Kind != outline.KindBundle })
+			later := slices.DeleteFunc(slices.Clone(all[at+1:]), func(n outline.RemoteNode) bool {
+				return n.Kind != outline.KindBundle
+			})
 			if key, why := CheckRemoteNode(all[at], append(later, all[:at]...), members); why != "" {
 				d.section.Problem(key, "%s", why)
 			}

@@ -115,7 +115,7 @@ func (r *reader) agent(s *clusterfile.Section, id string) (agent.Ref, *metadata.
 
 func (r *reader) describe(s *clusterfile.Section, ref agent.Ref) *metadata.Agent {
 	a, known := r.src.Agents.Describe(ref)
-	if known && a == nil && !s.Has("bundle") { // the image has the agent, and the host need not
+	if known && a == nil && !s.Has("bundle") { // the agent may be in the image
 		r.objection(s, "agent", agent.Missing(r.src.Agents, ref), r.liveResource(s.Str("id", ""), ref) != nil)
 	}
 	return a

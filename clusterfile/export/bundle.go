@@ -11,8 +11,8 @@ import (
 // writeBundle writes a [[bundle]], and the [[resource]] in it.
 func (x *exporter) writeBundle(t *table, e *cibxml.Element) {
 	container, network, inner := option.BundleContainer(e), e.Child("network"), e.Child("primitive")
-	if container == nil || !slices.Contains(option.ContainerRuntimes, container.Name) || len(option.CheckBundle(e)) > 0 ||
-		inner != nil && !option.IsReachable(e) {
+	if container == nil || !slices.Contains(option.ContainerRuntimes, container.Name) ||
+		len(option.CheckBundle(e)) > 0 || inner != nil && !option.IsReachable(e) {
 		x.ok = false
 		return
 	}

@@ -11,8 +11,10 @@ import (
 func TestFile_WritesBundlesAndRemoteNodes(t *testing.T) {
 	text := roundTrip(t, parse(t, "testdata/remote.xml"))
 	for _, want := range []string{
-		"[[remote_node]]\nname = \"r1\"\naddress = \"10.0.0.21\"\nport = 3122\nstandby = true\nattributes = { rack = 7 }\n",
-		"[[bundle]]\nid = \"db\"\nruntime = \"docker\"\nimage = \"db:1\"\n", "  { port = 5432 },\n  { id = \"low\", range",
+		"[[remote_node]]\nname = \"r1\"\naddress = \"10.0.0.21\"\nport = 3122\n" +
+			"standby = true\nattributes = { rack = 7 }\n",
+		"[[bundle]]\nid = \"db\"\nruntime = \"docker\"\nimage = \"db:1\"\n",
+		"  { port = 5432 },\n  { id = \"low\", range",
 		"bundle = \"db\"\n", "[[bundle]]\nid = \"bare\"\n", `guest = { name = "g1", utilization = { cpu = 2 } }`,
 		// These have no notation of their own.
 		"[[resource]]\nid = \"unmonitored\"\n", `<bundle id="unreachable">`, `<node id="g2"`, `<rsc_location id="l2"`,

@@ -41,7 +41,8 @@ func ListRemoteNodes(conf *cibxml.Element) []RemoteNode {
 		switch e.Name {
 		case "bundle":
 			for n := 0; e.Child("primitive") != nil && n < CountReplicas(e); n++ {
-				nodes = append(nodes, RemoteNode{Name: e.ID() + "-" + strconv.Itoa(n), Kind: KindBundle, Resource: e.ID()})
+				name := e.ID() + "-" + strconv.Itoa(n)
+				nodes = append(nodes, RemoteNode{Name: name, Kind: KindBundle, Resource: e.ID()})
 			}
 		case "primitive":
 			if n, ok := readRemoteNode(resources, e); ok {

@@ -41,7 +41,8 @@ box-1 db start
 	text := page.Text()
 	for _, want := range []string{
 		`holdfast_remote_node_info{node="r1",kind="remote",connected_from="n2",container="",host=""} 1`,
-		`holdfast_remote_node_info{node="box-0",kind="bundle",connected_from="n1",container="box-podman-0",host="n1"} 1`,
+		`holdfast_remote_node_info{node="box-0",kind="bundle",connected_from="n1",` +
+			`container="box-podman-0",host="n1"} 1`,
 		`holdfast_bundle_replicas{bundle="box",state="configured"} 3`,
 		`holdfast_bundle_replicas{bundle="box",state="running"} 2`,
 		`holdfast_bundle_replicas{bundle="box",state="promoted"} 1`,

@@ -131,7 +131,8 @@ var bundlePartSuffix = regexp.MustCompile(`^(ip-[0-9.]+|(podman-|docker-|rkt-)?[
 func checkKeepsNodes(e *cibxml.Element, into string) error {
 	for _, n := range outline.ListRemoteNodes(cibxml.New("configuration").Append(cibxml.New("resources").Append(e))) {
 		if n.Kind == outline.KindRemote || into == "clone" {
-			return fail(api.CodeUsage, "cannot put %s into a %s: it defines the %s node %s", n.Resource, into, n.Kind, n.Name)
+			return fail(api.CodeUsage, "cannot put %s into a %s: it defines the %s node %s",
+				n.Resource, into, n.Kind, n.Name)
 		}
 	}
 	return nil

@@ -299,7 +299,7 @@ var sections = []section{
 	{"[[resource]]", "A service that the cluster manages.", [][2]string{
 		{"id, agent, description", "Its name and its agent: ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME."},
 		{"group", "The group that it is a member of. Members run on one node and start in the order of the file."},
-		{"bundle", "The bundle in whose containers it runs. Its agent must be in the image."},
+		{"bundle", "The bundle in whose containers it runs. Its agent comes from the image, or else from the host."},
 		{"guest", "A table that makes this virtual machine or container a guest node. It has the keys name, address " +
 			"(default: the name), port (3121) and connect_timeout (60s), and standby, maintenance, attributes and " +
 			"utilization as for a cluster node."},

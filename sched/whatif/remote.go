@@ -94,9 +94,8 @@ func (c *comparison) isImplied(r *model.Resource) bool {
 		return false
 	}
 	return slices.ContainsFunc(bundle.Bundle.List, func(rep *model.Replica) bool {
-		isPart := slices.ContainsFunc([]*model.Resource{rep.IP, rep.Container, rep.Child}, func(p *model.Resource) bool {
-			return p != nil && p.ID == r.ID
-		})
+		parts := []*model.Resource{rep.IP, rep.Container, rep.Child}
+		isPart := slices.ContainsFunc(parts, func(p *model.Resource) bool { return p != nil && p.ID == r.ID })
 		return isPart && slices.ContainsFunc(c.base.Model.State.Rsc(rep.Container).Running, c.isNode)
 	})
 }

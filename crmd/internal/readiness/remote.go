@@ -60,7 +60,8 @@ func (c *checker) listForecastRemotes() []string {
 func (c *checker) checkBundles() {
 	for e := range c.Doc.Child("configuration").Child("resources").Tags("bundle") {
 		if inner := e.Child("primitive"); inner != nil && !option.IsReachable(e) {
-			c.fail("bundle-unreachable", e.ID(), inner.ID()+" cannot start: the cluster cannot reach the containers of "+e.ID(),
+			c.fail("bundle-unreachable", e.ID(),
+				inner.ID()+" cannot start: the cluster cannot reach the containers of "+e.ID(),
 				"hcs resource bundle update "+e.ID()+" network control-port=3121",
 				"the bundle has a resource, but neither control-port nor ip-range-start")
 		}

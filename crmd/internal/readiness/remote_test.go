@@ -77,7 +77,8 @@ func TestEvaluate_ChecksBundles(t *testing.T) {
 	unreachable := "[[xml]]\nsection = \"resources\"\n" +
 		`text = '<bundle id="box"><podman image="x"/><primitive id="db" class="lsb" type="db"/></bundle>'`
 	got = listFindings(evaluate(t, running(t, shop+unreachable, online)))
-	if !slices.Contains(got, "bundle-unreachable box: db cannot start: the cluster cannot reach the containers of box") {
+	if !slices.Contains(got,
+		"bundle-unreachable box: db cannot start: the cluster cannot reach the containers of box") {
 		t.Errorf("without a port: %q", got)
 	}
 }

@@ -18,8 +18,9 @@ func (s *surveyor) listRemoteSteps() {
 				"move to other nodes, or stop, until it is enabled again")
 		case outline.KindGuest:
 			s.do(n.Name, "before the switch: pcs cluster node remove-guest "+n.Name+". After it: "+swap+"; then: "+
-				describeAddGuest(n), "Holdfast cannot connect to pacemaker-remoted in this guest node. %s keeps running, "+
-				"but the guest's services move to other nodes, or stop, until it is added again", n.Resource)
+				describeAddGuest(n),
+				"Holdfast cannot connect to pacemaker-remoted in this guest node. %s keeps running, "+
+					"but the guest's services move to other nodes, or stop, until it is added again", n.Resource)
 		}
 	}
 	for _, r := range s.model.Resources {

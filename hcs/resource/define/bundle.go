@@ -50,14 +50,13 @@ func createBundle(s *session.Session) *cobra.Command {
 		Use:   "create ID container podman|docker image=IMAGE [NAME=VALUE]... " + bundleOperands,
 		Short: "Create a bundle", Min: 3, Max: -1, Flags: o.register(s, true),
 		Long: "The options are:\n\n" + listBundleOptions() + `
-A bundle that is to run a resource needs ip-range-start or control-port. Its image needs the resource's agent, but no
-cluster software.`,
+A bundle that is to run a resource needs ip-range-start or control-port. Its image needs no cluster software.`,
 		Examples: `  # three containers with the addresses 10.0.0.200 to 10.0.0.202
   hcs resource bundle create web container podman image=localhost/web:1 replicas=3 network ip-range-start=10.0.0.200`,
 		Run: func(ctx context.Context, args []string) error {
 			if args[1] != "container" || !slices.Contains(option.ContainerRuntimes, args[2]) {
-				return session.Fail(api.CodeUsage, "invalid bundle %s: its id must be followed by \"container podman\" "+
-					"or \"container docker\"", args[0])
+				return session.Fail(api.CodeUsage, "invalid bundle %s: its id must be followed by "+
+					"\"container podman\" or \"container docker\"", args[0])
 			}
 			b, err := o.readNew(s, args[0], slices.Concat(args[1:2], args[3:]))
 			if err != nil {
@@ -102,8 +101,8 @@ func resetBundle(s *session.Session) *cobra.Command {
 func updateBundle(s *session.Session) *cobra.Command {
 	var o bundleFlags
 	return verb.New(verb.Verb{
-		Use: "update ID [container NAME=VALUE...] [network NAME=VALUE...] [port-map|storage-map add NAME=VALUE...]... " +
-			"[port-map|storage-map remove ID...]... [meta NAME=VALUE...]",
+		Use: "update ID [container NAME=VALUE...] [network NAME=VALUE...] " +
+			"[port-map|storage-map add NAME=VALUE...]... [port-map|storage-map remove ID...]... [meta NAME=VALUE...]",
 		Short: "Change options of a bundle", Min: 2, Max: -1, Flags: o.register(s, false),
 		Complete: complete.First(complete.Found(s, listBundles)),
 		Long: `The options are those of create. An empty value (NAME=) removes an option. Most changes restart the

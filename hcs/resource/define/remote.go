@@ -59,9 +59,10 @@ the command that hcs cluster token --remote NODE prints.`,
 			if both := twice(p.Element()); both != "" {
 				return session.Fail(api.CodeUsage, "%s", both)
 			}
-			return addNode(ctx, s, outline.KindRemote, p.ID, force, func(conf *cibxml.Element) (*cibxml.Element, error) {
-				return edit.Append(conf, "resources", p.Element()), edit.CheckNewNodeName(conf, p.ID)
-			})
+			return addNode(ctx, s, outline.KindRemote, p.ID, force,
+				func(conf *cibxml.Element) (*cibxml.Element, error) {
+					return edit.Append(conf, "resources", p.Element()), edit.CheckNewNodeName(conf, p.ID)
+				})
 		},
 	})
 }
@@ -103,7 +104,8 @@ func readConnectionOptions(table option.Table, portOption string, words []string
 		return nil, err
 	}
 	if port, _ := strconv.Atoi(build.Get(options, portOption)); port > option.MaxPort {
-		return nil, session.Fail(api.CodeUsage, "option %s: is %d, must be at most %d", portOption, port, option.MaxPort)
+		return nil, session.Fail(api.CodeUsage, "option %s: is %d, must be at most %d",
+			portOption, port, option.MaxPort)
 	}
 	return verb.Given(options), verb.Check("option", table, options)
 }
@@ -129,9 +131,10 @@ The guest needs the package holdfast-remote. It comes online once it has run the
 			if build.Get(options, "remote-addr") == "" {
 				options = append(options, build.Pair{Name: "remote-addr", Value: args[0]})
 			}
-			return addNode(ctx, s, outline.KindGuest, args[0], force, func(conf *cibxml.Element) (*cibxml.Element, error) {
-				return edit.MakeGuest(conf, args[0], args[1], options)
-			})
+			return addNode(ctx, s, outline.KindGuest, args[0], force,
+				func(conf *cibxml.Element) (*cibxml.Element, error) {
+					return edit.MakeGuest(conf, args[0], args[1], options)
+				})
 		},
 	})
 }
@@ -140,8 +143,8 @@ The guest needs the package holdfast-remote. It comes online once it has run the
 func addNode(ctx context.Context, s *session.Session, kind outline.NodeKind, name string, force bool,
 	define func(*cibxml.Element) (*cibxml.Element, error)) error {
 	members := readClusterNodes(s)
-	said := "Added " + string(kind) + " node " + name + ". Unless the machine has joined already, run there the command " +
-		"that this prints: hcs cluster token --remote " + name
+	said := "Added " + string(kind) + " node " + name + ". Unless the machine has joined already, " +
+		"run there the command that this prints: hcs cluster token --remote " + name
 	_, err := s.Change(ctx, said, func(conf *cibxml.Element) (*cibxml.Element, error) {
 		next, err := define(conf)
 		if err != nil {
@@ -149,7 +152,8 @@ func addNode(ctx context.Context, s *session.Session, kind outline.NodeKind, nam
 		}
 		n, _ := edit.FindRemoteNode(next, name)
 		if !outline.IsHost(n.Address) {
-			return nil, session.Fail(api.CodeUsage, "invalid address %q: use a host name or an IP address, without a port",
+			return nil, session.Fail(api.CodeUsage,
+				"invalid address %q: use a host name or an IP address, without a port",
 				n.Address)
 		}
 		if owner := findAddressOwner(conf, members, n.Address); owner != "" && !force {

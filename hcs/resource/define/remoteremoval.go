@@ -19,13 +19,15 @@ import (
 )
 
 func removeRemote(s *session.Session) *cobra.Command {
-	return newNodeRemoval(s, outline.KindRemote, "NODE|ADDRESS", `The cluster moves the node's resources away and stops its
+	return newNodeRemoval(s, outline.KindRemote, "NODE|ADDRESS",
+		`The cluster moves the node's resources away and stops its
 connection. Only then are the connection, the node's attributes and history, and the location constraints and fencing
 levels that name it removed. If a resource does not stop, nothing is removed.`)
 }
 
 func removeGuest(s *session.Session) *cobra.Command {
-	return newNodeRemoval(s, outline.KindGuest, "NODE|ADDRESS|RESOURCE", `The cluster moves the node's resources away. Only
+	return newNodeRemoval(s, outline.KindGuest, "NODE|ADDRESS|RESOURCE",
+		`The cluster moves the node's resources away. Only
 then are its connection, attributes and history removed. If a resource does not stop, nothing is removed. The virtual
 machine or container keeps running as an ordinary resource.`)
 }
@@ -84,8 +86,9 @@ func RemoveRemoteNode(ctx context.Context, s *session.Session, n outline.RemoteN
 	case outline.KindRemote:
 		return remove(ctx, s, []string{n.Resource}, false)
 	case outline.KindBundle:
-		return session.Fail(api.CodeUsage, "cannot remove %s: it is a replica of the bundle %s; lower the number with: "+
-			"hcs resource bundle update %[2]s container replicas=N", n.Name, n.Resource)
+		return session.Fail(api.CodeUsage,
+			"cannot remove %s: it is a replica of the bundle %s; lower the number with: "+
+				"hcs resource bundle update %[2]s container replicas=N", n.Name, n.Resource)
 	}
 	unmake := func(conf *cibxml.Element) (*cibxml.Element, error) { return edit.UnmakeGuest(conf, n) }
 	var e *session.Edited
