@@ -107,7 +107,7 @@ func (c *checker) checkStickiness() {
 	var units, loose []string
 	prefers := false
 	for _, r := range c.services {
-		top := r.Top()
+		top := r.Outermost()
 		if top.Kind == model.Clone || top.Kind == model.Bundle || r.Connection {
 			continue
 		}

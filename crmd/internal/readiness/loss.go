@@ -183,15 +183,16 @@ func (c *checker) checkFenceDeviceLosses() {
 	if !c.model.Options.Fencing {
 		return
 	}
-	fenceable := slices.DeleteFunc(slices.Clone(c.online), func(node string) bool {
-		return c.coverage.Route(node, without(c.online, node), true).Problem != ""
+	base := c.forecaster.Base
+	fenceable := slices.DeleteFunc(slices.Concat(c.online, base.OnlineRemotes()), func(node string) bool {
+		return c.coverage.Router(base.IsRemote)(node, without(c.online, node), true).Problem != ""
 	})
 	for _, d := range c.coverage.Config.Devices {
 		s := api.Scenario{Kind: api.ScenarioFenceDevice, Subject: d.ID, Survives: true, Quorate: c.model.Quorum,
 			Remark: "no node depends on it alone"}
 		rest := c.coverage.Without(d.ID)
 		exposed := slices.DeleteFunc(slices.Clone(fenceable), func(node string) bool {
-			return rest.Route(node, without(c.online, node), true).Problem == ""
+			return rest.Router(base.IsRemote)(node, without(c.online, node), true).Problem == ""
 		})
 		if len(exposed) > 0 {
 			s.Remark = list(exposed) + " could not be fenced until it is back"

@@ -41,6 +41,10 @@ func TestEvaluate_WantsAFenceDeviceForEachRemoteNode(t *testing.T) {
 	if len(covered.Findings) > 0 || at < 0 || !covered.Scenarios[at].Survives || len(covered.Scenarios[at].Moves) != 1 {
 		t.Errorf("with a device: %+v", covered)
 	}
+	isExposed := func(s api.Scenario) bool { return strings.HasPrefix(s.Remark, "n1, n2, n3, r1 could not be fenced") }
+	if !slices.ContainsFunc(covered.Scenarios, isExposed) {
+		t.Errorf("the loss of the device does not concern r1: %+v", covered.Scenarios)
+	}
 	watchdog := "stonith-enabled = true\nstonith-watchdog-timeout = \"10s\""
 	got := listFindings(evaluate(t, running(t, strings.Replace(text, "stonith-enabled = true", watchdog, 1), online,
 		txtar.File{Name: "options", Data: []byte("have-watchdog=true")})))
@@ -56,6 +60,10 @@ func TestEvaluate_ChecksBundles(t *testing.T) {
 	in := running(t, shop+boxBundle, online)
 	if got := listFindings(evaluate(t, in)); len(got) > 0 {
 		t.Errorf("a healthy bundle has findings: %q", got)
+	}
+	loose := strings.NewReplacer("resource-stickiness = 100", "", "score = 50", "score = 0").Replace(shop)
+	if got := listFindings(evaluate(t, running(t, loose+boxBundle, online))); len(got) > 0 {
+		t.Errorf("containers count as services without stickiness: %q", got)
 	}
 	needs, _ := ListNeeds(sched.Parse(sched.Input{Doc: in.Doc}), "n1")
 	var got []string
