@@ -28,7 +28,7 @@ func listNewSettings(f *clusterfile.File) (names []string) {
 			names = append(names, "throttle."+key)
 		}
 	}
-	return names
+	return append(names, f.ListRemoteSettings()...)
 }
 
 // checkNewSettings refuses a change that adds such settings while a member is too old for them.

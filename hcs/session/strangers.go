@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/hcs/edit"
 )
 
 // strangers warns of names in fence devices that a change has brought in and that no node has. Nobody notices a mistyped one before the
@@ -36,5 +37,6 @@ func isNode(doc *cibxml.Element, name string) bool {
 			return true
 		}
 	}
-	return false
+	_, isRemote := edit.FindRemoteNode(doc.Child("configuration"), name)
+	return isRemote
 }

@@ -42,7 +42,7 @@ func obstacles(r *sched.Result, p *model.Resource) []Obstacle {
 	s := r.Assignment.S
 	var list []Obstacle
 	for _, n := range r.Model.Nodes {
-		if n.Kind == model.Ping || n.IsRemoteType() && n.Connection == p {
+		if n.Kind == model.Ping || !isCandidate(p, n) {
 			continue
 		}
 		o := Obstacle{Node: n.Name, Why: closed(r, p, n), About: n.Name}

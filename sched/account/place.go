@@ -30,7 +30,7 @@ func Nowhere(r *sched.Result, p *model.Resource) string {
 	}
 	var each []string
 	for _, n := range r.Model.Nodes {
-		if n.IsRemoteType() && n.Connection == p || s.Node(n).Unclean && !slices.Contains(s.Rsc(p).Running, n) {
+		if !isCandidate(p, n) || s.Node(n).Unclean && !slices.Contains(s.Rsc(p).Running, n) {
 			continue
 		}
 		each = append(each, n.Name+": "+closed(r, p, n))

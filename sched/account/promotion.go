@@ -21,7 +21,7 @@ func Unpromoted(r *sched.Result) []Condition {
 			list = append(list, j.unpromoted(top))
 		}
 	}
-	return list
+	return append(list, j.unpromotedBundles()...)
 }
 
 // leaderless reports whether a clone runs and may have a promoted instance, but has none.

@@ -48,8 +48,8 @@ func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
 		switch n := f.Base.Model.NodeNamed(name); {
 		case n == nil:
 			return nil, fmt.Errorf("there is no node %q", name)
-		case n.Kind != model.Member:
-			return nil, fmt.Errorf("%s is not a full cluster node: only their failure can be predicted", name)
+		case n.Kind == model.Ping:
+			return nil, fmt.Errorf("%s is only an address to ping: its failure cannot be predicted", name)
 		case !f.Base.Model.State.Node(n).Online:
 			return nil, fmt.Errorf("%s is not online: there is nothing that could fail", name)
 		}
@@ -63,11 +63,12 @@ func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
 	after := f.in.Input
 	doc, reasons := live.withUnfitNodes(after.Doc, f.Base.Model)
 	for _, name := range nodes {
-		doc = WithFailure(doc, name, !out.Quorum.Quorate)
+		doc = f.Base.withLostNode(doc, name, !out.Quorum.Quorate)
 	}
 	after.Doc = doc
 	first := f.compare(after, nodes, out)
 	first.fence()
+	first.describeGuestFence(nodes)
 	if len(first.stuck) == 0 {
 		out.Expected, out.Limit = first.steps.recoveryTimes(f.Base.Model, out.fenceTime)
 	}
@@ -91,6 +92,7 @@ func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
 
 // compare plans for a state after the failure, and finds the operations of that plan that will never begin.
 func (f *Forecaster) compare(after sched.Input, nodes []string, out *Forecast) *comparison {
+	nodes = slices.DeleteFunc(slices.Clone(nodes), f.Base.IsGuest) // the cluster restarts a guest
 	c := &comparison{base: f.Base.Result, then: Plan(after, sched.Options{Explain: true}), nodes: nodes, out: out,
 		stuck: map[resourceTask]string{}, planned: map[resourceTask]bool{},
 		changes: map[*model.Resource][]compile.Change{}}
@@ -147,7 +149,7 @@ func (c *comparison) routeFences(live *Live, plan *steps, survivors []string) {
 	}
 	for i := range plan.inputs {
 		target := plan.fenceTarget(i)
-		if target == "" || slices.Contains(survivors, target) {
+		if target == "" || slices.Contains(survivors, target) || c.then.IsGuest(target) {
 			continue
 		}
 		route := live.Route(target, survivors, c.out.Quorum.Quorate)

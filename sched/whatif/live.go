@@ -56,11 +56,11 @@ func (l *Live) withUnfitNodes(doc *cibxml.Element, m *model.Model) (*cibxml.Elem
 
 // findInactive returns the resource that has a prerequisite, nil if it is active on the node all the same.
 func findInactive(m *model.Model, p api.Prerequisite, node string) (found *model.Resource) {
-	if p.Kind == api.NeedsAlert {
+	if p.Kind == api.NeedsAlert || p.Kind == api.NeedsImage { // the agent pulls a missing image
 		return nil
 	}
 	for _, r := range m.All {
-		if r.Kind != model.Primitive || r.XMLID != p.Owner {
+		if r.Kind != model.Primitive && r.Kind != model.Bundle || r.XMLID != p.Owner {
 			continue
 		}
 		if slices.ContainsFunc(m.State.Rsc(r).Running, func(n *model.Node) bool { return n.Name == node }) {

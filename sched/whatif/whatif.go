@@ -160,6 +160,10 @@ func (c *comparison) resource(r *model.Resource) {
 		c.clone(r)
 		return
 	}
+	if r.Kind == model.Bundle {
+		c.bundle(r)
+		return
+	}
 	if r.Kind == model.Primitive {
 		c.primitive(r)
 		return
@@ -171,7 +175,7 @@ func (c *comparison) resource(r *model.Resource) {
 
 func (c *comparison) primitive(r *model.Resource) {
 	running, x := c.base.Model.State.Rsc(r).Running, c.then.Model.Resource(r.ID)
-	if len(running) == 0 || x == nil || c.stopsAnyway(r) {
+	if len(running) == 0 || x == nil || c.stopsAnyway(r) || c.isImplied(r) {
 		return
 	}
 	failed := slices.IndexFunc(running, c.isNode)
@@ -343,7 +347,7 @@ func (c *comparison) disturbed() {
 	}
 	for _, x := range c.then.Transition.Changes() {
 		d := disturbance(x)
-		if d.From == "" || slices.Contains(c.nodes, d.From) || anyway[d] {
+		if d.From == "" || slices.Contains(c.nodes, d.From) || anyway[d] || c.isImplied(x.Resource) {
 			continue
 		}
 		if c.stuck[resourceTask{x.Resource, "stop"}] != "" || lost[x.Resource.ID] {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
@@ -35,7 +34,7 @@ type createOptions struct {
 func Create(s *session.Session, stonith bool) *cobra.Command {
 	var o createOptions
 	v := verb.Verb{
-		Use:   "create ID AGENT [NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...] [clone|promotable [ID] [NAME=VALUE...]]",
+		Use:   "create ID AGENT [NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...] [clone|promotable [ID] [NAME=VALUE...]|bundle ID]",
 		Short: "Create a resource", Min: 2, Max: -1, Complete: complete.Create(s, stonith),
 		Long: `The agent is written as class:provider:type, such as ocf:heartbeat:IPaddr2, systemd:nginx or lsb:postfix. The type alone is enough if only one
 installed agent has it. Parameters of the agent follow as NAME=VALUE. They are checked against the agent's metadata, and the agent is asked whether it
@@ -105,7 +104,8 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		return session.Fail(api.CodeUsage, "%v", err)
 	}
 	p := build.Primitive{ID: args[0], Class: ref.Class, Provider: ref.Provider, Type: ref.Type}
-	clone, err := readCreate(s, &p, ref, o.place(args[2:]), o.older(args[0]), o.force)
+	words, bundle := cutBundle(args[2:])
+	clone, err := readCreate(s, &p, ref, o.place(words), o.older(args[0]), bundle != "", o.force)
 	if err != nil {
 		return err
 	}
@@ -161,6 +161,9 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 			}
 		}
 		e := p.Element()
+		if bundle != "" {
+			return o.placeInBundle(s, conf, e, bundle, clone.on)
+		}
 		if o.group != "" {
 			return edit.Place(conf, o.group, e, edit.Position{Before: o.before, After: o.after})
 		}
@@ -185,10 +188,12 @@ func what(ref agent.Ref) string {
 }
 
 // readCreate reads the words behind the agent into p. clone is what is known of the clone before.
-func readCreate(s *session.Session, p *build.Primitive, ref agent.Ref, words []string, clone clonePart, force bool) (clonePart, error) {
+func readCreate(s *session.Session, p *build.Primitive, ref agent.Ref, words []string, clone clonePart, inBundle, force bool) (clonePart, error) {
 	table := option.Resource
 	if ref.Class == "stonith" {
 		table = option.Stonith
+	} else if inBundle {
+		table = option.Clone
 	}
 	for _, sec := range verb.Cut(words, "params", "op", "meta", "clone", "promotable", "master", "utilization") {
 		var err error
@@ -365,35 +370,4 @@ func refuse(s *session.Session, problems []string, force bool) error {
 		return nil
 	}
 	return session.Fail(api.CodeUsage, "%s\n(--force does it anyway)", strings.Join(problems, "\n"))
-}
-
-// always are operations that an agent need not advertise to be given them.
-var always = []string{"start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent", "status"}
-
-// strangeOps is unknownOps for the operations that a resource does not have yet.
-func strangeOps(c agent.Catalogue, e *cibxml.Element, ops []build.Op) []string {
-	a, _ := c.Describe(refOf(e))
-	return unknownOps(a, slices.DeleteFunc(slices.Clone(ops), func(op build.Op) bool {
-		for old := range e.Child("operations").Tags("op") {
-			if old.Get("name") == op.Name {
-				return true
-			}
-		}
-		return false
-	}))
-}
-
-// unknownOps names operations that neither the agent nor the cluster knows.
-func unknownOps(a *metadata.Agent, ops []build.Op) []string {
-	var list []string
-	for _, op := range ops {
-		if a != nil && !slices.Contains(always, op.Name) && !slices.ContainsFunc(a.Actions, func(x metadata.Action) bool { return x.Name == op.Name }) {
-			why := "op " + op.Name + ": the agent has no such action"
-			if near := option.Nearest(op.Name, always); near != "" {
-				why += "; did you mean " + near + "?"
-			}
-			list = append(list, why)
-		}
-	}
-	return list
 }
