@@ -67,7 +67,7 @@ func describeLosses(s *api.Scenario) (names, evidence []string) {
 }
 
 func (c *checker) checkNodeLosses() {
-	for _, node := range c.online {
+	for _, node := range slices.Concat(c.online, c.listForecastRemotes()) {
 		s, quorum := c.forecast(api.ScenarioNode, node, node)
 		if s == nil || s.Survives || len(c.Facts.View.Nodes) == 1 || c.model.Options.Maintenance {
 			continue
@@ -79,6 +79,7 @@ func (c *checker) checkNodeLosses() {
 			c.fail("quorum", node, summary+"the other nodes would have no quorum ("+quorum.Reason+")", c.quorumFix(),
 				append([]string{quorum.Reason}, evidence...)...)
 			c.alarm(api.Warning)
+		case route != nil && c.forecaster.Base.IsRemote(node): // checkRemoteFencing reports it
 		case route != nil:
 			c.fail("unfenceable", node, summary+route.Problem, c.fenceFix(route),
 				append(c.describeDevices(route), evidence...)...)
@@ -182,15 +183,16 @@ func (c *checker) checkFenceDeviceLosses() {
 	if !c.model.Options.Fencing {
 		return
 	}
-	fenceable := slices.DeleteFunc(slices.Clone(c.online), func(node string) bool {
-		return c.coverage.Route(node, without(c.online, node), true).Problem != ""
+	base := c.forecaster.Base
+	fenceable := slices.DeleteFunc(slices.Concat(c.online, base.OnlineRemotes()), func(node string) bool {
+		return c.coverage.Router(base.IsRemote)(node, without(c.online, node), true).Problem != ""
 	})
 	for _, d := range c.coverage.Config.Devices {
 		s := api.Scenario{Kind: api.ScenarioFenceDevice, Subject: d.ID, Survives: true, Quorate: c.model.Quorum,
 			Remark: "no node depends on it alone"}
 		rest := c.coverage.Without(d.ID)
 		exposed := slices.DeleteFunc(slices.Clone(fenceable), func(node string) bool {
-			return rest.Route(node, without(c.online, node), true).Problem == ""
+			return rest.Router(base.IsRemote)(node, without(c.online, node), true).Problem == ""
 		})
 		if len(exposed) > 0 {
 			s.Remark = list(exposed) + " could not be fenced until it is back"
