@@ -35,11 +35,15 @@ func listNewSettings(f *clusterfile.File) (names []string) {
 func (a *abilities) checkNewSettings(ctx context.Context, now, next *clusterfile.File) error {
 	known := listNewSettings(now)
 	added := slices.DeleteFunc(listNewSettings(next), func(name string) bool { return slices.Contains(known, name) })
+	needed := protocolGroups
+	if slices.ContainsFunc(next.ListRemoteSettings(), func(name string) bool { return slices.Contains(added, name) }) {
+		needed = protocolRemote
+	}
 	for _, m := range a.view().Members {
 		if m.Name == a.node || len(added) == 0 {
 			continue
 		}
-		if p, err := fetchProtocol(ctx, a.client(m.Name)); err == nil && p < protocolGroups {
+		if p, err := fetchProtocol(ctx, a.client(m.Name)); err == nil && p < needed {
 			return ipc.Errorf(api.CodeConfig, "cannot set %s: the version of Holdfast on %s cannot read it; "+
 				"upgrade that node first", strings.Join(added, ", "), m.Name)
 		}

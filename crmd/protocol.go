@@ -16,10 +16,12 @@ const (
 	protocolFirst protocol = iota
 	// protocolBatches is that of commit 0de2ac97: raft entries with several changes, and unconfirmed changes.
 	protocolBatches
-	// protocolGroups has group commit, and the settings of listNewSettings. It is the first that names itself.
+	// protocolGroups has group commit, and most settings of listNewSettings. It is the first that names itself.
 	protocolGroups
+	// protocolRemote has remote nodes, and their tables in the cluster file.
+	protocolRemote
 
-	currentProtocol = protocolGroups
+	currentProtocol = protocolRemote
 )
 
 // pathProtocol answers a GET with a protocolReply.

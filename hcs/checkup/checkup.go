@@ -138,6 +138,9 @@ func (c *checker) membership() {
 		c.add(Bad, "see crmd's log on "+n+", and check whether a firewall blocks its port",
 			"crmd on %s does not answer: %s", n, crm.Unreachable[n])
 	}
+	for _, n := range slices.Sorted(keys(crm.RemoteProblems)) {
+		c.add(Attention, "check the network, and TCP port 3121 of "+n, "%s: %s", n, crm.RemoteProblems[n])
+	}
 }
 
 func keys(m map[string]string) func(yield func(string) bool) {

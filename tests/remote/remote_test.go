@@ -106,7 +106,7 @@ func TestRemoteNode_IsLeftAloneWhileItWorks(t *testing.T) {
 
 	since := time.Now()
 	w.Must(w.remote.Freeze())
-	w.awaitOutput(w.Idle(), "hcs status --json; hcs status", "holdfast-remote does not answer")
+	w.awaitOutput(w.Idle(), "hcs status", "holdfast-remote does not answer")
 	w.Must(w.remote.Thaw())
 	w.run(w.member(), "hcs resource refresh")
 	w.awaitTimeline(since, "j1_monitor_0 on n4")
