@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/resource-agents/internal/connection"
 	"github.com/holdfast-ha/holdfast/resource-agents/internal/dlm"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 	"github.com/holdfast-ha/holdfast/resource-agents/postgres"
@@ -26,16 +27,20 @@ var agents = []struct {
 }{
 	{"controld", dlm.Agent},
 	{"postgres", postgres.Agent},
+	{connection.Name, connection.Agent},
 	{"script", script.Agent},
 	{"vg", vg.Agent},
 	{"vip", vip.Agent},
 }
 
-// Names are the names under which the program is to be linked.
+// Names are the agents of the provider holdfast, under which the program is to be linked. They lack remote, which
+// connects a node only as ocf:pacemaker:remote.
 func Names() []string {
-	names := make([]string, len(agents))
-	for i, a := range agents {
-		names[i] = a.name
+	var names []string
+	for _, a := range agents {
+		if a.name != connection.Name {
+			names = append(names, a.name)
+		}
 	}
 	return names
 }

@@ -29,6 +29,7 @@ func Software() (*lab.Layer, error) {
 	for _, daemon := range []string{"corosyncd", "cpgd", "crmd", "fenced"} {
 		layer.Link("/usr/libexec/holdfast/"+daemon, "/usr/sbin/"+daemon)
 	}
+	layer.Link("/usr/lib/ocf/resource.d/pacemaker/remote", "/usr/sbin/holdfast-agents")
 	return layer, errors.Join(err, names(layer, "/usr/sbin/", "/usr/lib/pacemaker/"))
 }
 
