@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"syscall"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/admission"
-	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/pki"
 	"github.com/holdfast-ha/holdfast/internal/version"
@@ -27,17 +25,19 @@ import (
 
 const usage = `Usage: holdfast-remote [--listen ADDRESS:PORT] [--log LEVEL]
        holdfast-remote join ADDRESS[:PORT] --node NAME --token TOKEN --ca-hash HASH
+       holdfast-remote reload|leave
 
 Runs resources for a Holdfast cluster on a machine that is not one of its members.
 "hcs cluster token --remote NAME" on a cluster node prints the join command.
 
-SIGTERM has the cluster stop this node's resources first. SIGHUP restarts the daemon, and stops nothing.
+SIGTERM has the cluster stop this node's resources first. SIGHUP and "reload" restart the daemon, and stop nothing.
+"leave" stops and disables holdfast-remote.service, and deletes this node's certificate.
 
 Options:
 `
 
-// codeNotJoined is EX_CONFIG, after which systemd does not restart the daemon.
-const codeNotJoined = 78
+// codeConfig is EX_CONFIG, after which systemd does not restart the daemon.
+const codeConfig = 78
 
 // Main runs the program, and returns its exit code.
 func Main(args []string, stdout, stderr io.Writer) int {
@@ -48,7 +48,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if p := os.Getenv("PCMK_remote_port"); p != "" { // a bundle's control-port
 		port = p
 	}
-	listen := flags.String("listen", net.JoinHostPort(os.Getenv("PCMK_remote_address"), port),
+	listen := flags.String("listen", net.JoinHostPort(strings.Trim(os.Getenv("PCMK_remote_address"), "[]"), port),
 		"the `address` for the cluster nodes")
 	level := flags.String("log", "", "the minimum log `level`: debug, info, warn or error")
 	showVersion := flags.Bool("version", false, "print the version")
@@ -69,10 +69,15 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	case flags.NArg() == 0 && os.Getpid() == 1:
 		return runInit(args, stderr)
 	case flags.NArg() == 0:
-		if err, code = serve(*listen, *level), api.CodeError; errors.Is(err, ErrNotJoined) {
-			code = codeNotJoined
+		if err, code = serve(*listen, *level), api.CodeError; errors.As(err, &configError{}) {
+			code = codeConfig
 		}
-	case flags.NArg() != 2 || flags.Arg(0) != "join" || request.Node == "" || request.Token == "" || request.CAHash == "":
+	case flags.NArg() == 1 && flags.Arg(0) == "reload":
+		err, code = reload(paths.FromEnv()), api.CodeError
+	case flags.NArg() == 1 && flags.Arg(0) == "leave":
+		err, code = leave(paths.FromEnv(), stdout), api.CodeError
+	case flags.NArg() != 2 || flags.Arg(0) != "join" ||
+		request.Node == "" || request.Token == "" || request.CAHash == "":
 		err = errors.New("invalid arguments: see holdfast-remote --help")
 	default:
 		request.Addr = flags.Arg(1)
@@ -83,40 +88,6 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	}
 	fmt.Fprintln(stderr, "holdfast-remote:", err)
 	return code
-}
-
-func serve(listen, level string) error {
-	log, _, err := logx.New(os.Stderr, os.Stderr, level)
-	if err != nil {
-		return err
-	}
-	debug.SetGCPercent(50) // hundreds of these may run on one machine
-	signals := make(chan os.Signal, 1)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
-	self, err := os.Executable() // before an upgrade replaces the file
-	if err != nil {
-		return err
-	}
-	d, err := New(Config{Dirs: paths.FromEnv(), Listen: listen, Log: log})
-	if err != nil {
-		return err
-	}
-	ctx, restart := context.WithCancel(context.Background())
-	defer restart()
-	go func() {
-		for s := range signals {
-			if s != syscall.SIGHUP {
-				go d.Drain()
-			} else if !d.draining.Load() {
-				restart()
-			}
-		}
-	}()
-	if err := d.Run(ctx); err != nil || ctx.Err() == nil {
-		return err
-	}
-	return syscall.Exec(self, os.Args, os.Environ())
 }
 
 // runInit is process 1 of a container. It runs the daemon as a child, and collects the orphans of agents, which the
@@ -149,8 +120,11 @@ const joinTimeout = time.Minute
 
 func join(r admission.Request, force, start bool, stdout io.Writer) error {
 	dirs := paths.FromEnv()
-	if _, err := os.Stat(dirs.ClusterFile()); err == nil {
-		return fmt.Errorf("%s exists: this machine is a cluster node; hcs cluster destroy removes it", dirs.ClusterFile())
+	// Without a start, the certificate can be fetched ahead of a migration, while Pacemaker still runs.
+	if err := checkNotMember(dirs); err != nil {
+		return err
+	} else if err := checkNoPacemaker(); err != nil && start {
+		return fmt.Errorf("%w, or add --no-start", err)
 	}
 	if old, err := pki.Load(dirs.RemotePKI()); err == nil && !force {
 		return fmt.Errorf("this machine is already the remote node %s of the cluster %s; add --force to replace its "+
@@ -168,13 +142,13 @@ func join(r admission.Request, force, start bool, stdout io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(stdout, "This machine has the certificate of the remote node %s.\n", r.Node)
-	if _, err := os.Stat("/run/systemd/system"); err != nil || !start {
+	if !start || !hasUnit() {
 		fmt.Fprintln(stdout, "Start holdfast-remote, and the cluster connects to it.")
 		return nil
 	}
 	for _, verb := range []string{"enable", "reload-or-restart"} {
-		if out, err := exec.Command("systemctl", verb, "holdfast-remote.service").CombinedOutput(); err != nil {
-			return fmt.Errorf("cannot %s holdfast-remote.service: %s", verb, strings.TrimSpace(string(out)))
+		if err := runSystemctl(verb); err != nil {
+			return err
 		}
 	}
 	fmt.Fprintln(stdout, "holdfast-remote is running, and starts at boot. The cluster connects to it.")
