@@ -33,14 +33,15 @@ for ARCH in ${ARCHS:-amd64 arm64}; do
 	[ "${BIN:-}" ] || CGO_ENABLED=0 GOARCH=$ARCH "$GO" build -trimpath -ldflags '-s -w' -o "$stage/bin/" ./cmd/...
 	install_into holdfast install-node BIN="${BIN:-$stage/bin}"
 	cp -r README.md CHANGELOG.md SECURITY.md docs conf/ansible "$stage/holdfast/usr/share/doc/holdfast/"
-	rm -r "$stage/holdfast/usr/lib/firewalld" # holdfast.yaml adds the file, so that the rpm does not own the directories
+	install_into holdfast-remote install-remote BIN="${BIN:-$stage/bin}"
+	rm -r "$stage"/holdfast*/usr/lib/firewalld # the yaml files add these, so that no rpm owns the directories
 	export VERSION ARCH SOURCE_DATE_EPOCH
 	for format in $formats; do
 		rm -rf "$stage/holdfast-commands"
 		# Debian and SLES 15 have Pacemaker's daemons in /usr/lib, RHEL and later SUSE releases in /usr/libexec.
 		install_into holdfast-commands install-commands DAEMONDIR=/usr/lib/pacemaker
 		[ "$format" != rpm ] || install_into holdfast-commands install-commands DAEMONDIR=/usr/libexec/pacemaker
-		for name in holdfast holdfast-commands; do
+		for name in holdfast holdfast-commands holdfast-remote; do
 			sed "s|@STAGE@|$stage/$name|" conf/packages/$name.yaml >"$stage/$name.yaml"
 			$nfpm package --config "$stage/$name.yaml" --packager "$format" --target "$dist/"
 		done

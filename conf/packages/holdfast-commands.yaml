@@ -32,4 +32,4 @@ overrides:
     depends: ["holdfast = ${VERSION}-1"]
     recommends: [pacemaker-schemas]
     provides: [pacemaker-cli, pacemaker, corosync, sbd]
-    conflicts: [pacemaker-cli, pacemaker, corosync, corosync-qdevice, sbd]
+    conflicts: [pacemaker-cli, pacemaker, pacemaker-remote, corosync, corosync-qdevice, sbd]

@@ -19,6 +19,7 @@ contents:
   - {type: tree, src: "@STAGE@/", dst: /}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright}
   - {src: conf/firewalld/holdfast.xml, dst: /usr/lib/firewalld/services/holdfast.xml}
+  - {src: conf/firewalld/holdfast-remote.xml, dst: /usr/lib/firewalld/services/holdfast-remote.xml}
   - {type: dir, dst: /etc/holdfast, file_info: {mode: 0755}}
   - {type: dir, dst: /var/lib/holdfast, file_info: {mode: 0755}}
 scripts:

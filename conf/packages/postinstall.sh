@@ -1,5 +1,6 @@
 #!/bin/sh
-# After installation: deb calls with "configure OLD-VERSION", rpm with the number of installed versions.
+# After installation of holdfast or holdfast-remote:
+# deb calls with "configure OLD-VERSION", rpm with the number of installed versions.
 set -e
 getent group haclient >/dev/null || groupadd --system haclient
 getent passwd hacluster >/dev/null || useradd --system --gid haclient --home-dir /var/lib/holdfast --no-create-home \
@@ -9,6 +10,9 @@ getent passwd hacluster >/dev/null || useradd --system --gid haclient --home-dir
 systemctl daemon-reload
 case "$1-$2" in
 configure-?* | [2-9]-*)
+	# A restart would drain a remote node. If the reload fails, Restart= has taken over, or the node is draining.
+	if systemctl is-active --quiet holdfast-remote.service; then systemctl reload holdfast-remote.service || true; fi
+	[ -e /usr/lib/systemd/system/holdfast.service ] || exit 0
 	# The new daemons take over from the old ones within the token. Resources go on; the guard stays until the next boot.
 	for unit in corosyncd fenced crmd qdevice web; do
 		systemctl try-restart holdfast-$unit.service

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Before removal: deb calls with "remove", rpm with 0. A node that runs leaves its cluster in order first; when it cannot, it
-# keeps the package.
+# Before removal of holdfast or holdfast-remote: deb calls with "remove", rpm with 0. A running node leaves its cluster
+# cleanly first. A cluster node that cannot do that keeps the package.
 set -e
 case "$1" in remove | 0) ;; *) exit 0 ;; esac
 [ -d /run/systemd/system ] || exit 0
+systemctl disable --now holdfast-remote.service 2>/dev/null || true # waits for the drain; the unit may be masked
 if systemctl is-active --quiet holdfast-corosyncd.service; then
 	hcs cluster stop --limit 20m || {
 		echo "This node could not leave its cluster, so that Holdfast is not removed. hcs status says what is in the way." >&2

@@ -22,6 +22,7 @@ import (
 type options struct {
 	root, bin string
 	commands  string
+	remote    bool
 	// dirs and overwrite are for make install, which has a variable for each directory and replaces what is there.
 	dirs      map[string]string
 	overwrite bool
@@ -46,13 +47,15 @@ user hacluster. It starts and enables nothing.
 
 The command is idempotent, and also upgrades an older installation. Files of packages and of other programs are
 never replaced: if one is in the way, nothing is changed. A running node uses the new version after hcs cluster stop
-and hcs cluster start.`,
+and hcs cluster start, and a remote node after systemctl reload holdfast-remote.`,
 		Examples: `  go install ./cmd/...          # in a clone of the repository
   sudo $(go env GOPATH)/bin/hcs node setup`,
 		Flags: func(f *pflag.FlagSet) {
 			f.StringVar(&o.commands, "commands", "", "also install the drop-in commands, such as crm_mon and "+
 				"cibadmin, under their Pacemaker and Corosync names; with =`only`, install nothing else")
 			f.Lookup("commands").NoOptDefVal = alsoCommands
+			f.BoolVar(&o.remote, "remote", false, "install only what a remote node needs: holdfast-remote, its unit, "+
+				"the agents and Pacemaker's commands")
 			f.StringVar(&o.root, "root", "/", "install below this `directory`, for a package or an image")
 			f.StringVar(&o.bin, "bin-dir", "",
 				"the `directory` to copy the programs from; the default is the directory of hcs")
@@ -153,12 +156,21 @@ func wanted(s *session.Session, o options, hcs *cobra.Command) ([]file, error) {
 	default:
 		return nil, session.Fail(api.CodeUsage, "invalid --commands=%s: use --commands or --commands=only", o.commands)
 	}
+	if o.bin == "" {
+		o.bin = filepath.Dir(s.Program)
+	}
+	if o.remote {
+		if o.commands != "" {
+			return nil, session.Fail(api.CodeUsage, "invalid --commands with --remote, which installs the commands anyway")
+		}
+		if err := complete(o.bin, remotePrograms); err != nil {
+			return nil, err
+		}
+		return listRemoteFiles(dirs, o.bin)
+	}
 	var files []file
 	if o.commands != onlyCommands {
-		if o.bin == "" {
-			o.bin = filepath.Dir(s.Program)
-		}
-		if err := complete(o.bin); err != nil {
+		if err := complete(o.bin, programs); err != nil {
 			return nil, err
 		}
 		if files, err = ofNode(dirs, o.bin, hcs); err != nil {
@@ -171,8 +183,8 @@ func wanted(s *session.Session, o options, hcs *cobra.Command) ([]file, error) {
 	return files, nil
 }
 
-// complete checks that a directory has every program, all of one version.
-func complete(bin string) error {
+// complete checks that a directory has these programs, all of one version.
+func complete(bin string, programs []string) error {
 	version, missing := "", []string(nil)
 	for _, name := range programs {
 		built, err := buildinfo.ReadFile(filepath.Join(bin, name))

@@ -21,7 +21,11 @@ import (
 )
 
 // programs are all programs of Holdfast.
-var programs = []string{"corosyncd", "cpgd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-offline", "holdfast-tools"}
+var programs = []string{"corosyncd", "cpgd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-offline",
+	"holdfast-remote", "holdfast-tools"}
+
+// remotePrograms are those that a remote node needs.
+var remotePrograms = []string{"holdfast-agents", "holdfast-offline", "holdfast-remote", "holdfast-tools"}
 
 // daemons are the programs that live in a directory of their own, with links in sbin. The SELinux policy of RHEL and
 // SUSE labels /usr/sbin/fenced as cman's daemon, and would confine ours to cman's port.
@@ -89,6 +93,8 @@ func ofNode(dirs map[string]string, bin string, root *cobra.Command) ([]file, er
 	}
 	list = append(list, commands(filepath.Join(dirs["lib"], "sbin"), dirs["sbin"])...)
 	list = append(list, links(agents.Names(), filepath.Join(dirs["ocf"], "resource.d/holdfast"), filepath.Join(dirs["sbin"], "holdfast-agents"))...)
+	list = append(list, links([]string{"remote"}, filepath.Join(dirs["lib"], "resource.d/pacemaker"),
+		filepath.Join(dirs["sbin"], "holdfast-agents"))...) // paths.FallbackAgents
 	// The socket opens only on a cluster node. systemctl mask keeps it closed.
 	list = append(list, file{path: filepath.Join(dirs["unit"], "sockets.target.wants", controlSocket),
 		link: "../" + controlSocket})
@@ -111,9 +117,27 @@ var unitNames = []string{"corosync.service", "pacemaker.service"}
 func ofCommands(dirs map[string]string) []file {
 	return slices.Concat(commands(dirs["sbin"], ""),
 		links(tools.DaemonNames(), dirs["daemon"], filepath.Join(dirs["sbin"], "holdfast-tools")),
-		links([]string{"controld"}, filepath.Join(dirs["ocf"], "resource.d/pacemaker"),
+		links([]string{"controld", "remote"}, filepath.Join(dirs["ocf"], "resource.d/pacemaker"),
 			filepath.Join(dirs["sbin"], "holdfast-agents")),
 		links(unitNames, dirs["unit"], "holdfast.service"))
+}
+
+// listRemoteFiles lists what a remote node needs. Corosync's commands and sbd do not work there, and are left out.
+func listRemoteFiles(dirs map[string]string, bin string) ([]file, error) {
+	var list []file
+	for _, name := range remotePrograms {
+		list = append(list, file{path: filepath.Join(dirs["sbin"], name), program: filepath.Join(bin, name)})
+	}
+	dropIns := slices.Concat(commands(dirs["sbin"], ""), commands(filepath.Join(dirs["lib"], "sbin"), dirs["sbin"]))
+	dropIns = slices.DeleteFunc(dropIns, func(f file) bool {
+		return filepath.Base(f.path) == "sbd" || strings.HasPrefix(filepath.Base(f.path), "corosync")
+	})
+	texts, err := carried(dirs)
+	texts = slices.DeleteFunc(texts, func(f file) bool {
+		return !strings.HasPrefix(filepath.Base(f.path), "holdfast-remote.")
+	})
+	return slices.Concat(list, dropIns, texts, links(agents.Names(), filepath.Join(dirs["ocf"], "resource.d/holdfast"),
+		filepath.Join(dirs["sbin"], "holdfast-agents"))), err
 }
 
 // commands are the drop-in commands in a directory, as links to the programs in another one.

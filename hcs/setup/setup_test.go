@@ -11,7 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/setup"
+	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/testbuild"
 )
 
@@ -31,7 +33,8 @@ func run(m *testing.M) int {
 		panic(err)
 	}
 	// What the others do does not matter here, and to link them takes long.
-	for _, name := range []string{"corosyncd", "cpgd", "crmd", "fenced", "holdfast-offline", "holdfast-tools"} {
+	for _, name := range []string{"corosyncd", "cpgd", "crmd", "fenced", "holdfast-offline", "holdfast-remote",
+		"holdfast-tools"} {
 		if err := os.Link(filepath.Join(dir, "holdfast-agents"), filepath.Join(dir, name)); err != nil {
 			panic(err)
 		}
@@ -122,7 +125,8 @@ func TestSetup_InstallsWhatMakeInstalls(t *testing.T) {
 	if _, err := exec.LookPath("make"); err != nil {
 		t.Skip("make is not installed")
 	}
-	for target, option := range map[string]string{"install-node": "--json", "install-commands": "--commands=only", "install": "--commands"} {
+	for target, option := range map[string]string{"install-node": "--json", "install-commands": "--commands=only", "install": "--commands",
+		"install-remote": "--remote"} {
 		made, set := t.TempDir(), t.TempDir()
 		makeInstall(t, target, made)
 		succeed(t, "--root", set, option)
@@ -164,6 +168,43 @@ func TestSetup_MakesANode(t *testing.T) {
 		if e.Name() != "internal" && !strings.HasPrefix(cmp.Or(got["/usr/libexec/holdfast/"+e.Name()], got["/usr/sbin/"+e.Name()]), "-rwxr-xr-x ") {
 			t.Errorf("the program %s is not installed", e.Name())
 		}
+	}
+}
+
+// The package holdfast-remote is this tree. A cluster node has all of it too, for bundles.
+func TestSetup_MakesARemoteNode(t *testing.T) {
+	remote, node := t.TempDir(), t.TempDir()
+	succeed(t, "--root", remote, "--remote")
+	succeed(t, "--root", node, "--commands")
+	got, all := tree(t, remote), tree(t, node)
+	for _, path := range []string{"/usr/sbin/holdfast-remote", "/lib/systemd/system/holdfast-remote.service",
+		"/usr/share/man/man8/holdfast-remote.8", "/usr/lib/firewalld/services/holdfast-remote.xml",
+		"/usr/lib/ocf/resource.d/holdfast/vip", "/usr/sbin/crm_mon", "/usr/lib/holdfast/sbin/pacemakerd"} {
+		if got[path] == "" {
+			t.Errorf("%s is missing", path)
+		}
+	}
+	for _, path := range []string{"/usr/sbin/crmd", "/usr/sbin/sbd", "/usr/sbin/corosync",
+		"/lib/systemd/system/holdfast.service", "/usr/lib/ocf/resource.d/holdfast/remote"} {
+		if got[path] != "" {
+			t.Errorf("%s is installed", path)
+		}
+	}
+	for path, content := range got {
+		if all[path] != content {
+			t.Errorf("%s differs on a cluster node", path)
+		}
+		if to, err := os.Readlink(remote + path); err == nil && got["/usr/sbin/"+filepath.Base(to)] == "" {
+			t.Errorf("%s points to %s, which is missing", path, to)
+		}
+	}
+	for _, dir := range []string{"/usr/lib/ocf/resource.d", paths.FallbackAgents} {
+		if !strings.HasSuffix(all[dir+"/pacemaker/remote"], "/usr/sbin/holdfast-agents") {
+			t.Errorf("a cluster node lacks the connection's agent in %s", dir)
+		}
+	}
+	if code, _, errs := hcs(t, "--root", remote, "--remote", "--commands"); code != api.CodeUsage {
+		t.Errorf("--remote --commands: exit code %d, %s", code, errs)
 	}
 }
 

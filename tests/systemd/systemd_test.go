@@ -43,7 +43,7 @@ func TestHosts_RollingUpgradeRestartAndReboots(t *testing.T) {
 	if !isLongRun {
 		t.Skip("part of make systemd")
 	}
-	const installBoth = "dpkg --install " + holdfast.Repository + "/*.deb"
+	const installBoth = "cd " + holdfast.Repository + "; dpkg --install holdfast_*.deb holdfast-commands_*.deb"
 	x := bootHosts(t)
 	x.step("Ansible forms the cluster", func(x *cluster) {
 		x.formWithAnsible("-e holdfast_repository=file:/srv/baseline",
