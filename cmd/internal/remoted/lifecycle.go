@@ -79,11 +79,11 @@ func serve(listen, level string) error {
 	d.expectLinkIfBusy()
 	ctx, restart := context.WithCancel(context.Background())
 	defer restart()
-	stopRequested := make(chan struct{})
+	stopRequested := make(chan bool, 1)
 	go func() {
 		for s := range signals {
 			if s != syscall.SIGHUP {
-				close(stopRequested)
+				stopRequested <- true
 				d.Drain()
 				return
 			}
@@ -91,15 +91,17 @@ func serve(listen, level string) error {
 			os.Unsetenv("NOTIFY_SOCKET")
 			restart()
 		}
+		stopRequested <- false
 	}()
 	if err := d.Run(ctx); err != nil || ctx.Err() == nil {
 		return err
 	}
 	signal.Ignore(syscall.SIGHUP) // until the new program handles it
-	select {
-	case <-stopRequested:
+	// Stop delivers the signals that have been caught. A later SIGTERM kills the process, and so is not lost either.
+	signal.Stop(signals)
+	close(signals)
+	if <-stopRequested {
 		environment = append(environment, drainVariable+"=1")
-	default:
 	}
 	return fmt.Errorf("cannot restart %s: %w", self, syscall.Exec(self, os.Args, environment))
 }
