@@ -93,7 +93,8 @@ func TestSetup_NeedsEveryProgram(t *testing.T) {
 	if err := os.Symlink(filepath.Join(programs, "hcs"), filepath.Join(bin, "hcs")); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, t.TempDir(), api.CodeNoInput, []string{"has no corosyncd, cpgd, crmd, fenced, holdfast-agents, holdfast-offline, holdfast-tools",
+	refused(t, t.TempDir(), api.CodeNoInput, []string{"has no corosyncd, cpgd, crmd, fenced, holdfast-agents, holdfast-offline, " +
+		"holdfast-remote, holdfast-tools",
 		"go install ./cmd/..."}, "--bin-dir", bin)
 }
 
