@@ -24,7 +24,7 @@ STRICT = $(if $(CI),-strict)
 # Where `make deps` puts Go, and Pacemaker's commands to compare with, on a machine that has none.
 export PATH := $(CURDIR)/.tools/go/bin:$(PATH):/usr/local/go/bin:$(CURDIR)/.tools/peer/usr/sbin
 
-.PHONY: help help-long check test test-all race lint demo play build install install-node install-commands packages deps clean
+.PHONY: help help-long check test test-all race lint demo play build install install-node install-commands install-remote packages deps clean
 
 LIST_TARGETS = awk -F ':.*\#\# ' '/^[a-z-]+:.*\#\# / { printf "%-17s %s\n", $$1, $$2 }'
 
@@ -73,6 +73,9 @@ install-node: build ## what a node needs: daemons, hcs, agents, units, man pages
 
 install-commands: build ## the drop-in commands under the names of Pacemaker's and Corosync's
 	$(SETUP) --commands=only
+
+install-remote: build ## only what a remote node needs: holdfast-remote, its unit, agents, commands
+	$(SETUP) --remote --bin-dir "$(BIN)"
 
 packages: build ## deb and rpm for amd64 and arm64 below dist/, as an apt and a dnf repository
 	@FORMATS="$(FORMATS)" tests/deps.sh packages

@@ -88,6 +88,11 @@ if [ "$what" = all ]; then
 	need apt-ftparchive apt-utils
 	need ansible-playbook ansible-core
 	need /usr/lib/python3/dist-packages/apt python3-apt
+	need podman podman # these five for bundles
+	need crun crun
+	need /usr/lib/podman/netavark netavark
+	need iptables iptables
+	need /var/lib/dpkg/info/busybox-static.list busybox-static # a dynamic busybox does not run in an empty image
 	need man man-db
 	need groff groff-base
 	need bzip2 bzip2

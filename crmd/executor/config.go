@@ -71,7 +71,7 @@ func (c *Config) setDefaults() {
 	or(&c.SbinDir, "/usr/sbin")
 	or(&c.SecretsDir, cibsecret.Dir)
 	if len(c.OCFPath) == 0 {
-		c.OCFPath = []string{filepath.Join(c.OCFRoot, "resource.d")}
+		c.OCFPath = []string{filepath.Join(c.OCFRoot, "resource.d"), paths.FallbackAgents}
 	}
 	if c.Stopped == nil {
 		c.Stopped = func() bool { return false }

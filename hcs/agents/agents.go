@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
 	"github.com/holdfast-ha/holdfast/fenced/driver/catalogue"
 	"github.com/holdfast-ha/holdfast/internal/glue"
+	"github.com/holdfast-ha/holdfast/internal/paths"
 )
 
 // Limits of an agent that is asked for its metadata.
@@ -92,6 +93,9 @@ func (c *Catalogue) Describe(ref agent.Ref) (*metadata.Agent, bool) {
 }
 
 func (c *Catalogue) path(ref agent.Ref) string {
+	if own := filepath.Join(paths.FallbackAgents, ref.Provider, ref.Type); ref.Class == "ocf" && isProgram(own) {
+		return own
+	}
 	if ref.Class != "stonith" {
 		return filepath.Join(c.ocf, ref.Provider, ref.Type)
 	}

@@ -19,6 +19,7 @@ const date = "November 2026"
 // sbd.8. root is the command hcs.
 func Pages(root *cobra.Command) map[string]string {
 	pages := map[string]string{"hcs.8": overview(root), "cluster.toml.5": clusterFile(), "sbd.8": sbd()}
+	pages["holdfast-remote.8"] = remoteDaemon()
 	for _, c := range root.Commands() {
 		if documented(c) {
 			pages["hcs-"+c.Name()+".8"] = page(root, c)
