@@ -97,7 +97,7 @@ func validChar(r rune) bool {
 // contain. Their bytes are written as a backslash and three octal digits, so that the document stays readable.
 func escapeExact(b *strings.Builder, s string, apostrophes bool) {
 	last := 0
-	for i := 0; i < len(s); i++ {
+	for i := span(s, verbatim); i < len(s); i++ {
 		var rep string
 		switch s[i] {
 		case '&':

@@ -43,6 +43,7 @@ type parser struct {
 	pos      int
 	keepText bool
 	names    map[string]string // one copy of each name, so that the source of an edit can be freed
+	recent   [128]string       // a cache of names, which is cheaper than the map
 	many     map[string]bool   // the attributes of an element that has more than a few
 	attrs    []Attr            // room for those of the tag that is read
 	stack    []*Element
@@ -152,23 +153,25 @@ func (p *parser) next() error {
 }
 
 func (p *parser) text(rest string) error {
+	start := p.pos
+	if p.space(); p.pos == len(p.src) || p.src[p.pos] == '<' { // indentation
+		return nil
+	}
+	p.pos = start
 	end := strings.IndexByte(rest, '<')
 	if end < 0 {
 		end = len(rest)
 	}
 	raw := rest[:end]
-	blank := strings.Trim(raw, " \t\r\n") == ""
-	if len(p.stack) == 0 && !blank {
+	if len(p.stack) == 0 {
 		return p.errorf("text outside of the document's element")
 	}
-	if !blank {
-		value, err := p.unescape(raw, false)
-		if err != nil {
-			return err
-		}
-		if p.keepText {
-			p.add(&Element{Kind: Text, Text: value})
-		}
+	value, err := p.unescape(raw, false)
+	if err != nil {
+		return err
+	}
+	if p.keepText {
+		p.add(&Element{Kind: Text, Text: value})
 	}
 	p.pos += end
 	return nil
@@ -290,16 +293,7 @@ func (p *parser) attribute(e *Element) error {
 	if p.pos >= len(p.src) || (p.src[p.pos] != '"' && p.src[p.pos] != '\'') {
 		return p.errorf("value of attribute %s of <%s> is not quoted", name, e.Name)
 	}
-	quote := p.src[p.pos]
-	end := strings.IndexByte(p.src[p.pos+1:], quote)
-	if end < 0 {
-		return p.errorf("value of attribute %s of <%s> is not closed", name, e.Name)
-	}
-	raw := p.src[p.pos+1 : p.pos+1+end]
-	if strings.IndexByte(raw, '<') >= 0 {
-		return p.errorf("value of attribute %s of <%s> contains \"<\"", name, e.Name)
-	}
-	value, err := p.unescape(raw, true)
+	value, length, err := p.value(e, name)
 	if err != nil {
 		return err
 	}
@@ -310,7 +304,7 @@ func (p *parser) attribute(e *Element) error {
 		return p.errorf("<%s> has more than %d attributes", e.Name, MaxAttrs)
 	}
 	e.Attrs = append(e.Attrs, Attr{name, value})
-	p.pos += end + 2
+	p.pos += length
 	return nil
 }
 
@@ -341,38 +335,4 @@ func (p *parser) add(e *Element) {
 	}
 	top := p.stack[len(p.stack)-1]
 	top.Children = append(top.Children, e)
-}
-
-// space skips white space and reports whether there was any.
-func (p *parser) space() bool {
-	start := p.pos
-	for p.pos < len(p.src) {
-		switch p.src[p.pos] {
-		case ' ', '\t', '\n', '\r':
-			p.pos++
-		default:
-			return p.pos > start
-		}
-	}
-	return p.pos > start
-}
-
-// name reads an XML name, "" when there is none. Letters beyond ASCII are all accepted.
-func (p *parser) name() string {
-	start := p.pos
-	for p.pos < len(p.src) {
-		c := p.src[p.pos]
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == ':' || c >= 0x80
-		if !letter && (p.pos == start || (c < '0' || c > '9') && c != '-' && c != '.') {
-			break
-		}
-		p.pos++
-	}
-	raw := p.src[start:p.pos]
-	if n, ok := p.names[raw]; ok {
-		return n
-	}
-	n := strings.Clone(raw)
-	p.names[n] = n
-	return n
 }

@@ -23,8 +23,29 @@ func (e *Element) Compact() string { return e.Format(Style{}) }
 // Format writes the tree. With Indent the result ends in a newline.
 func (e *Element) Format(style Style) string {
 	var b strings.Builder
+	size := e.estimateSize(style, 0)
+	b.Grow(size + size/64) // growing a large text copies it four times over
 	e.write(&b, style, 0)
 	return b.String()
+}
+
+// estimateSize returns the length of the text, without escapes.
+func (e *Element) estimateSize(style Style, depth int) int {
+	line := len(e.Name) + len("</>")
+	if style.Indent {
+		line += 2*depth + 1
+	}
+	size := line + len(e.Text)
+	for i := range e.Attrs {
+		size += len(e.Attrs[i].Name) + len(e.Attrs[i].Value) + len(` =""`)
+	}
+	if len(e.Children) > 0 {
+		size += line
+	}
+	for _, c := range e.Children {
+		size += c.estimateSize(style, depth+1)
+	}
+	return size
 }
 
 func (e *Element) write(b *strings.Builder, style Style, depth int) {
