@@ -75,7 +75,7 @@ func (d *differ) compare(path string, old, new *cibxml.Element) {
 		return // what has text below and is still the same element has not changed, see staysOne
 	}
 	p := pairUp(old.Children, new.Children, d.equal)
-	below := make([][]Change, len(new.Children))
+	below := map[int][]Change{} // by position; most children of a long list have none
 	for i, c := range old.Children {
 		j := p.toNew[i]
 		if j >= 0 && d.equal(c, new.Children[j]) {
@@ -99,7 +99,9 @@ func (d *differ) compare(path string, old, new *cibxml.Element) {
 			d.changed = append(d.changed, Change{Op: ChangeCreate, Path: path, Position: j, Node: c})
 			continue
 		}
-		d.changed = append(d.changed, below[j]...)
+		if c != old.Children[p.toOld[j]] {
+			d.changed = append(d.changed, below[j]...)
+		}
 		if p.moved[j] {
 			d.changed = append(d.changed, Change{Op: ChangeMove, Path: path + "/" + label(c), Position: j})
 		}

@@ -15,6 +15,8 @@ type draft struct {
 	own map[*cibxml.Element]bool
 	// copied leads from an element of the first document to what stands in its place.
 	copied map[*cibxml.Element]*cibxml.Element
+	// indexes are by parent. They are dropped when an id changes.
+	indexes map[*cibxml.Element]*childIndex
 }
 
 func newDraft(doc *cibxml.Element) *draft {

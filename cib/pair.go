@@ -31,7 +31,9 @@ func pairUp(old, new []*cibxml.Element, equal func(old, new *cibxml.Element) boo
 		}
 	}
 	p.lo, p.oldHi, p.newHi = 0, len(old), len(new)
-	p.solve()
+	if !p.pairInOrder() {
+		p.solve()
+	}
 	return p
 }
 

@@ -117,6 +117,9 @@ func applyFormat2(doc, diff *cibxml.Element) (*cibxml.Element, error) {
 			d.swap(path, nil)
 		case ChangeModify:
 			path = d.edit(path)
+			if path[len(path)-1].ID() != c.Result.ID() {
+				d.indexes = nil
+			}
 			path[len(path)-1].Attrs = settled(c.Result).Attrs
 		case ChangeCreate:
 			waiting = append(waiting, placement{path, settled(c.Node), c.Position, c})
@@ -186,6 +189,10 @@ func (d *draft) locate(c Change) []*cibxml.Element {
 		}
 		candidates := []*cibxml.Element{d.root}
 		if len(path) > 0 {
+			if child := d.findIndexed(path[len(path)-1], step); child != nil {
+				path, rest = append(path, child), step.rest
+				continue
+			}
 			candidates = path[len(path)-1].Children
 		}
 		at := slices.IndexFunc(candidates, func(e *cibxml.Element) bool {
