@@ -16,6 +16,8 @@ type Solver struct {
 	// seen has, by action id, the round in which an action was last visited.
 	seen  []uint32
 	round uint32
+	// restarts is the result of findRestartPaths.
+	restarts []bool
 }
 
 // Solve applies every ordering, oldest first, and determines what follows.

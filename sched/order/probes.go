@@ -1,6 +1,8 @@
 package order
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/scalar"
@@ -9,6 +11,7 @@ import (
 // orderProbes makes resources that are going to be stopped wait for the probes of the resources on which they depend. If
 // such a probe finds its resource active, nothing has to be restarted.
 func (s *Solver) orderProbes() {
+	s.restarts = s.findRestartPaths()
 	for _, top := range s.S.TopList(s.M) {
 		s.S.Walk(top, func(r *model.Resource) {
 			if r.Kind == model.Primitive {
@@ -63,23 +66,14 @@ func (s *Solver) visited(a *action.Action) bool {
 // beforeRestart orders a probe before the stops or demotes that belong to a later start or promotion, and continues with
 // the actions after that.
 func (s *Solver) beforeRestart(probe, after *action.Action) {
-	if s.visited(after) || probe.Task != "monitor" {
+	if !s.restarts[after.ID] || s.visited(after) || probe.Task != "monitor" {
 		return
 	}
 	r := after.Rsc
-	if r != nil && r.Kind == model.Primitive && r != probe.Rsc {
-		down := ""
-		switch after.Task {
-		case "start":
-			down = "stop"
-		case "promote":
-			down = "demote"
-		}
-		if down != "" {
-			for _, then := range s.B.All(r, down, nil) {
-				if !then.Is(action.Pseudo) {
-					action.Linked(probe, then, action.Then)
-				}
+	if r != probe.Rsc {
+		for _, then := range s.listOpposites(after) {
+			if !then.Is(action.Pseudo) {
+				action.Linked(probe, then, action.Then)
 			}
 		}
 	}
@@ -102,6 +96,46 @@ func (s *Solver) beforeRestart(probe, after *action.Action) {
 		}
 		s.beforeRestart(probe, next)
 	}
+}
+
+// listOpposites returns the stops of a primitive's start, and the demotes of its promotion.
+func (s *Solver) listOpposites(a *action.Action) []*action.Action {
+	switch {
+	case a.Rsc == nil || a.Rsc.Kind != model.Primitive:
+		return nil
+	case a.Task == "start":
+		return s.B.All(a.Rsc, "stop", nil)
+	case a.Task == "promote":
+		return s.B.All(a.Rsc, "demote", nil)
+	}
+	return nil
+}
+
+// findRestartPaths marks, by ID, the actions from which beforeRestart may reach a stop or a demote. Without this, each
+// probe would walk the whole rest of a chain of orders, usually in vain.
+func (s *Solver) findRestartPaths() []bool {
+	marked := make([]bool, len(s.B.Actions)+1)
+	leadingTo := make([][]*action.Action, len(marked))
+	var queue []*action.Action
+	for _, a := range s.B.Actions {
+		for _, l := range a.After {
+			if l.Flags&action.FirstNeedsThen != 0 || a.Rsc != nil && a.Rsc.Kind >= model.Group {
+				leadingTo[l.Action.ID] = append(leadingTo[l.Action.ID], a)
+			}
+		}
+		// A probe counts too, because it gets new links meanwhile.
+		if len(s.listOpposites(a)) > 0 || a.Rsc != nil && slices.Contains(s.B.All(a.Rsc, "monitor", nil), a) {
+			marked[a.ID], queue = true, append(queue, a)
+		}
+	}
+	for i := 0; i < len(queue); i++ {
+		for _, a := range leadingTo[queue[i].ID] {
+			if !marked[a.ID] {
+				marked[a.ID], queue = true, append(queue, a)
+			}
+		}
+	}
+	return marked
 }
 
 // beforeStops orders the probes of a resource before everything that its stop is ordered before.

@@ -43,8 +43,12 @@ func (a *Assignment) merge(r, target *model.Resource, t model.Table, c *constrai
 	if p.merging {
 		return t
 	}
+	if a.chains.depth == 0 {
+		a.chains.invalidate(a.chains.current)
+	}
 	p.merging = true
-	defer func() { p.merging = false }()
+	a.chains.depth++
+	defer func() { p.merging, a.chains.depth = false, a.chains.depth-1 }()
 	if r.Kind == model.Group {
 		if len(r.Children) == 0 {
 			return t
@@ -74,6 +78,9 @@ func (a *Assignment) spread(r, target *model.Resource, work model.Table, f float
 		for _, c := range a.This(r) {
 			work = a.merge(c.Primary, target, work, c, f*float32(c.Score)/float32(scalar.Inf), m|onlyUsable)
 		}
+		return work
+	}
+	if a.addCachedSum(r, work, f, m) {
 		return work
 	}
 	for _, c := range a.With(r) {

@@ -2,6 +2,8 @@
 package place
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/constraint"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -23,6 +25,7 @@ type Assignment struct {
 	load    []load     // by Node.Index
 	begun   int        // number of resources whose placement has begun
 	classes []*classes // the attributes by which nodes have been compared
+	chains  chainCache
 }
 
 // placed is the assignment of one resource.
@@ -65,6 +68,8 @@ func All(b *action.Book, set *constraint.Set, opt Options) *Assignment {
 	}
 	a.S.Tops = tops
 	a.showCapacities("Original")
+	// Placing a connection or a container changes what is usable, and which attributes its node has.
+	a.chains.enabled = !a.M.HasRemoteNodes && !slices.ContainsFunc(a.M.ByIndex, (*model.Node).IsGuest)
 	if a.M.HasRemoteNodes {
 		// the node of a connection decides about the remote node behind it
 		for _, r := range tops {
@@ -78,6 +83,7 @@ func All(b *action.Book, set *constraint.Set, opt Options) *Assignment {
 			a.Assign(r, nil)
 		}
 	}
+	a.chains = chainCache{}
 	a.showCapacities("Remaining")
 	return a
 }
@@ -99,6 +105,13 @@ const (
 )
 
 func (a *Assignment) assign(r *model.Resource, prefer *model.Node, to intent) *model.Node {
+	caller := a.chains.current
+	a.chains.invalidate(caller)
+	a.chains.current = r
+	defer func() {
+		a.chains.invalidate(r)
+		a.chains.current = caller
+	}()
 	switch r.Kind {
 	case model.Group:
 		return a.group(r, prefer, to)
