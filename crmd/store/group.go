@@ -32,13 +32,20 @@ func (s *Store) SubmitGroup(writes []Write) []*Proposal {
 	case len(writes) > 0 && writes[0].Patch.Base != have:
 		refusal = fmt.Errorf("the group is not based on version %s: %w", have, content.ErrStale)
 	}
+	// Raft flushes whatever it has when it wakes up, so all entries are encoded before it gets the first.
+	entries := make([][]byte, len(writes))
 	for i, w := range writes {
 		if refusal == nil {
-			proposals[i] = s.SubmitFor(w.Request+termGuard+strconv.FormatUint(status.Term, 10), w.Patch)
-			continue
+			entries[i], refusal = encodeEntry(w.Patch)
 		}
-		proposals[i] = &Proposal{done: make(chan struct{})}
-		proposals[i].finish(refusal)
+	}
+	guard := termGuard + strconv.FormatUint(status.Term, 10)
+	for i, w := range writes {
+		if entries[i] == nil {
+			proposals[i] = newRefusal(refusal)
+		} else {
+			proposals[i] = s.handOver(w.Request+guard, entries[i])
+		}
 	}
 	return proposals
 }

@@ -17,9 +17,9 @@ import (
 
 // Settings of raft that have no option.
 const (
-	// commitInterval is how soon an idle leader tells the others what is committed; it can take twice as long. Followers
-	// are behind by this time. What they know already is not repeated that often, see news.
-	commitInterval = 100 * time.Millisecond
+	// commitInterval is how soon an idle leader tells the followers what is committed; it can take twice as long. A
+	// write on a follower waits for that. What they know already is not repeated that often, see news.
+	commitInterval = 2 * time.Millisecond
 	// maxBatch is how many entries are written and sent together.
 	maxBatch = 64
 	// logCache is how many entries stay in memory for followers that are slightly behind.

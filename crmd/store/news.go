@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// repeatAfter is when a peer is told the same again. Raft itself repeats it every 100 to 200 ms, which would be most of what an idle crmd does.
+// repeatAfter is when a peer is told the same again. Raft itself would repeat it after each commitInterval.
 // Heartbeats are not held back.
 const repeatAfter = 5 * time.Second
 

@@ -101,14 +101,27 @@ func (s *Store) Submit(change content.Change) *Proposal { return s.SubmitFor("",
 
 // SubmitFor is Submit for a request that may be repeated: Made finds the change by it. "" is none.
 func (s *Store) SubmitFor(request string, change content.Change) *Proposal {
-	raw := content.Encode(change)
-	// An entry that cannot be read back would stop every node of the cluster.
-	if _, err := content.Decode(raw); err != nil {
-		p := &Proposal{done: make(chan struct{})}
-		p.finish(fmt.Errorf("this change cannot be written: %w", err))
-		return p
+	raw, err := encodeEntry(change)
+	if err != nil {
+		return newRefusal(err)
 	}
 	return s.handOver(request, raw)
+}
+
+// encodeEntry also decodes the entry, because one that cannot be read back would stop every node of the cluster.
+func encodeEntry(change content.Change) ([]byte, error) {
+	raw := content.Encode(change)
+	if _, err := content.Decode(raw); err != nil {
+		return nil, fmt.Errorf("this change cannot be written: %w", err)
+	}
+	return raw, nil
+}
+
+// newRefusal returns a proposal that has failed already.
+func newRefusal(err error) *Proposal {
+	p := &Proposal{done: make(chan struct{})}
+	p.finish(err)
+	return p
 }
 
 // Propose proposes a change and waits until it is committed and applied on this node. Only the leader can do this; the
@@ -128,7 +141,5 @@ func (s *Store) handOver(request string, raw []byte) *Proposal {
 	if i := s.inst.Load(); i != nil {
 		return i.submit(request, raw)
 	}
-	p := &Proposal{done: make(chan struct{})}
-	p.finish(ErrStopped)
-	return p
+	return newRefusal(ErrStopped)
 }
