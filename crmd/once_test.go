@@ -60,7 +60,7 @@ func TestChange_IsMadeOnceAlthoughItsAnswerIsLost(t *testing.T) {
 				t.Fatal("n2 did not ask the DC")
 			}
 			out, err := n2.cib(api.CIBRequest{Op: "query", Local: true, Section: "resources"})
-			version := strings.TrimSuffix(v.(api.CIBReply).Version, "0") // the status changes meanwhile
+			version := strings.TrimSuffix(v.Version, "0") // the status changes meanwhile
 			if err != nil || strings.Count(out.XML, "<primitive ") != 1 || !strings.HasPrefix(out.Version, version) {
 				t.Errorf("%+v, %v; the answer was %+v", out, err, v)
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -25,30 +26,42 @@ type cibRoutes struct {
 	lag     *lag
 }
 
+// serve answers a request of PathCIB in the form that the client has asked for.
+func (c cibRoutes) serve(w http.ResponseWriter, r *http.Request) {
+	reply, err := c.cib(r)
+	if err != nil || c.dc.forwarded || !r.URL.Query().Has(api.CIBParamRaw) { // another crmd passes the URL on
+		finish(w, reply, clientError(err))
+		return
+	}
+	text := reply.XML
+	reply.XML = ""
+	ipc.ReplyRaw(w, reply, text)
+}
+
 // cib is an operation on the CIB: reads are answered from this node's copy unless that is behind, writes go to the DC.
-func (c cibRoutes) cib(r *http.Request) (any, error) {
+func (c cibRoutes) cib(r *http.Request) (reply api.CIBReply, err error) {
 	var req api.CIBRequest
 	if err := ipc.Read(r, &req); err != nil {
-		return nil, err
+		return reply, err
 	}
 	c.identify(r, &req)
 	cmd, err := command(req)
 	if err != nil {
-		return nil, err
+		return reply, err
 	}
 	if !cmd.Op.Writes() {
 		return c.query(r, cmd, req)
 	}
 	if err := c.mayWrite(&cmd, req); err != nil {
-		return nil, err
+		return reply, err
 	}
 	cmd.Origin, cmd.Now = c.dc.origin(r), time.Now().Unix()
 	_, cmd.UTCOffset = time.Now().Zone()
-	reply, err := writeOnDC(c.dc.forUser(req.User), r, req, write[api.CIBReply]{
+	reply, err = writeOnDC(c.dc.forUser(req.User), r, req, write[api.CIBReply]{
 		commit: func(ctx context.Context, request string) (api.CIBReply, error) { return c.write(ctx, cmd, request) },
 		replay: func(version string) api.CIBReply { return api.CIBReply{Version: version} }})
 	if err != nil {
-		return nil, err
+		return reply, err
 	}
 	c.awaitVersion(r.Context(), reply.Version)
 	return reply, nil
@@ -59,7 +72,7 @@ const lagLimit = time.Second
 
 // query chooses whose copy is read. A command that reads an old one would find nothing to change or to delete, and report success.
 func (c cibRoutes) query(r *http.Request, cmd cib.Command, req api.CIBRequest) (api.CIBReply, error) {
-	here := func(context.Context) (api.CIBReply, error) { return c.read(cmd, req) }
+	here := func(context.Context) (api.CIBReply, error) { return c.read(cmd, req, r.URL.Query()) }
 	if req.Latest {
 		return runOnDC(c.dc, r, req, here)
 	}
@@ -70,10 +83,10 @@ func (c cibRoutes) query(r *http.Request, cmd cib.Command, req api.CIBRequest) (
 			return v, err
 		}
 	}
-	return c.read(cmd, req)
+	return here(r.Context())
 }
 
-func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest) (api.CIBReply, error) {
+func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest, params url.Values) (api.CIBReply, error) {
 	doc := c.dc.snaps.doc()
 	if doc == nil {
 		return api.CIBReply{}, rights.ErrNoConfiguration
@@ -82,15 +95,30 @@ func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest) (api.CIBReply, erro
 	if err != nil {
 		return api.CIBReply{}, err
 	}
+	partial := check != nil && !view.Equal(doc)
+	if params.Has(api.CIBParamNoHistory) {
+		view = stripHistory(view)
+	}
 	res, err := cib.Apply(view, cmd)
 	if err != nil {
 		return api.CIBReply{}, err
 	}
-	reply := api.CIBReply{Version: cib.VersionOf(doc).String(), Note: res.Note, Partial: check != nil && !view.Equal(doc)}
+	reply := api.CIBReply{Version: cib.VersionOf(doc).String(), Note: res.Note, Partial: partial}
 	if res.Output != nil {
-		reply.XML = res.Output.String()
+		reply.XML = res.Output.Format(cibxml.Style{Indent: !params.Has(api.CIBParamRaw)})
 	}
 	return reply, nil
+}
+
+// stripHistory returns the CIB without the nodes' operation history.
+func stripHistory(doc *cibxml.Element) *cibxml.Element {
+	status := doc.Child("status")
+	for node := range status.Tags("node_state") {
+		if history := node.Child("lrm"); history != nil {
+			status = status.WithChild(node, node.WithChild(history, nil))
+		}
+	}
+	return cib.WithStatus(doc, status)
 }
 
 // mayWrite has a restricted user's change checked where it is made, against the document of that moment.

@@ -37,7 +37,7 @@ func (s *Session) Replace(ctx context.Context, said string, live, conf *cibxml.E
 
 // ReplaceAt is Replace, and returns the new version of the CIB. That is "" only if nothing was written.
 func (s *Session) ReplaceAt(ctx context.Context, said string, live, conf *cibxml.Element) (version string, err error) {
-	_, partial, err := s.View(ctx)
+	_, partial, err := s.view(ctx, query{noHistory: true})
 	if err != nil {
 		return "", err
 	}

@@ -27,15 +27,48 @@ func (s *Session) Document(ctx context.Context) (*cibxml.Element, error) {
 
 // View is Document; partial tells that access control hides something from the user.
 func (s *Session) View(ctx context.Context) (doc *cibxml.Element, partial bool, err error) {
-	return s.view(ctx, false)
+	return s.view(ctx, query{})
 }
 
-func (s *Session) view(ctx context.Context, latest bool) (doc *cibxml.Element, partial bool, err error) {
+// Configuration is Document for a command that does not look at the state of resources. The status section may lack
+// the operation history, which is most of a large CIB.
+func (s *Session) Configuration(ctx context.Context) (*cibxml.Element, error) {
+	doc, _, err := s.view(ctx, query{noHistory: true})
+	return doc, err
+}
+
+// FetchHistory returns a document of an Edited with the operation history. If that cannot be read, it returns doc.
+func (s *Session) FetchHistory(ctx context.Context, doc *cibxml.Element) *cibxml.Element {
+	if s.CIBFile != "" || doc.Child("status").Child("node_state").Child("lrm") != nil {
+		return doc
+	}
+	whole, err := s.Document(ctx)
+	if err != nil {
+		return doc
+	}
+	return cib.WithStatus(doc, whole.Child("status"))
+}
+
+// query says how the CIB is read.
+type query struct {
+	latest    bool // from the DC
+	noHistory bool
+}
+
+func (q query) path() string {
+	path := api.PathCIB + "?" + api.CIBParamRaw + "=1"
+	if q.noHistory {
+		path += "&" + api.CIBParamNoHistory + "=1"
+	}
+	return path
+}
+
+func (s *Session) view(ctx context.Context, q query) (doc *cibxml.Element, partial bool, err error) {
 	if s.CIBFile != "" {
 		doc, _, err := s.readFile()
 		return doc, false, err
 	}
-	reply, err := s.cib(ctx, api.CIBRequest{Op: string(cib.OpQuery), Latest: latest})
+	reply, err := s.cib(ctx, api.CIBRequest{Op: string(cib.OpQuery), Latest: q.latest}, q.path())
 	if err != nil {
 		return nil, false, err
 	}
@@ -75,7 +108,7 @@ func (s *Session) readFile() (doc *cibxml.Element, text string, err error) {
 // CIB performs one operation on the cluster's CIB or on the file.
 func (s *Session) CIB(ctx context.Context, req api.CIBRequest) (api.CIBReply, error) {
 	if s.CIBFile == "" {
-		return s.cib(ctx, req)
+		return s.cib(ctx, req, api.PathCIB)
 	}
 	unlock, err := lock(s.CIBFile)
 	if err != nil {
@@ -139,12 +172,12 @@ func lock(path string) (unlock func(), err error) {
 	}
 }
 
-func (s *Session) cib(ctx context.Context, req api.CIBRequest) (api.CIBReply, error) {
+func (s *Session) cib(ctx context.Context, req api.CIBRequest, path string) (api.CIBReply, error) {
 	crm := s.CRM()
 	defer crm.Close()
 	req.Client = Client
 	var reply api.CIBReply
-	err := crm.Call(ctx, http.MethodPost, api.PathCIB, req, &reply)
+	err := crm.CallRaw(ctx, http.MethodPost, path, req, &reply, &reply.XML)
 	return reply, err
 }
 
@@ -158,12 +191,16 @@ func refused(err error) error {
 
 // Edited is what a change of the configuration did.
 type Edited struct {
-	Before, After *cibxml.Element // the whole documents
+	// Before and After are the whole documents. Unless the command waits, they may lack the operation history: see
+	// FetchHistory.
+	Before, After *cibxml.Element
 	// Version is the CIB's version after the change.
 	Version string
 	Changes []outline.Change
 	// Also is what went because it was about something that the change removed, for a person.
 	Also []string
+
+	noHistory bool
 }
 
 // maxAttempts bounds how often an edit is tried again because somebody else changed the configuration meanwhile. Agents may do that many times a
@@ -175,7 +212,7 @@ const maxAttempts = 50
 // lost. A change that changes nothing is not written.
 func (s *Session) Edit(ctx context.Context, change func(conf *cibxml.Element) (*cibxml.Element, error)) (*Edited, error) {
 	for attempt := 1; ; attempt++ {
-		doc, partial, err := s.view(ctx, attempt > 1)
+		doc, partial, err := s.view(ctx, query{latest: attempt > 1, noHistory: !s.waits()})
 		if err != nil {
 			return nil, err
 		}
@@ -189,7 +226,7 @@ func (s *Session) Edit(ctx context.Context, change func(conf *cibxml.Element) (*
 		})
 		if Code(err) != api.CodeOld || attempt == maxAttempts {
 			if e != nil {
-				e.Also = also
+				e.Also, e.noHistory = also, !s.waits()
 			}
 			return e, err
 		}
@@ -215,13 +252,9 @@ func (s *Session) editOnce(ctx context.Context, doc *cibxml.Element, partial boo
 	if conf.Equal(changed) {
 		return e, nil
 	}
-	req := api.CIBRequest{Op: string(cib.OpReplace), Section: "configuration", Input: changed.Compact(), Base: e.Version}
-	if partial { // the whole would lack what the user does not see
-		patch := cib.Diff(doc, e.After, cib.DiffOptions{NoVersions: true})
-		if patch == nil {
-			return e, nil
-		}
-		req = api.CIBRequest{Op: string(cib.OpPatch), Input: patch.XML().Compact(), Base: e.Version}
+	req, changes := s.makeWriteRequest(e, partial)
+	if !changes {
+		return e, nil
 	}
 	reply, err := s.CIB(ctx, req)
 	if err != nil {

@@ -50,7 +50,12 @@ func (s *Session) waitFor(ctx context.Context, e *Edited, otherwise string) erro
 	if !s.waits() {
 		return nil
 	}
-	return s.await(ctx, e.Version, state.NewGoal(e.Before, e.After, s.Now()), otherwise)
+	before, after := e.Before, e.After
+	if e.noHistory { // Wait was set after the edit
+		after = s.FetchHistory(ctx, after)
+		before = cib.WithStatus(before, after.Child("status"))
+	}
+	return s.await(ctx, e.Version, state.NewGoal(before, after, s.Now()), otherwise)
 }
 
 // WaitRun waits until resources run that should, for at most s.Wait; without names all of them.

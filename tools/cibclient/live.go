@@ -34,7 +34,11 @@ func (l *live) do(ctx context.Context, cmd cib.Command) (Result, error) {
 		req.Base = cmd.Base.String()
 	}
 	var reply api.CIBReply
-	if err := l.client.Call(ctx, http.MethodPost, api.PathCIB, req, &reply); err != nil {
+	path := api.PathCIB
+	if cmd.Op == cib.OpQuery {
+		path += "?" + api.CIBParamRaw + "=1"
+	}
+	if err := l.client.CallRaw(ctx, http.MethodPost, path, req, &reply, &reply.XML); err != nil {
 		return Result{}, explain(cmd, err)
 	}
 	r := Result{Note: reply.Note}
