@@ -109,14 +109,24 @@ const (
 	watchdogAgent  = "fence_watchdog"
 )
 
+// isSaved reports whether config.json has a configuration, apart from its version. Every change of the CIB brings a new
+// version, and to flush the file for that would slow down raft on the same disk. crmd resends it after a restart.
+func (d *Daemon) isSaved(c api.FenceConfig) bool {
+	var saved api.FenceConfig
+	old, err := os.ReadFile(d.path("config.json"))
+	if err != nil || json.Unmarshal(old, &saved) != nil {
+		return false
+	}
+	c.Version = saved.Version
+	raw, err := json.Marshal(c)
+	return err == nil && bytes.Equal(old, raw)
+}
+
 // save keeps the configuration on disk. It holds passwords.
 func (d *Daemon) save(c api.FenceConfig) error {
 	raw, err := json.Marshal(c)
 	if err != nil {
 		return err
-	}
-	if old, err := os.ReadFile(d.path("config.json")); err == nil && bytes.Equal(old, raw) {
-		return nil
 	}
 	return atomicfile.Write(d.path("config.json"), raw, 0o600)
 }

@@ -190,6 +190,22 @@ func TestRestart_FencesWithoutCrmd(t *testing.T) {
 	}
 }
 
+func TestPutConfig_SavesOnlyWhatChangesFencing(t *testing.T) {
+	c := newCluster(t, "n1", "n2")
+	n1 := c.nodes["n1"]
+	for _, step := range []struct{ version, action, saved string }{
+		{"0.1.0", "reboot", "0.1.0"}, {"0.2.0", "reboot", "0.1.0"}, {"0.3.0", "off", "0.3.0"},
+	} {
+		n1.Must(http.MethodPut, api.PathFenceConfig, api.FenceConfig{Version: step.version, Action: step.action}, nil)
+		var status api.FenceStatus
+		n1.Must(http.MethodGet, api.PathFenceStatus, nil, &status)
+		var saved api.FenceConfig
+		if !n1.daemon.read("config.json", &saved) || saved.Version != step.saved || status.Config != step.version {
+			t.Errorf("%+v: saved %q, in force %q", step, saved.Version, status.Config)
+		}
+	}
+}
+
 func TestView_StaysWhileCorosyncdRestarts(t *testing.T) {
 	c := newCluster(t, "n1", "n2", "n3")
 	n1 := c.nodes["n1"]

@@ -107,6 +107,10 @@ func (d *Daemon) putConfig(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	d.spawn(d.checkBudget)
+	if d.isSaved(c) {
+		ipc.Reply(w, nil)
+		return
+	}
 	d.log.Info("new fencing configuration", "version", c.Version, "devices", len(c.Devices), "levels", len(c.Levels))
 	if err := d.save(c); err != nil {
 		d.log.Error("cannot save the fencing configuration: after a restart, this node cannot fence until crmd has "+
