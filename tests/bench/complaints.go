@@ -18,7 +18,9 @@ func (h *holdfast) complaints(ctx context.Context, node string, _ time.Time) map
 	if client.Call(ctx, http.MethodGet, api.PathCorosyncStatus, nil, &st) != nil {
 		return nil
 	}
-	return map[string]float64{"worst-lateness-ms": float64(st.WorstLateness)}
+	flag := map[bool]float64{true: 1}
+	return map[string]float64{"worst-lateness-ms": float64(st.WorstLateness), "realtime": flag[st.Realtime],
+		"memory-locked": flag[st.Locked]}
 }
 
 // complaints counts lines of Corosync's log.

@@ -6,6 +6,7 @@
 // The name "stress" loads the machine instead, and counts members that are lost although nothing failed (stress.go).
 // The name "databases" compares replicated databases, and prints a table (databases.go); its stacks are others.
 // The name "growth" compares the CPU time of commands on small and large CIB files (growth.go).
+// The name "scale" does the same on live clusters, and adds a failover (scale.go).
 // The name "vrrp" compares a floating address with keepalived (vrrp.go).
 // Without a name it measures everything else; BENCH in the environment names one too. BENCH_REPEATS or RUNS says how often
 // (5), BENCH_STACKS which stacks (holdfast,pacemaker), BENCH_LOAD for how long "overload" loads the machine (5m). Progress goes to standard error. Exit status 1 tells
@@ -61,6 +62,7 @@ var scenarios = []scenario{
 	{"detection-simulated", 0, detectionSimulated, 0},
 	{"writes", 3, concurrentWrites, 0},
 	{"mass-failover", 3, massFailover, 0},
+	{"daily", 3, daily, 0},
 	{"link-down", 0, linkDown, 0},
 }
 
@@ -110,6 +112,9 @@ func work() int {
 	}
 	if slices.Equal(names, []string{"growth"}) {
 		return measureGrowth(ctx, repeats, log)
+	}
+	if slices.Equal(names, []string{"scale"}) {
+		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareLiveSizes(ctx, repeats, log) })
 	}
 	if slices.Equal(names, []string{"stress"}) {
 		return inClusters(stacks, log, func(stacks []stack) error { return stressMain(ctx, stacks, log) })
@@ -200,7 +205,7 @@ func choose(names []string) ([]scenario, error) {
 					known = append(known, s.name)
 				}
 			}
-			return nil, fmt.Errorf("there is no measurement %q; there are %s, vrrp, scheduler, first-start, and stress and databases each for itself", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("there is no measurement %q; there are %s, vrrp, scheduler, first-start, and stress, databases, growth and scale each for itself", name, strings.Join(known, ", "))
 		}
 		chosen = append(chosen, found...)
 	}

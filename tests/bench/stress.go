@@ -21,6 +21,7 @@ type stressPlan struct {
 	span     time.Duration // of each load without a fault
 	failures int           // power cuts of Holdfast's nodes during each load after that
 	nice     int           // of the load
+	token    int           // ms
 	loads    []string
 	classes  []string // scheduling classes of the heartbeat daemons
 }
@@ -33,7 +34,8 @@ func readStressPlan(getenv func(string) string) (stressPlan, error) {
 	for _, v := range []struct {
 		name, fallback string
 		into           *int
-	}{{"STRESS_FAILURES", "10", &p.failures}, {"STRESS_NICE", "0", &p.nice}} {
+	}{{"STRESS_FAILURES", "10", &p.failures}, {"STRESS_NICE", "0", &p.nice},
+		{"STRESS_TOKEN", strconv.Itoa(usualToken), &p.token}} {
 		n, err := strconv.Atoi(or(getenv(v.name), v.fallback))
 		if err != nil || n < 0 {
 			return p, fmt.Errorf("%s has to be a number from 0", v.name)
@@ -69,7 +71,7 @@ func stressAll(ctx context.Context, stacks []stack, p stressPlan, told func(map[
 		for _, load := range p.loads {
 			err := ctx.Err()
 			if err == nil && !up {
-				err = upAll(ctx, stacks, shape{nodes: stressNodes, token: usualToken, bare: true, slow: class == "normal"})
+				err = upAll(ctx, stacks, shape{nodes: stressNodes, token: p.token, bare: true, slow: class == "normal"})
 			}
 			if err == nil {
 				log.Info("stress", "class", class, "load", load, "before", busy())

@@ -3,9 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -31,6 +28,10 @@ func concurrentWrites(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
+		before, err := sumManagerCPU(h, h.nodes())
+		if err != nil {
+			return err
+		}
 		began := time.Now()
 		var all errgroup.Group
 		for w := range writers {
@@ -42,6 +43,12 @@ func concurrentWrites(ctx context.Context, b *bench) error {
 		b.add(fmt.Sprintf("writes-%d-clients", writers), "changes/s",
 			writers*writesPerWriter/time.Since(began).Seconds())
 		time.Sleep(5 * time.Second) // the configuration history is written after a burst
+		after, err := sumManagerCPU(h, h.nodes())
+		if err != nil {
+			return err
+		}
+		b.add(fmt.Sprintf("writes-%d-clients:cpu", writers), "ms per change",
+			1000*(after-before).Seconds()/(writers*writesPerWriter))
 	}
 	return nil
 }
@@ -62,9 +69,9 @@ func writeRepeatedly(ctx context.Context, n *lab.Node, writer, round int) error 
 
 // massFailover cuts the power of a node that runs a third of BENCH_RESOURCES resources, and measures the recovery.
 func massFailover(ctx context.Context, b *bench) error {
-	count, err := strconv.Atoi(or(os.Getenv("BENCH_RESOURCES"), "1000"))
-	if err != nil || count < 3 {
-		return fmt.Errorf("invalid BENCH_RESOURCES %q: use a number above 2", os.Getenv("BENCH_RESOURCES"))
+	count, err := countResources()
+	if err != nil {
+		return err
 	}
 	s := b.stack
 	var resources strings.Builder
@@ -74,16 +81,7 @@ func massFailover(ctx context.Context, b *bench) error {
 	if err := configure(ctx, s, resources.String()); err != nil {
 		return err
 	}
-	awaitAll := func() error {
-		return poll(ctx, "every resource runs", 20*time.Minute, 100*time.Millisecond, func() (bool, error) {
-			running := 0
-			for _, n := range s.nodes() {
-				running += countDummies(s, n)
-			}
-			return running >= count, nil
-		})
-	}
-	if err := awaitAll(); err != nil {
+	if err := awaitDummies(ctx, s, count); err != nil {
 		return err
 	}
 	dc, err := settled(ctx, s)
@@ -97,16 +95,7 @@ func massFailover(ctx context.Context, b *bench) error {
 		return err
 	}
 	began := time.Now()
-	if err := s.powerOff(victim); err != nil {
-		return err
-	}
-	err = poll(ctx, victim+" is off", moveTimeout, time.Millisecond, func() (bool, error) {
-		return countDummies(s, victim) == 0, nil
-	})
-	if err == nil {
-		err = awaitAll()
-	}
-	if err != nil {
+	if err := cutPower(ctx, s, victim, count); err != nil {
 		return err
 	}
 	b.add(fmt.Sprintf("mass-failover-%d", count), "ms", since(began, time.Now()))
@@ -117,13 +106,4 @@ func massFailover(ctx context.Context, b *bench) error {
 	used := after[s.manager()].Own - before[s.manager()].Own
 	b.add(fmt.Sprintf("mass-failover-%d:dc-cpu", count), "ms per start", 1000*used.Seconds()/float64(moved))
 	return s.powerOn(ctx, victim)
-}
-
-// countDummies returns how many Dummy resources run on a node, 0 if it is off.
-func countDummies(s stack, node string) int {
-	if s.pid(node) == 0 {
-		return 0
-	}
-	files, _ := filepath.Glob(stateFile(s, node, "d[0-9]*")) // the pattern is valid
-	return len(files)
 }

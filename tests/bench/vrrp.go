@@ -44,9 +44,14 @@ func hourlyMonitored(id, agent string, params ...string) string {
 }
 
 // measureVIP measures planned moves and power cuts of an ocf:holdfast:vip with its default parameters.
+// BENCH_DUPLICATE_CHECK sets its duplicate_check; with 0 it does as little as keepalived.
 func measureVIP(ctx context.Context, b *bench) error {
 	h := b.stack.(*holdfast)
-	if err := configure(ctx, h, hourlyMonitored("vip", "vip", "ip", h.vip().String())); err != nil {
+	params := []string{"ip", h.vip().String()}
+	if check := os.Getenv("BENCH_DUPLICATE_CHECK"); check != "" {
+		params = append(params, "duplicate_check", check)
+	}
+	if err := configure(ctx, h, hourlyMonitored("vip", "vip", params...)); err != nil {
 		return err
 	}
 	for range b.repeats {
