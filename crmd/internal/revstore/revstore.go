@@ -56,6 +56,7 @@ type Store struct {
 	mu      sync.Mutex
 	headers []revision.Header // from old to new
 	sizes   map[revision.Key]int
+	bytes   int // the sum of sizes
 }
 
 // New returns a Store. It does not touch the disk before Run.
@@ -97,9 +98,9 @@ func (s *Store) Run(ctx context.Context) {
 		select {
 		case <-s.wake:
 			s.awaitEndOfBurst(ctx)
-			s.writeQueue(ctx)
+			s.writeQueue(ctx, true)
 		case done := <-s.flushes:
-			s.writeQueue(ctx)
+			s.writeQueue(ctx, false)
 			close(done)
 		case <-ctx.Done():
 			return
@@ -161,7 +162,19 @@ func (s *Store) loadHeader(path string) error {
 	return err
 }
 
-func (s *Store) writeQueue(ctx context.Context) {
+// requeue puts unwritten commits back if a burst has begun, and reports whether it has.
+func (s *Store) requeue(unwritten []revision.Commit) bool {
+	s.queueMu.Lock()
+	defer s.queueMu.Unlock()
+	if len(s.queue) < burstCommits || len(s.queue)+len(unwritten) >= maxQueued/2 {
+		return false
+	}
+	s.queue = slices.Concat(unwritten, s.queue) // the new commits have signalled wake
+	return true
+}
+
+// writeQueue writes the queued commits. With yield it stops when a burst begins or resumes.
+func (s *Store) writeQueue(ctx context.Context, yield bool) {
 	s.queueMu.Lock()
 	queue := s.queue
 	s.queue = nil
@@ -169,7 +182,10 @@ func (s *Store) writeQueue(ctx context.Context) {
 	if n := s.dropped.Swap(0); n > 0 {
 		s.cfg.Log.Error("dropped changes from the configuration history: the disk is too slow", "changes", n)
 	}
-	for _, c := range queue {
+	for i, c := range queue {
+		if yield && i > 0 && s.requeue(queue[i:]) {
+			return
+		}
 		if !s.wants(c.Key, c.Origin().Automatic()) {
 			continue
 		}
@@ -198,7 +214,7 @@ func (s *Store) wants(k revision.Key, automatic bool) bool {
 	if found {
 		return false
 	}
-	if len(s.headers) == 0 || !s.exceeds(1, s.sizes[s.headers[0].Key]) {
+	if at == len(s.headers) || !s.exceeds(1, s.sizes[s.headers[0].Key]) {
 		return true
 	}
 	h := revision.Header{Key: k}
@@ -213,10 +229,7 @@ func (s *Store) search(k revision.Key) (int, bool) {
 
 // exceeds reports whether the history would be over its bounds with more revisions and bytes.
 func (s *Store) exceeds(revisions, bytes int) bool {
-	for _, size := range s.sizes {
-		bytes += size
-	}
-	return len(s.headers)+revisions > s.cfg.MaxRevisions || bytes > s.cfg.MaxBytes
+	return len(s.headers)+revisions > s.cfg.MaxRevisions || s.bytes+bytes > s.cfg.MaxBytes
 }
 
 func (s *Store) insert(h revision.Header, size int) {
@@ -225,6 +238,7 @@ func (s *Store) insert(h revision.Header, size int) {
 	if at, found := s.search(h.Key); !found {
 		s.headers = slices.Insert(s.headers, at, h)
 		s.sizes[h.Key] = size
+		s.bytes += size
 	}
 }
 
@@ -252,6 +266,7 @@ func (s *Store) evict() (keys []revision.Key) {
 	for len(s.headers) > 1 && s.exceeds(0, 0) {
 		at := revision.NextToEvict(s.headers)
 		keys = append(keys, s.headers[at].Key)
+		s.bytes -= s.sizes[s.headers[at].Key]
 		delete(s.sizes, s.headers[at].Key)
 		s.headers = slices.Delete(s.headers, at, at+1)
 	}

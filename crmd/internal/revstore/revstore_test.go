@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -75,6 +76,20 @@ func TestStore_IsBoundedAndSurvivesARestart(t *testing.T) {
 	check(t, restarted, "[5 10 11]")
 	record(restarted, "", 5, 6) // the raft log is replayed
 	check(t, restarted, "[5 6 10 11]")
+}
+
+func TestWriteQueue_YieldsToABurstAndLosesNothing(t *testing.T) {
+	var s *Store
+	burst := sync.OnceFunc(func() { record(s, "", 4, 5, 6, 7) })
+	s = New(Config{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+		Private: func(context.Context, *cibxml.Element) []string { burst(); return nil }})
+	record(s, "", 1, 2, 3)
+	if s.writeQueue(t.Context(), true); len(s.headers) != 1 {
+		t.Errorf("%d revisions were written, want only the one during which the burst began", len(s.headers))
+	}
+	if s.writeQueue(t.Context(), true); len(s.headers) != 7 {
+		t.Errorf("%d revisions after the burst, want 7", len(s.headers))
+	}
 }
 
 func TestStore_IsBoundedInBytes(t *testing.T) {
