@@ -13,6 +13,9 @@ func (s *Session) Contradictions(e *Edited) {
 	if e.After.Child("configuration").Child("constraints").Child("rsc_order") == nil || len(e.Changes) == 0 {
 		return
 	}
+	if onlyAppendsPrimitives(e.Before.Child("configuration"), e.After.Child("configuration")) {
+		return
+	}
 	now := loops(s, e.After)
 	if len(now) == 0 {
 		return
@@ -24,6 +27,19 @@ func (s *Session) Contradictions(e *Edited) {
 				"order constraints now contradict each other. Resources that are stopped will not start again: %s", l)
 		}
 	}
+}
+
+// onlyAppendsPrimitives reports whether a change does nothing but add primitives to which no constraint can refer.
+func onlyAppendsPrimitives(before, after *cibxml.Element) bool {
+	old, now := before.Child("resources"), after.Child("resources")
+	if old == nil || now == nil || len(now.Children) < len(old.Children) {
+		return false
+	}
+	kept, added := now.Children[:len(old.Children)], now.Children[len(old.Children):]
+	return after.WithChild(now, now.WithChildren(kept)).Equal(before) &&
+		!slices.ContainsFunc(added, func(r *cibxml.Element) bool {
+			return !r.IsTag("primitive") || r.Get("template") != ""
+		})
 }
 
 func loops(s *Session, doc *cibxml.Element) []string {

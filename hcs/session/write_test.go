@@ -34,3 +34,26 @@ func TestMakeWriteRequest_SendsOnlyASmallChangeAsAPatch(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAppendsPrimitives(t *testing.T) {
+	conf := func(resources, constraints string) *cibxml.Element {
+		e, err := cibxml.Parse(`<configuration><resources>` + resources + `</resources><constraints>` + constraints +
+			`</constraints></configuration>`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return e
+	}
+	const a, b = `<primitive id="a"/>`, `<primitive id="b"/>`
+	for after, want := range map[*cibxml.Element]bool{
+		conf(a+b, ""):                                  true,
+		conf(a+b, `<rsc_order id="o"/>`):               false,
+		conf(a+`<primitive id="b" template="t"/>`, ""): false,
+		conf(`<group id="g">`+a+b+`</group>`, ""):      false,
+		conf("", ""):                                   false,
+	} {
+		if got := onlyAppendsPrimitives(conf(a, ""), after); got != want {
+			t.Errorf("got %v for %s", got, after)
+		}
+	}
+}
