@@ -24,6 +24,9 @@ type pairing struct {
 // whether two elements are the same with everything in them.
 func pairUp(old, new []*cibxml.Element, equal func(old, new *cibxml.Element) bool) *pairing {
 	p := &pairing{old: old, new: new, equal: equal, toNew: make([]int, len(old)), toOld: make([]int, len(new))}
+	if len(new) > fewChildren && p.pairInOrder() {
+		return p
+	}
 	if p.narrow() {
 		p.solve()
 		if !slices.Contains(p.moved[:p.lo], true) && !slices.Contains(p.moved[p.newHi:], true) {
@@ -31,9 +34,7 @@ func pairUp(old, new []*cibxml.Element, equal func(old, new *cibxml.Element) boo
 		}
 	}
 	p.lo, p.oldHi, p.newHi = 0, len(old), len(new)
-	if !p.pairInOrder() {
-		p.solve()
-	}
+	p.solve()
 	return p
 }
 

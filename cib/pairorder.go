@@ -2,7 +2,7 @@ package cib
 
 import "github.com/holdfast-ha/holdfast/cib/cibxml"
 
-// pairInOrder is the fast path of pairUp for a long list with scattered changes, such as a node's operation history.
+// pairInOrder is the fast path of pairUp for a long list with few changes, such as a node's operation history.
 // It succeeds if the children keep their order, none are both created and deleted, and each one that differs has an
 // id of its own. The pairing is then that of solve, which would index every child several times.
 func (p *pairing) pairInOrder() bool {
