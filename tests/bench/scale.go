@@ -5,16 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/tests/bench/internal/growth"
 )
 
@@ -95,7 +92,7 @@ func compareLiveSizes(ctx context.Context, repeats int, log *slog.Logger) error 
 func dailyName(what string, count int) string { return fmt.Sprintf("daily-%s-%d", what, count) }
 
 // measureLiveCluster adds these figures for each command: its wall time, its own CPU time (:client), and that plus the
-// CPU time of all crmds until the cluster is idle again (:cpu).
+// CPU time of all crmds until the cluster is idle again (:cpu). Commands and the power cut are not on the DC.
 func measureLiveCluster(ctx context.Context, b *bench, count int) error {
 	h, ok := b.stack.(*holdfast)
 	if !ok {
@@ -104,14 +101,25 @@ func measureLiveCluster(ctx context.Context, b *bench, count int) error {
 	if err := startResources(ctx, h, count); err != nil {
 		return err
 	}
+	m, err := newCPUMeter(ctx, h, h.nodes())
+	if err != nil {
+		return err
+	}
+	b.add(dailyName("idle", count), "% of a core", 100*m.idleRate)
+	dc, err := settled(ctx, h)
+	if err != nil {
+		return err
+	}
+	other := pick(h.nodes(), dc)
 	for range b.repeats {
 		for _, c := range dailyCommands {
-			if err := b.measureCommand(ctx, h, dailyName(c.Name, count), c.Line); err != nil {
+			line := strings.ReplaceAll(c.Line, "%s", dc)
+			if err := b.measureCommand(ctx, m, other, dailyName(c.Name, count), line); err != nil {
 				return err
 			}
 		}
 	}
-	return b.measureLargeFailover(ctx, h, count)
+	return b.measureLargeFailover(ctx, h, other, count)
 }
 
 func startResources(ctx context.Context, h *holdfast, count int) error {
@@ -121,7 +129,8 @@ func startResources(ctx context.Context, h *holdfast, count int) error {
 			return err
 		}
 	}
-	if err := configure(ctx, h, ""); err != nil {
+	// The three nodes share this machine's load, so each would throttle for the work of all.
+	if err := configure(ctx, h, "", "load-threshold", "0"); err != nil {
 		return err
 	}
 	var resources strings.Builder
@@ -137,65 +146,45 @@ func startResources(ctx context.Context, h *holdfast, count int) error {
 	return awaitDummies(ctx, h, count)
 }
 
-func (b *bench) measureCommand(ctx context.Context, h *holdfast, name, line string) error {
-	dc, err := awaitIdle(ctx, h)
-	if err != nil {
-		return err
-	}
-	before, err := sumManagerCPU(h, h.nodes())
-	if err != nil {
-		return err
-	}
-	script := `TIMEFORMAT="%3R %3U %3S"; time { out=$(` + strings.ReplaceAll(line, "%s", dc) +
-		` 2>&1 >/dev/null) || { echo "$out"; exit 1; }; }`
-	out, err := run(ctx, h, pick(h.nodes(), dc), "", "bash", "-c", script)
-	if err != nil {
-		return err
-	}
+func (b *bench) measureCommand(ctx context.Context, m *cpuMeter, node, name, line string) error {
+	script := `TIMEFORMAT="%3R %3U %3S"; time { out=$(` + line + ` 2>&1 >/dev/null) || { echo "$out"; exit 1; }; }`
 	var wall, user, system float64
-	if _, err := fmt.Sscan(out, &wall, &user, &system); err != nil {
-		return fmt.Errorf("cannot read the time of %s: %w in %q", line, err, out)
-	}
-	if _, err := awaitIdle(ctx, h); err != nil {
+	daemons, err := m.measure(ctx, func() error {
+		out, err := run(ctx, m.h, node, "", "bash", "-c", script)
+		if err != nil {
+			return err
+		}
+		if _, err := fmt.Sscan(out, &wall, &user, &system); err != nil {
+			return fmt.Errorf("cannot read the time of %s: %w in %q", line, err, out)
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
-	after, err := sumManagerCPU(h, h.nodes())
 	b.add(name, "ms", 1000*wall)
 	b.add(name+":client", "ms", 1000*(user+system))
-	b.add(name+":cpu", "ms", 1000*(user+system+(after-before).Seconds()))
-	return err
+	b.add(name+":cpu", "ms", 1000*(user+system)+daemons)
+	return nil
 }
 
-// measureLargeFailover cuts the power of a node that is not the DC. Its CPU time is that of the survivors' crmds.
-func (b *bench) measureLargeFailover(ctx context.Context, h *holdfast, count int) error {
-	dc, err := awaitIdle(ctx, h)
+// measureLargeFailover cuts the power of a node. Its CPU time is that of the survivors' crmds.
+func (b *bench) measureLargeFailover(ctx context.Context, h *holdfast, victim string, count int) error {
+	m, err := newCPUMeter(ctx, h, slices.DeleteFunc(slices.Clone(h.nodes()), func(n string) bool { return n == victim }))
 	if err != nil {
 		return err
 	}
-	victim := pick(h.nodes(), dc)
-	var survivors []string
-	for _, n := range h.nodes() {
-		if n != victim {
-			survivors = append(survivors, n)
-		}
-	}
-	before, err := sumManagerCPU(h, survivors)
+	var wall float64
+	daemons, err := m.measure(ctx, func() error {
+		began := time.Now()
+		defer func() { wall = since(began, time.Now()) }()
+		return cutPower(ctx, h, victim, count)
+	})
 	if err != nil {
 		return err
 	}
-	began := time.Now()
-	if err := cutPower(ctx, h, victim, count); err != nil {
-		return err
-	}
-	b.add(dailyName("failover", count), "ms", since(began, time.Now()))
-	if _, err := awaitIdle(ctx, h); err != nil {
-		return err
-	}
-	after, err := sumManagerCPU(h, survivors)
-	if err != nil {
-		return err
-	}
-	b.add(dailyName("failover", count)+":cpu", "ms", 1000*(after-before).Seconds())
+	b.add(dailyName("failover", count), "ms", wall)
+	b.add(dailyName("failover", count)+":cpu", "ms", daemons)
 	return h.down() // quicker than to probe and stop everything
 }
 
@@ -230,54 +219,4 @@ func countDummies(s stack, node string) int {
 	}
 	files, _ := filepath.Glob(stateFile(s, node, "d[0-9]*")) // the pattern is valid
 	return len(files)
-}
-
-// awaitIdle waits until the DC is idle and the crmds have finished their deferred work, and returns the DC. Unlike
-// settled it does not read the CIB, which would add to their CPU time.
-func awaitIdle(ctx context.Context, h *holdfast) (dc string, err error) {
-	const interval, idleCPU = 300 * time.Millisecond, 12 * time.Millisecond
-	var last time.Duration
-	err = poll(ctx, "the cluster is idle", scaleTimeout, interval, func() (bool, error) {
-		var powered []string
-		dc = ""
-		for _, n := range h.cluster.Nodes() {
-			if !n.Powered() {
-				continue
-			}
-			powered = append(powered, n.Name)
-			var st api.CRMStatus
-			client := n.Client("crmd")
-			err := client.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, &st)
-			if client.Close(); err != nil {
-				return false, err
-			}
-			if st.DC == n.Name && st.State == "S_IDLE" && st.Pending == 0 {
-				dc = n.Name
-			}
-		}
-		total, err := sumManagerCPU(h, powered)
-		used := total - last
-		last = total
-		return err == nil && dc != "" && used < idleCPU, err
-	})
-	return dc, err
-}
-
-// sumManagerCPU adds up the CPU time of the nodes' crmds. It reads their CPU clocks, because /proc counts in 10 ms.
-func sumManagerCPU(h *holdfast, nodes []string) (sum time.Duration, err error) {
-	const cpuClockSched = 2 // see clock_getcpuclockid(3)
-	for _, name := range nodes {
-		processes, err := h.cluster.Node(name).Processes()
-		if err != nil {
-			return 0, err
-		}
-		for _, p := range processes {
-			var used unix.Timespec
-			// A child that has not called exec yet has the same name, and may be gone.
-			if p.Name == h.manager() && unix.ClockGettime(int32(^p.PID<<3|cpuClockSched), &used) == nil {
-				sum += time.Duration(used.Nano())
-			}
-		}
-	}
-	return sum, nil
 }

@@ -19,6 +19,12 @@ var Shapes = []Shape{
 	{"chains", addChain}, {"sets", addSets}, {"tags", addTag}, {"rules", addRules},
 }
 
+// LongChain has one chain of orders and colocations through all primitives, so it does not mix with other shapes.
+var LongChain = Shape{"long-chain", func(c *sections, i int) {
+	c.resources.WriteString(repeat(primitive, i, i+9))
+	c.constraints.WriteString(repeat(order+colocation, max(i, 1), i+9))
+}}
+
 type sections struct{ resources, constraints, tags strings.Builder }
 
 // CIB returns a CIB with n primitives, rounded up to a multiple of 10, and an empty status section.
