@@ -20,8 +20,8 @@ func colocationChain(t *testing.T, n int) sched.Input {
 			fmt.Fprintf(&constraints, `<rsc_colocation id="c%d" rsc="r%[1]d" with-rsc="r%d" score="INFINITY"/>`, i, i-1)
 		}
 	}
-	c, err := sketch.Read(txtar.Parse(fmt.Appendf(nil, "-- nodes --\nn1\nn2\n-- resources --\n%s-- constraints --\n%s\n",
-		&resources, &constraints)))
+	const format = "-- nodes --\nn1\nn2\n-- resources --\n%s-- constraints --\n%s\n"
+	c, err := sketch.Read(txtar.Parse(fmt.Appendf(nil, format, &resources, &constraints)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -170,7 +170,8 @@ func (b *bench) measureCommand(ctx context.Context, m *cpuMeter, node, name, lin
 
 // measureLargeFailover cuts the power of a node. Its CPU time is that of the survivors' crmds.
 func (b *bench) measureLargeFailover(ctx context.Context, h *holdfast, victim string, count int) error {
-	m, err := newCPUMeter(ctx, h, slices.DeleteFunc(slices.Clone(h.nodes()), func(n string) bool { return n == victim }))
+	survivors := slices.DeleteFunc(slices.Clone(h.nodes()), func(n string) bool { return n == victim })
+	m, err := newCPUMeter(ctx, h, survivors)
 	if err != nil {
 		return err
 	}
