@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ type stressPlan struct {
 	span     time.Duration // of each load without a fault
 	failures int           // power cuts of Holdfast's nodes during each load after that
 	nice     int           // of the load
-	token    int           // ms
+	token    int           // ms; 0 is usualToken
 	loads    []string
 	classes  []string // scheduling classes of the heartbeat daemons
 }
@@ -65,13 +66,14 @@ func readStressPlan(getenv func(string) string) (stressPlan, error) {
 // nothing else to do. told gets the figures of each load when they are there. A load that could not be measured, as
 // on a machine too starved to boot a node, costs no other its turn.
 func stressAll(ctx context.Context, stacks []stack, p stressPlan, told func(map[string]*samples) error, log *slog.Logger) error {
+	token := cmp.Or(p.token, usualToken)
 	var failed []error
 	for _, class := range p.classes {
 		up := false
 		for _, load := range p.loads {
 			err := ctx.Err()
 			if err == nil && !up {
-				err = upAll(ctx, stacks, shape{nodes: stressNodes, token: p.token, bare: true, slow: class == "normal"})
+				err = upAll(ctx, stacks, shape{nodes: stressNodes, token: token, bare: true, slow: class == "normal"})
 			}
 			if err == nil {
 				log.Info("stress", "class", class, "load", load, "before", busy())
