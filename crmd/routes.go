@@ -35,7 +35,6 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		pattern string
 		answer  func(*http.Request) (any, error)
 	}{
-		{ipc.Judged, "POST " + api.PathCIB, cib.cib},
 		{ipc.Anyone, "GET " + api.PathCRMStatus, cib.status},
 		{ipc.Judged, "POST " + api.PathAttrs, nodes.setAttr},
 		{ipc.Judged, "GET " + api.PathAttrs, nodes.getAttr},
@@ -76,6 +75,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 			finish(w, v, clientError(err))
 		})
 	}
+	mux.Handle(ipc.Judged, "POST "+api.PathCIB, cib.serve)
 	mux.Handle(ipc.Judged, "GET "+api.PathCIBWatch, cib.watch)
 	mux.Handle(ipc.Judged, "GET "+scrape.Path, scrape.Handler(d.exporter.pageFor).ServeHTTP)
 	return mux

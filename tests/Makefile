@@ -39,7 +39,7 @@ pictures: ## the chart of failover times and the recording of the demo in docs/i
 web: ## figures of the web interface: idle memory, failovers with 50 open pages, the overview of 2,000 resources
 	HOLDFAST_WEB=1 $(SUITE) -v web -run TestFigures ./tests/web
 
-stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRESS_LOADS, STRESS_CLASSES, STRESS_FAILURES, STRESS_NICE
+stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRESS_LOADS, STRESS_CLASSES, STRESS_FAILURES, STRESS_NICE, STRESS_TOKEN
 	@tests/deps.sh bench
 	@$(GO) run ./tests/bench stress
 

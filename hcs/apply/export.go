@@ -89,7 +89,7 @@ pacemaker-4.0 for version 3.`,
 
 // exportedCIB writes the configuration as a CIB for Pacemaker.
 func exportedCIB(ctx context.Context, s *session.Session, name string) (string, error) {
-	doc, err := s.Document(ctx)
+	doc, err := s.Configuration(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -102,7 +102,7 @@ func exportedCIB(ctx context.Context, s *session.Session, name string) (string, 
 
 // exported writes the cluster as a file, and makes sure that applying it would change nothing.
 func exported(ctx context.Context, s *session.Session) (string, error) {
-	doc, err := s.Document(ctx)
+	doc, err := s.Configuration(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -87,7 +87,7 @@ func add(s *session.Session, v verb.Verb, read func(args []string) (maker, error
 			return conf, nil
 		}
 		// The ids are part of what is said afterwards.
-		doc, err := s.Document(ctx)
+		doc, err := s.Configuration(ctx)
 		if err != nil {
 			return err
 		}

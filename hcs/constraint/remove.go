@@ -44,7 +44,7 @@ func removing(s *session.Session, v verb.Verb, change func(conf *cibxml.Element,
 	v.Aliases = []string{"remove"}
 	v.Flags = func(f *pflag.FlagSet) { verb.Wait(s, f) }
 	v.Run = func(ctx context.Context, args []string) error {
-		doc, err := s.Document(ctx)
+		doc, err := s.Configuration(ctx)
 		if err != nil {
 			return err
 		}

@@ -93,7 +93,7 @@ func mode(s *session.Session, name, short, more, attr, value, said string) *cobr
 				}
 				nodes = []string{me}
 			}
-			doc, err := s.Document(ctx)
+			doc, err := s.Configuration(ctx)
 			if err != nil {
 				return err
 			}

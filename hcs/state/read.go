@@ -17,7 +17,18 @@ import (
 
 // Read reads a CIB with its status section.
 func Read(doc *cibxml.Element, now time.Time) *Cluster {
-	m := sched.Parse(sched.Input{Doc: doc, Now: now.Unix(), Zone: now.Location()})
+	return readModel(sched.Parse(sched.Input{Doc: doc, Now: now.Unix(), Zone: now.Location()}), doc, now)
+}
+
+// ReadCluster is Read. It reuses the diagnosis's model if that was made from the same document.
+func (d *Diagnosis) ReadCluster(doc *cibxml.Element, now time.Time) *Cluster {
+	if d.Plan == nil || d.Plan.Model.Doc != doc {
+		return Read(doc, now)
+	}
+	return readModel(d.Plan.Model, doc, now)
+}
+
+func readModel(m *model.Model, doc *cibxml.Element, now time.Time) *Cluster {
 	r := reader{m: m, s: m.State}
 	c := &Cluster{Name: m.Options.ClusterName, Quorate: m.Quorum, CIBVersion: cib.VersionOf(doc).String(), Fencing: m.Options.Fencing,
 		FenceDevices: m.HasFenceDevice, Maintenance: m.Options.Maintenance, StopAll: m.Options.StopAll, QuorumPolicy: m.Options.NoQuorum.String(),

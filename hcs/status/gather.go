@@ -58,8 +58,8 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	doc, partial, err := s.View(ctx)
 	switch {
 	case err == nil:
-		o.Cluster = state.Read(doc, s.Now())
 		diagnosis = diagnose(s, doc)
+		o.Cluster = diagnosis.ReadCluster(doc, s.Now())
 		if o.CRM != nil {
 			o.Databases = fetchDatabases(ctx, s, doc)
 		}

@@ -36,7 +36,6 @@ corosyncd GET    /v1/qdevice              anyone
 corosyncd PUT    /v1/qdevice/credentials  administrator
 corosyncd POST   /v1/key                  administrator
 cpgd      GET    /v1/status               anyone
-crmd      POST   /v1/cib                  judged
 crmd      GET    /v1/status               anyone
 crmd      POST   /v1/attrs                judged
 crmd      GET    /v1/attrs                judged
@@ -71,6 +70,7 @@ crmd      GET    /v1/tokens               administrator
 crmd      DELETE /v1/tokens               administrator
 crmd      POST   /v1/renew                administrator
 crmd      POST   /v1/secrets              administrator
+crmd      POST   /v1/cib                  judged
 crmd      GET    /v1/cib/watch            judged
 crmd      GET    /metrics                 judged
 fenced    POST   /v1/fence                administrator

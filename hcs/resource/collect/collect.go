@@ -32,7 +32,7 @@ func groupList(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "list", Short: "List groups with their members", Min: 0, Max: 0,
 		Run: func(ctx context.Context, _ []string) error {
-			doc, err := s.Document(ctx)
+			doc, err := s.Configuration(ctx)
 			if err != nil {
 				return err
 			}
@@ -114,7 +114,7 @@ func groupRemove(s *session.Session, use string, also ...string) *cobra.Command 
 name an empty group are removed too. Members of a disabled or unmanaged group stay disabled or unmanaged.`,
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
-			doc, err := s.Document(ctx)
+			doc, err := s.Configuration(ctx)
 			if err != nil {
 				return err
 			}
@@ -220,7 +220,7 @@ func Unclone(s *session.Session) *cobra.Command {
 			"resource. The resource of a disabled or unmanaged clone stays disabled or unmanaged.",
 		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
 		Run: func(ctx context.Context, args []string) error {
-			doc, err := s.Document(ctx)
+			doc, err := s.Configuration(ctx)
 			if err != nil {
 				return err
 			}

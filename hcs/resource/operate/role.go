@@ -30,7 +30,7 @@ func change(s *session.Session, use, short, long, said string, still func(accoun
 		Run: func(ctx context.Context, ids []string) error {
 			e, err := s.Change(ctx, fmt.Sprintf(said, strings.Join(ids, ", ")), s.Effective(each(ids, do)))
 			if e != nil && still != nil {
-				remains(s, e.After, ids, still)
+				remains(s, s.FetchHistory(ctx, e.After), ids, still)
 			}
 			return err
 		},
