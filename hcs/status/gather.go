@@ -58,9 +58,9 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	doc, partial, err := s.View(ctx)
 	switch {
 	case err == nil:
-		o.Cluster = state.Read(doc, s.Now())
-		markBoothTickets(s, o.Cluster)
 		diagnosis = diagnose(s, doc)
+		o.Cluster = diagnosis.ReadCluster(doc, s.Now())
+		markBoothTickets(s, o.Cluster)
 		if o.CRM != nil {
 			o.Databases = fetchDatabases(ctx, s, doc)
 		}
