@@ -113,13 +113,14 @@ func (r *remoteNodes) handle(mux *http.ServeMux) {
 	routeRemoteSilence.handle(mux, r)
 }
 
-// relay passes a request on if it comes from the DC that this node follows. A remote node is in no view, and cannot tell
-// which of two DCs is the right one.
+// relay passes a request on if it comes from the DC that this node follows. A remote node is in no view, and cannot
+// tell which of two DCs is the right one.
 func relay[T, Out any](ctx context.Context, r *remoteNodes, from string, in relayed[T], path string, out *Out) error {
 	if s := r.snaps.load(); from != in.DC || s.obeys != in.DC || s.status.View.Stale {
 		return ipc.Errorf(api.CodeNotConnected, "%s does not follow the DC %s at the moment", r.node, from)
 	}
-	return r.host.Call(ctx, in.Node, func(c *ipc.Client) error { return c.Call(ctx, http.MethodPost, path, in.Body, out) })
+	return r.host.Call(ctx, in.Node,
+		func(c *ipc.Client) error { return c.Call(ctx, http.MethodPost, path, in.Body, out) })
 }
 
 // enlist has a remote node join. Only the loop calls it, like send and probe.

@@ -102,8 +102,9 @@ func (x remoteRoutes) cleanUpOwn(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if req.Node != x.node {
-		return nil, ipc.Errorf(api.CodePermission, "a remote node can only clean up its own history: add --node %s, or "+
-			"run this command on a cluster node", x.node)
+		return nil,
+			ipc.Errorf(api.CodePermission, "a remote node can only clean up its own history: add --node %s, or "+
+				"run this command on a cluster node", x.node)
 	}
 	return runOnDC(x.dc, r, req, func(ctx context.Context) (*api.CleanupReply, error) {
 		a, err := x.control.ask(ctx, func(ticket int) controller.Input {
@@ -156,7 +157,8 @@ func (x remoteRoutes) useCIB(r *http.Request) (any, error) {
 			req.Base != "" || attempt == maxRemoteWrites {
 			return reply, err
 		}
-		_, _ = x.dc.snaps.await(r.Context(), retryPause, func(s *snapshot) bool { return s.doc != doc }) // retried anyway
+		_, _ = x.dc.snaps.await(r.Context(), retryPause,
+			func(s *snapshot) bool { return s.doc != doc }) // retried anyway
 	}
 }
 

@@ -8,8 +8,8 @@ const (
 	AttrFenced = "node_fenced"
 	// AttrMaintenance is 1 while the node is in maintenance.
 	AttrMaintenance = "node_in_maintenance"
-	// AttrUnreachableFrom lists the cluster nodes that cannot reach the node, separated by spaces. Its connection is not
-	// started there. Pacemaker does not have this attribute.
+	// AttrUnreachableFrom lists the cluster nodes that cannot reach the node, separated by spaces. Its connection is
+	// not started there. Pacemaker does not have this attribute.
 	AttrUnreachableFrom = "unreachable_from"
 )
 

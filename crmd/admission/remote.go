@@ -50,7 +50,8 @@ func (s *Server) joinRemote(w http.ResponseWriter, r *http.Request) {
 		ipc.Fail(w, err)
 		return
 	}
-	s.cfg.Log.Info("issued the certificate of a remote node", "node", req.Node, "from", r.RemoteAddr, "token", call.Token)
+	s.cfg.Log.Info("issued the certificate of a remote node", "node", req.Node, "from", r.RemoteAddr, "token",
+		call.Token)
 	ipc.Reply(w, signed)
 }
 

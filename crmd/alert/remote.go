@@ -9,7 +9,10 @@ import (
 
 // RemoteNodes returns the events for the remote nodes that were connected or lost between two status sections.
 func RemoteNodes(old, next *cibxml.Element, now time.Time) (events []Event) {
-	isConnected := func(e *cibxml.Element) bool { return e.Get(lrm.AttrRemoteNode) == "true" && e.Get("in_ccm") == "true" }
+	isConnected := func(e *cibxml.Element) bool {
+		return e.Get(lrm.AttrRemoteNode) == "true" &&
+			e.Get("in_ccm") == "true"
+	}
 	was := make(map[string]bool)
 	for e := range old.Tags("node_state") {
 		was[e.Get("uname")] = isConnected(e)

@@ -11,7 +11,8 @@ import (
 
 // RemoteNodes tells of remote nodes that were connected or lost between two versions of the CIB. Only the DC calls it.
 func (a *Agents) RemoteNodes(old, doc *cibxml.Element) {
-	if before, after := old.Child("status"), doc.Child("status"); old != nil && before != after && a.wanted(alert.Node) {
+	if before, after := old.Child("status"), doc.Child("status"); old != nil && before != after &&
+		a.wanted(alert.Node) {
 		for _, ev := range alert.RemoteNodes(before, after, time.Now()) {
 			a.Tell(ev)
 		}

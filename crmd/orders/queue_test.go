@@ -22,7 +22,8 @@ func TestQueue_KeepsTheOrderAndRetries(t *testing.T) {
 		in   Input
 		want string
 	}{
-		{Put{[]Parcel{action("s", "a"), action("s", "b"), attribute, action("s", "c"), attribute, action("t", "d")}}, "ab"},
+		{Put{[]Parcel{action("s", "a"), action("s", "b"), attribute, action("s", "c"), attribute, action("t", "d")}},
+			"ab"},
 		{Put{}, ""}, {timeout, ""}, {Wake{}, "ab"}, {timeout, ""}, {Wake{}, "ab"}, {timeout, "gone(s)attribute"},
 		{timeout, "c"}, {refusal, "gone(s)d"}, {Ended{}, ""}, {Wake{}, "all"}, {timeout, ""}, {Wake{}, "all"},
 		{Ended{}, ""}, {Put{[]Parcel{attribute}}, "attribute"},

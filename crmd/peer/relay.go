@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 )
 
-// relayProto (ALPN) carries the same calls as mesh.HTTP, but as HTTP/2 on one connection. Calls for remote nodes come in
-// hundreds at once, and a TLS handshake for each would overload the DC when it is needed most.
+// relayProto (ALPN) carries the same calls as mesh.HTTP, but as HTTP/2 on one connection. Calls for remote nodes come
+// in hundreds at once, and a TLS handshake for each would overload the DC when it is needed most.
 const relayProto = "holdfast-relay/1"
 
 const (

@@ -63,7 +63,8 @@ type Link struct {
 func newLink(conn *tls.Conn, isServer bool, peer string) (*Link, error) {
 	cfg := yamux.DefaultConfig()
 	// The cluster node sends its own heartbeats. The server's only find links whose other end is gone.
-	cfg.LogOutput, cfg.EnableKeepAlive, cfg.KeepAliveInterval, cfg.AcceptBacklog = io.Discard, isServer, 5*time.Second, 64
+	cfg.LogOutput, cfg.EnableKeepAlive, cfg.KeepAliveInterval, cfg.AcceptBacklog = io.Discard, isServer,
+		5*time.Second, 64
 	open := yamux.Client
 	if isServer {
 		open = yamux.Server

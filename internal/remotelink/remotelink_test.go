@@ -94,7 +94,8 @@ func TestProbe_TellsWhyANodeIsNotReached(t *testing.T) {
 		"a remote node as the client": {issue(t, ca, "r2"), r1, false, "TLS handshake refused"},
 	} {
 		err := Probe(t.Context(), c.client, "r1", listen(t, c.server, c.draining), time.Minute)
-		if (c.want == "") != (err == nil) || err != nil && (!errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), c.want)) {
+		if (c.want == "") != (err == nil) || err != nil &&
+			(!errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}

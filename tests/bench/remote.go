@@ -39,7 +39,8 @@ func compareRemote(ctx context.Context, stacks []string, repeats int, log *slog.
 	results := map[string]*samples{"holdfast": newSamples(), "pacemaker": newSamples()}
 	var failed []error
 	for _, name := range stacks {
-		start := map[string]func(context.Context) (*remoteLab, error){"holdfast": startOurs, "pacemaker": startPeers}[name]
+		start := map[string]func(context.Context) (*remoteLab, error){"holdfast": startOurs,
+			"pacemaker": startPeers}[name]
 		if start == nil {
 			return fmt.Errorf("invalid BENCH_STACKS %q: use holdfast or pacemaker", name)
 		}
@@ -127,7 +128,8 @@ func (l *remoteLab) configure(ctx context.Context, resources, constraints string
 }
 
 // await polls until find returns a node, and then until the cluster is idle. It returns when the node was found.
-func (l *remoteLab) await(ctx context.Context, what string, find func() *lab.Node) (n *lab.Node, at time.Time, err error) {
+func (l *remoteLab) await(ctx context.Context, what string, find func() *lab.Node) (n *lab.Node, at time.Time,
+	err error) {
 	err = poll(ctx, what, 5*time.Minute, 5*time.Millisecond, func() (bool, error) {
 		n, at = find(), time.Now()
 		return n != nil, nil
@@ -179,7 +181,8 @@ func (l *remoteLab) cut(ctx context.Context, name string, n *lab.Node, find func
 
 func (l *remoteLab) measure(ctx context.Context, repeats int) error {
 	l.Power.Behave("", power.Behaviour{KeepOff: true})
-	err := l.configure(ctx, power.XML(l.Names()...)+cluster.ConnectionXML(l.remote)+trial.JournalledXML(1, "10s", "20s"),
+	err := l.configure(ctx,
+		power.XML(l.Names()...)+cluster.ConnectionXML(l.remote)+trial.JournalledXML(1, "10s", "20s"),
 		`<rsc_location id="j1-on-n4" rsc="j1" node="n4" score="100"/>`)
 	for range repeats {
 		if err == nil {
@@ -213,7 +216,8 @@ func (l *remoteLab) measureBundle(ctx context.Context, repeats int) error {
 			return err
 		}
 	}
-	err := l.configure(ctx, fmt.Sprintf(`<bundle id="db-bundle"><podman image="%s" replicas="3" promoted-max="1" options="%s"/>
+	err := l.configure(ctx,
+		fmt.Sprintf(`<bundle id="db-bundle"><podman image="%s" replicas="3" promoted-max="1" options="%s"/>
 <network ip-range-start="%s" host-netmask="%d" host-interface="%s"/>
 <storage><storage-mapping id="db-data" source-dir-root="/run/db" target-dir="/data" options="rw"/></storage>
 <primitive id="db" class="ocf" provider="lab" type="service"><instance_attributes id="db-params">

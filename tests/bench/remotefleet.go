@@ -93,7 +93,8 @@ func (l *remoteLab) startFleet(ctx context.Context) (resources, constraints stri
 			"--listen :%[2]s >/dev/null 2>&1 &\n", name, port)
 		resources += fmt.Sprintf(`<primitive id="%[1]s" class="ocf" provider="pacemaker" type="remote">`+
 			`<instance_attributes id="%[1]s-ia">%[2]s</instance_attributes><operations>%[3]s</operations></primitive>`+
-			`<primitive id="s%[1]s" class="ocf" provider="lab" type="journal"><operations>%[4]s</operations></primitive>`,
+			`<primitive id="s%[1]s" class="ocf" provider="lab" type="journal">`+
+			`<operations>%[4]s</operations></primitive>`,
 			name, nvpairs(name, "server", l.remote.Addr(0).String(), "port", port), monitor(name, "60s"),
 			monitor("s"+name, "1h"))
 		constraints += fmt.Sprintf(`<rsc_location id="s%[1]s-at" rsc="s%[1]s" node="%[1]s" score="INFINITY" `+

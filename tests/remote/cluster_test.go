@@ -27,7 +27,8 @@ type world struct {
 }
 
 const services = `<clone id="db-clone"><meta_attributes id="db-meta">
-<nvpair id="db-promotable" name="promotable" value="true"/><nvpair id="db-notify" name="notify" value="true"/></meta_attributes>
+<nvpair id="db-promotable" name="promotable" value="true"/>
+<nvpair id="db-notify" name="notify" value="true"/></meta_attributes>
 <primitive id="db" class="ocf" provider="lab" type="journal"><instance_attributes id="db-params">
 <nvpair id="db-score" name="promotion_score" value="n1=5,n2=5,n3=5,n4=100"/></instance_attributes><operations>
 <op id="db-monitor" name="monitor" interval="2s"/><op id="db-promoted" name="monitor" interval="1s" role="Promoted"/>
@@ -168,6 +169,7 @@ func (w *world) awaitTimeline(since time.Time, text string) {
 	w.T.Helper()
 	w.Until("the timeline has "+text, func(ctx context.Context) (bool, error) {
 		events, err := holdfast.Timeline(ctx, w.member(), since)
-		return slices.ContainsFunc(events, func(e api.TimelineEvent) bool { return strings.Contains(e.Text, text) }), err
+		return slices.ContainsFunc(events, func(e api.TimelineEvent) bool { return strings.Contains(e.Text, text) }),
+			err
 	})
 }

@@ -122,8 +122,8 @@ func TestRemoteNode_ChangesOnlyItsOwnAttributes(t *testing.T) {
 	w.run(w.member(), "hcs stonith update power password=secret-of-the-bmc --force")
 	for command, want := range map[string]string{
 		"crm_node -n": "n4",
-		"attrd_updater -n load -U 3 && attrd_updater -n load -Q":                                                  `value="3"`,
-		"crm_attribute -N n4 -n rack -v 7 && crm_attribute -N n4 -n rack -v 8 && crm_attribute -N n4 -n rack -Gq": "8",
+		"attrd_updater -n load -U 3 && attrd_updater -n load -Q":        `value="3"`,
+		"for v in -v7 -v8 -Gq; do crm_attribute -N n4 -n rack $v; done": "8",
 		"crm_mon -1":                  "RemoteOnline: [ n4 ]",
 		"crm_resource --locate -r j1": "n4",
 	} {

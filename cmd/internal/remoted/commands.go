@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/remotelink"
 )
 
-// reconnectWait is how long a command waits for a lost link to be replaced. That takes a fence of its host, during which
-// an agent that sets its promotion score must not fail.
+// reconnectWait is how long a command waits for a lost link to be replaced. That takes a fence of its host, during
+// which an agent that sets its promotion score must not fail.
 const reconnectWait = ipc.AgentWaits
 
 // commandHandler answers the commands on this node, which take the socket for that of crmd.
@@ -104,7 +104,8 @@ func (d *Daemon) Drain() {
 	}
 	defer d.leave()
 	d.log.Info("asked the cluster to stop this node's resources")
-	request := api.AttrUpdate{Op: "update", Name: "shutdown", Value: strconv.FormatInt(time.Now().Unix(), 10), Dampen: -1}
+	request := api.AttrUpdate{Op: "update", Name: "shutdown", Value: strconv.FormatInt(time.Now().Unix(), 10),
+		Dampen: -1}
 	for linked := time.Now(); d.running.Err() == nil; {
 		link, isExpected, changed := d.links.current()
 		switch {

@@ -69,7 +69,8 @@ func (f fixture) connect(name string, status http.HandlerFunc) *remotelink.Link 
 	mux := http.NewServeMux()
 	mux.HandleFunc(api.PathCRMStatus, status)
 	go link.Serve(f.t.Context(), mux, f.log)
-	if err := link.Client.Call(f.t.Context(), http.MethodPost, remotelink.PathJoin, api.Enlist{DC: name}, nil); err != nil {
+	if err := link.Client.Call(f.t.Context(), http.MethodPost, remotelink.PathJoin, api.Enlist{DC: name},
+		nil); err != nil {
 		f.t.Fatal(err)
 	}
 	return link

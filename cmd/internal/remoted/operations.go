@@ -84,7 +84,8 @@ func (d *Daemon) sendReports(ctx context.Context) {
 
 func (d *Daemon) sendReport(ctx context.Context, link *remotelink.Link) error {
 	var report api.RemoteUpdates
-	err := d.calls.Do(ctx, func(time.Time) { report = api.RemoteUpdates{DC: d.worker.DC(), Updates: d.worker.Unsent()} })
+	err := d.calls.Do(ctx,
+		func(time.Time) { report = api.RemoteUpdates{DC: d.worker.DC(), Updates: d.worker.Unsent()} })
 	if err != nil {
 		return err
 	}

@@ -62,8 +62,8 @@ func (s Scope) LimitUpdate(u api.AttrUpdate, list func(node string) []api.AttrVa
 	return updates, nil
 }
 
-// LimitWrite returns the request that makes the same change as the one from before to after, nil if nothing has changed.
-// Only the node's own entry in the nodes section may differ.
+// LimitWrite returns the request that makes the same change as the one from before to after, nil if nothing has
+// changed. Only the node's own entry in the nodes section may differ.
 func (s Scope) LimitWrite(before, after *cibxml.Element) (*api.CIBRequest, error) {
 	if before == after {
 		return nil, nil

@@ -42,7 +42,8 @@ func TestHideSecrets_KeepsOnlyTheParametersOfServices(t *testing.T) {
 }
 
 func TestLimitWrite_AllowsOnlyTheOwnEntry(t *testing.T) {
-	const attribute = `<node id="r1" uname="r1" type="remote"><instance_attributes id="i">%</instance_attributes></node>`
+	const attribute = `<node id="r1" uname="r1" type="remote">
+<instance_attributes id="i">%</instance_attributes></node>`
 	with := func(pair string) string { return strings.Replace(attribute, "%", pair, 1) }
 	for name, c := range map[string]struct {
 		old, next string
@@ -59,7 +60,8 @@ func TestLimitWrite_AllowsOnlyTheOwnEntry(t *testing.T) {
 		"the status section": {"<status/>", "<status><tickets/></status>", false},
 		"the admin epoch":    {`admin_epoch="0"`, `admin_epoch="9"`, false},
 	} {
-		req, err := Scope{Node: "r1"}.LimitWrite(parse(t, document), parse(t, strings.Replace(document, c.old, c.next, 1)))
+		req, err := Scope{Node: "r1"}.LimitWrite(parse(t, document),
+			parse(t, strings.Replace(document, c.old, c.next, 1)))
 		if c.allowed != (err == nil) || c.allowed != (req != nil) || c.allowed && !strings.Contains(req.Input, "rack") {
 			t.Errorf("%s: got %+v, %v", name, req, err)
 		}

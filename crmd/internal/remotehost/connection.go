@@ -95,7 +95,8 @@ func (c *connection) announceStop(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Token())
 	defer cancel()
 	if link, err := c.awaitLink(ctx); err == nil {
-		_ = link.Client.Call(ctx, http.MethodPost, remotelink.PathDisconnect, nil, nil) // the daemon also sees the link end
+		_ = link.Client.Call(ctx, http.MethodPost, remotelink.PathDisconnect, nil,
+			nil) // the daemon also sees the link end
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package remotehost hosts the connections to remote nodes on a cluster node: it carries out the operations of
-// ocf:pacemaker:remote, and sends the heartbeats. It decides nothing: it tells the DC of a node that does not answer, and
-// keeps trying until the connection is stopped.
+// ocf:pacemaker:remote, and sends the heartbeats. It decides nothing: it tells the DC of a node that does not answer,
+// and keeps trying until the connection is stopped.
 package remotehost
 
 import (

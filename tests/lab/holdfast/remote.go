@@ -14,7 +14,8 @@ const RemoteHalted = "/run/lab-halted"
 // remoteBoot keeps holdfast-remote running once the machine has joined, as its unit does.
 const remoteBoot = `#!/bin/sh
 while :; do
-	[ -e ` + RemoteHalted + ` ] || [ ! -e /etc/holdfast/remote/node.crt ] || { holdfast-remote; echo "holdfast-remote ended with $?"; }
+	[ -e ` + RemoteHalted + ` ] || [ ! -e /etc/holdfast/remote/node.crt ] ||
+		{ holdfast-remote; echo "holdfast-remote ended with $?"; }
 	sleep 0.2
 done
 `
@@ -43,5 +44,6 @@ func ConnectionXML(machine *lab.Node) string {
 	return fmt.Sprintf(`<primitive id="%[1]s" class="ocf" provider="pacemaker" type="remote">
 <instance_attributes id="%[1]s-params"><nvpair id="%[1]s-server" name="server" value="%[2]s"/></instance_attributes>
 <operations><op id="%[1]s-monitor" name="monitor" interval="60s" timeout="30s"/>
-<op id="%[1]s-start" name="start" interval="0s" timeout="60s"/></operations></primitive>`, machine.Name, machine.Addr(0))
+<op id="%[1]s-start" name="start" interval="0s" timeout="60s"/></operations></primitive>`, machine.Name,
+		machine.Addr(0))
 }
