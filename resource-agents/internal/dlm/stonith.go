@@ -19,8 +19,15 @@ import (
 // StonithName is the name under which dlm_controld calls its default fence agent.
 const StonithName = "dlm_stonith"
 
-// stonithTimeout bounds one call. dlm_controld repeats a failed one.
-const stonithTimeout = 5 * time.Minute
+const (
+	// stonithTimeout bounds one call. dlm_controld repeats a failed one.
+	stonithTimeout = 5 * time.Minute
+	// crmdTimeout is how long the fencing of a lost node is left to crmd. crmd does not fence in maintenance mode or
+	// after stonith-max-attempts, nor again when the record of its fence is gone, and DLM would block forever.
+	crmdTimeout = time.Minute
+	// raceMargin is added to the heartbeat interval. The sum is the fence-race delay.
+	raceMargin = time.Second
+)
 
 // failure is what dlm_controld reports.
 type failure struct {
@@ -34,7 +41,8 @@ func Stonith(ctx context.Context, args []string, stdin io.Reader, stderr io.Writ
 	defer cancel()
 	f, err := parseFailure(args, stdin)
 	if err == nil {
-		err = poll(ctx, func() error { return confirmFenced(ctx, f) })
+		w := &watch{failure: f, idleSince: time.Now()}
+		err = poll(ctx, func() error { return w.confirmFenced(ctx) })
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "%s: %v\n", StonithName, err)
@@ -75,49 +83,69 @@ const (
 	request
 )
 
-// decide never requests the fencing of a lost node. crmd does that, with the delay that breaks the tie between two
-// nodes; a second request would lack it.
-func decide(f failure, v *api.View, history []api.FenceEvent) (decision, api.Incarnation) {
-	var gone api.Departed
-	if i := slices.IndexFunc(v.Departed, func(d api.Departed) bool { return d.ID == f.node }); i >= 0 {
+// watch follows the fencing of one failure.
+type watch struct {
+	failure
+	// idleSince is when crmd was last seen fencing the node, or unable to.
+	idleSince time.Time
+	events    int // the length of the fencing history at the last poll
+}
+
+// decide returns the next step, and the incarnation to fence. A lost node is first left to crmd, whose request has the
+// delay that lets the more important of two nodes win a fence race.
+func (w *watch) decide(now time.Time, v *api.View, history []api.FenceEvent) (decision, api.Incarnation) {
+	var gone api.Departed // unknown if the local corosyncd has restarted since
+	if i := slices.IndexFunc(v.Departed, func(d api.Departed) bool { return d.ID == w.node }); i >= 0 {
 		gone = v.Departed[i]
 	}
-	member, pending := v.Member(f.node), false
+	member, pending := v.Member(w.node), false
 	for _, e := range history {
 		pending = pending || e.Pending()
 		if e.Action == "on" || e.State != api.FenceDone || !e.Result.Proven() {
 			continue
 		}
-		isLater := e.Result.Done >= f.at.UnixMilli()
+		isLater := e.Result.Done >= w.at.UnixMilli()
 		switch {
 		case member != nil && isLater && (e.Incarnation == member.Incarnation ||
-			int64(member.Incarnation) >= f.at.UnixMicro()):
+			int64(member.Incarnation) >= w.at.UnixMicro()):
 			return confirmed, 0
-		case member == nil && gone.Incarnation != 0 && e.Incarnation == gone.Incarnation: // perhaps before DLM noticed
+		case member == nil && gone.Incarnation != 0 && e.Incarnation >= gone.Incarnation: // perhaps before DLM noticed
 			return confirmed, 0
 		case member == nil && isLater && (gone.Incarnation == 0 || e.Incarnation == 0):
 			return confirmed, 0
 		}
 	}
+	isBlocked := pending || v.Stale || !v.Quorum.Quorate
+	if isBlocked || len(history) != w.events {
+		w.idleSince, w.events = now, len(history)
+	}
 	switch {
-	case pending || v.Stale || !v.Quorum.Quorate:
+	case isBlocked:
 		return wait, 0
 	case member != nil: // only its dlm_controld or cpgd has failed, which crmd does not fence for
 		return request, member.Incarnation
-	case gone.How == api.DepartureLeft:
+	case gone.How == api.DepartureLeft, now.Sub(w.idleSince) >= crmdTimeout:
 		return request, gone.Incarnation
 	}
 	return wait, 0
 }
 
-func confirmFenced(ctx context.Context, f failure) error {
+// raceDelayMs makes the higher id wait where both sides of a partition keep quorum and fence each other.
+func raceDelayMs(v *api.View, local, target api.NodeID) int64 {
+	if !v.TwoNode || v.Has(target) || local < target {
+		return 0
+	}
+	return v.TokenInterval + raceMargin.Milliseconds()
+}
+
+func (w *watch) confirmFenced(ctx context.Context) error {
 	var status api.CorosyncStatus
 	if err := call(ctx, "corosyncd", http.MethodGet, api.PathCorosyncStatus, nil, &status); err != nil {
 		return err
 	}
-	i := slices.IndexFunc(status.View.Nodes, func(n api.ConfiguredNode) bool { return n.ID == f.node })
+	i := slices.IndexFunc(status.View.Nodes, func(n api.ConfiguredNode) bool { return n.ID == w.node })
 	if i < 0 {
-		return fmt.Errorf("cannot fence node %d: it is not in the cluster file", f.node)
+		return fmt.Errorf("cannot fence node %d: it is not in the cluster file", w.node)
 	}
 	name := status.View.Nodes[i].Name
 	var history []api.FenceEvent
@@ -127,7 +155,7 @@ func confirmFenced(ctx context.Context, f failure) error {
 	if err != nil {
 		return err
 	}
-	next, incarnation := decide(f, &status.View, history)
+	next, incarnation := w.decide(time.Now(), &status.View, history)
 	if next == confirmed {
 		return nil
 	}
@@ -135,10 +163,11 @@ func confirmFenced(ctx context.Context, f failure) error {
 		return fmt.Errorf("the cluster has not fenced %s: see hcs stonith history", name)
 	}
 	var result api.FenceResult
+	delay := raceDelayMs(&status.View, status.Local, w.node)
 	err = call(ctx, "fenced", http.MethodPost, api.PathFence, api.FenceRequest{
 		ID: fmt.Sprintf("dlm-%d-%d", status.Local, time.Now().UnixNano()), Target: name, Incarnation: incarnation,
 		Action: cmp.Or(config.Action, "reboot"), Client: StonithName, Origin: status.Name,
-		Reason: "DLM has lost the node"}, &result)
+		Delay: delay, HeadStart: delay > 0, Reason: "DLM has lost the node"}, &result)
 	if err != nil || result.Proven() {
 		return err
 	}
