@@ -90,9 +90,14 @@ func findDaemon() int {
 	return 0
 }
 
+func listLockspaces() []os.DirEntry {
+	spaces, _ := os.ReadDir("/sys/kernel/dlm") // absent without the module
+	return spaces
+}
+
 // checkAbandoned fails if the kernel has lockspaces. Without their dlm_controld, only a reboot removes them.
 func checkAbandoned() error {
-	if spaces, _ := os.ReadDir("/sys/kernel/dlm"); len(spaces) > 0 {
+	if spaces := listLockspaces(); len(spaces) > 0 {
 		return fmt.Errorf("dlm_controld has exited and left the lockspace %s: reboot this node", spaces[0].Name())
 	}
 	return nil
@@ -109,8 +114,8 @@ func monitor(_ context.Context, c *ocf.Call) error {
 			c.Logf("%v", err)
 		}
 	}
-	if findDaemon() != 0 {
-		return nil
+	if pid := findDaemon(); pid != 0 {
+		return checkFenceAgent(inspectDaemon(pid))
 	}
 	if err := checkAbandoned(); err != nil {
 		return err
@@ -121,6 +126,11 @@ func monitor(_ context.Context, c *ocf.Call) error {
 func start(ctx context.Context, c *ocf.Call) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout()*9/10)
 	defer cancel()
+	if pid := findDaemon(); pid != 0 && checkFenceAgent(inspectDaemon(pid)) != nil { // dlm.service was faster
+		if err := stop(ctx, c); err != nil {
+			return err
+		}
+	}
 	if findDaemon() == 0 {
 		if err := errors.Join(checkAbandoned(), requestCPG()); err != nil {
 			return err
@@ -177,7 +187,7 @@ func launch(ctx context.Context, c *ocf.Call) error {
 	}
 	// dlm_controld finds dlm_stonith through PATH. The one in its own package needs Pacemaker's fencer.
 	program, err := os.Executable()
-	dir := c.StateFile(".bin")
+	dir := c.StateFile(binSuffix)
 	link := filepath.Join(dir, StonithName)
 	if err := errors.Join(err, os.MkdirAll(dir, 0o700), os.RemoveAll(link), os.Symlink(program, link)); err != nil {
 		return fmt.Errorf("cannot install %s: %w", StonithName, err)
