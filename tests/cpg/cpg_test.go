@@ -120,7 +120,8 @@ func compareEvents(t *testing.T, a, b *lab.Node, texts ...string) {
 }
 
 func TestDebianClients(t *testing.T) {
-	nodes := startCluster(t).Nodes()
+	c := startCluster(t)
+	nodes := c.Nodes()
 	n1, n2, n3 := nodes[0], nodes[1], nodes[2]
 
 	expect(t, n1, "quorumtool -s", "Quorate: Yes", "Nodes: 3", "Total votes: 3", "Quorum: 2",
@@ -131,6 +132,8 @@ func TestDebianClients(t *testing.T) {
 	expect(t, n1, "cmapctl -m stats", "stats.knet.node2.link0.connected (u8) = 1")
 	expect(t, n1, "cfgtool -n", "nodeid: 2 reachable", n2.Addr(0).String())
 
+	checkKeyTracking(t, n1)
+
 	t.Log("fragmented messages")
 	startMembers(t, nodes, 2500000, 2)
 	compareEvents(t, n1, n3, "message 1 2 2500000", "message 2 2 2500000", "message 3 2 2500000")
@@ -139,9 +142,10 @@ func TestDebianClients(t *testing.T) {
 	compareEvents(t, n1, n2, "members 2 -3:5")
 	expect(t, n1, "kill $(cat /run/member)")
 	expect(t, n2, "kill $(cat /run/member)")
-	for _, n := range nodes {
-		expect(t, n, "cpgtool -n | grep -c lab", "0")
-	}
+	awaitEmptyGroup(t, nodes)
+
+	t.Log("the sequencer is partitioned off under load, and merges again")
+	checkPartition(t, c)
 
 	t.Log("an upgrade spares a daemon with clients; a crash does not")
 	startMembers(t, nodes, 64, 1000000)
@@ -184,4 +188,7 @@ func TestDebianClients(t *testing.T) {
 	}
 	expect(t, n2, "grep -v message /run/events", "members 2 +3:4 ring of 2")
 	expect(t, n3, "grep -v message /run/events", "members 1 -2:3", "members 2 +2:4 ring of 2")
+
+	t.Log("libcfg kills a node")
+	checkKillNode(t, c, n2, n3)
 }
