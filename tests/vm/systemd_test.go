@@ -57,15 +57,28 @@ var masked = []string{"getty.target", "apt-daily.timer", "apt-daily-upgrade.time
 	"systemd-update-utmp.service", "systemd-pstore.service", "systemd-journal-catalog-update.service", "systemd-sysusers.service",
 	"dev-hugepages.mount", "dev-mqueue.mount", "sys-kernel-debug.mount", "sys-kernel-tracing.mount", "sys-kernel-config.mount",
 	"sys-fs-fuse-connections.mount", "proc-sys-fs-binfmt_misc.automount", "systemd-firstboot.service", "systemd-update-done.service",
-	"systemd-machine-id-commit.service", "ldconfig.service", "e2scrub_all.timer", "fstrim.timer", "kmod-static-nodes.service"}
+	"systemd-machine-id-commit.service", "ldconfig.service", "e2scrub_all.timer", "fstrim.timer", "kmod-static-nodes.service",
+	"logd.service"}
 
 // debian is a disk with Debian, systemd and these files.
 func debian(t *testing.T, name string, files ...machine.File) string {
+	t.Helper()
+	return debianFrom(t, debianRoot(t), name, files...)
+}
+
+// debianRoot returns the directory with Debian's files.
+func debianRoot(t *testing.T) string {
 	t.Helper()
 	needMachines(t)
 	if _, err := os.Stat(store + "/debian"); err != nil {
 		t.Skipf("`tests/deps.sh vm` could not fetch a Debian with systemd: %v", err)
 	}
+	return store + "/debian"
+}
+
+// debianFrom is debian with another root directory.
+func debianFrom(t *testing.T, dir, name string, files ...machine.File) string {
+	t.Helper()
 	for _, name := range masked {
 		files = append(files, machine.File{Path: "/etc/systemd/system/" + name, Link: "/dev/null"})
 	}
@@ -78,7 +91,7 @@ func debian(t *testing.T, name string, files ...machine.File) string {
 		{Path: "/etc/systemd/system/web.service", Text: webUnit},
 	}...)
 	path := filepath.Join(t.TempDir(), "debian")
-	if err := machine.WriteDisk(path, 2<<30, store+"/debian", files); err != nil {
+	if err := machine.WriteDisk(path, 2<<30, dir, files); err != nil {
 		t.Fatal(err)
 	}
 	return path

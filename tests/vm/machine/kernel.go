@@ -118,3 +118,14 @@ func (k *Kernel) Modules(names ...string) ([]string, error) {
 	}
 	return files, nil
 }
+
+// ModuleFiles returns modules and their dependencies as files of a disk, where modprobe finds them after depmod.
+func (k *Kernel) ModuleFiles(names ...string) ([]File, error) {
+	paths, err := k.Modules(names...)
+	var files []File
+	for _, path := range paths {
+		files = append(files, File{Path: filepath.Join("/lib/modules", filepath.Base(k.dir), filepath.Base(path)),
+			From: path})
+	}
+	return files, err
+}

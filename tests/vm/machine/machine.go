@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,13 @@ type Options struct {
 	Kernel    string
 	Initramfs string
 	MemoryMB  int
+	// Processors defaults to 2. One is faster where the host has few cores.
+	Processors int
+	// OrderTimeout overrides the two minutes that an order may take.
+	OrderTimeout time.Duration
+	// Slowdown makes all clocks of an emulated machine run that many times slower, so that its processor seems that
+	// much faster and the cluster's fixed timeouts hold on a busy host.
+	Slowdown int
 	// UUID is what SMBIOS says of the machine; the zero value says nothing.
 	UUID [16]byte
 	// Disks are files that the machine has as /dev/vda, /dev/vdb and so on. Others may use them at the same time.
@@ -78,7 +86,8 @@ type Machine struct {
 	t       testing.TB
 	dir     string
 	pid     int
-	asking  sync.Mutex // one order at a time
+	timeout time.Duration // of an order
+	asking  sync.Mutex    // one order at a time
 	orders  net.Conn
 	in      *json.Decoder
 	out     *json.Encoder
@@ -97,7 +106,8 @@ func Start(t testing.TB, o Options) *Machine {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	m := &Machine{Name: o.Name, t: t, dir: dir, ended: make(chan struct{})}
+	m := &Machine{Name: o.Name, t: t, dir: dir, ended: make(chan struct{}),
+		timeout: cmp.Or(o.OrderTimeout, orderLimit)}
 	orders, control := m.listen("orders"), m.listen("qmp")
 	defer orders.Close()
 	defer control.Close()
@@ -148,7 +158,11 @@ func (m *Machine) launch(o Options) error {
 	defer log.Close()
 	cmd := exec.Command("qemu-system-x86_64", m.arguments(o)...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if err := slowClock(cmd, o.slowdown(), m.dir); err != nil {
+		return err
+	}
+	// In one session, all machines would share the CPU time of one autogroup, and starve each other.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	started := make(chan error)
 	go func() {
 		runtime.LockOSThread()
@@ -173,17 +187,20 @@ func (m *Machine) launch(o Options) error {
 }
 
 func (m *Machine) arguments(o Options) []string {
-	args := []string{"-name", o.Name, "-nodefaults", "-display", "none", "-no-reboot", "-M", "q35", "-smp", "2", "-m", fmt.Sprint(o.MemoryMB)}
-	clock := ""
+	args := []string{"-name", o.Name, "-nodefaults", "-display", "none", "-no-reboot", "-M", "q35",
+		"-smp", fmt.Sprint(cmp.Or(o.Processors, 2)), "-m", fmt.Sprint(o.MemoryMB)}
+	emulated := ""
 	if kvmUsable() {
 		args = append(args, "-accel", "kvm", "-cpu", "host")
 	} else {
 		// Not -cpu max: what it has besides is slower to emulate than to do without.
 		args = append(args, "-accel", "tcg,thread=multi", "-cpu", "qemu64")
-		clock = frequency()
+		// qemu caches translated code by virtual address: with ASLR, starting a program takes three times as long.
+		emulated = frequency(o.slowdown()) + " norandmaps"
 	}
 	args = append(args, "-kernel", o.Kernel, "-initrd", o.Initramfs,
-		"-append", "console=ttyS0 panic=-1 quiet tsc=reliable no_timer_check net.ifnames=0 mitigations=off"+clock+" vm.name="+o.Name+addresses(o.Links)+initOf(o),
+		"-append", "console=ttyS0 panic=-1 quiet tsc=reliable no_timer_check net.ifnames=0 mitigations=off"+emulated+
+			" vm.name="+o.Name+addresses(o.Links)+initOf(o),
 		"-serial", "file:"+m.consoleFile(),
 		"-device", "virtio-serial-pci", "-chardev", "socket,id=orders,path="+filepath.Join(m.dir, "orders"),
 		"-device", "virtserialport,chardev=orders,name=orders",
@@ -230,7 +247,7 @@ func initOf(o Options) string {
 
 // frequency is the kernel parameter with the speed of the time stamp counter, which an emulated machine has from this one. On a busy
 // machine a kernel that measures it itself can be wrong by a factor of ten, and every timeout with it.
-func frequency() string {
+func frequency(slowdown int) string {
 	info, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {
 		return ""
@@ -241,7 +258,7 @@ func frequency() string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf(" tsc_early_khz=%.0f", mhz*1000)
+	return fmt.Sprintf(" tsc_early_khz=%.0f", mhz*1000*float64(slowdown))
 }
 
 // kvmUsable reports whether the processor itself can run an unchanged kernel in a machine. A host that is a
@@ -328,7 +345,7 @@ func (m *Machine) Do(o order.Order) (order.Answer, error) {
 	if err := m.out.Encode(o); err != nil {
 		return order.Answer{}, fmt.Errorf("order to %s: %w", m.Name, err)
 	}
-	return m.answer(orderLimit)
+	return m.answer(m.timeout)
 }
 
 func (m *Machine) answer(limit time.Duration) (a order.Answer, err error) {
