@@ -13,7 +13,8 @@ import (
 // refuseDLM fails if dlm_controld runs on this machine, as a resource or not. It exits with the stack that it is
 // connected to and leaves its lockspaces in the kernel, which only a reboot removes.
 func refuseDLM(root, node string) error {
-	pid, _ := strconv.Atoi(strings.TrimSpace(string(readFile(filepath.Join(root, "run/dlm_controld/dlm_controld.pid")))))
+	pidFile := readFile(filepath.Join(root, "run/dlm_controld/dlm_controld.pid"))
+	pid, _ := strconv.Atoi(strings.TrimSpace(string(pidFile))) // 0 without the file, and no process has that
 	if string(readFile(filepath.Join(root, fmt.Sprintf("proc/%d/comm", pid)))) != "dlm_controld\n" {
 		return nil
 	}

@@ -14,11 +14,11 @@ func TestCheckFenceAgent_DetectsTheDaemonOfDLMService(t *testing.T) {
 		state daemonState
 		want  ocf.Code
 	}{
-		"started by the agent":         {daemonState{environ: own, hasLockspaces: true}, ocf.Success},
-		"started by systemd":           {daemonState{environ: foreign}, ocf.ErrGeneric},
-		"started by systemd, in use":   {daemonState{environ: foreign, hasLockspaces: true}, ocf.Degraded},
-		"dlm.conf names another agent": {daemonState{environ: foreign, config: []byte("fence_all /bin/x\n")}, ocf.Success},
-		"that line is a comment":       {daemonState{environ: foreign, config: []byte("#fence_all x\n")}, ocf.ErrGeneric},
+		"started by the agent": {daemonState{environ: own, hasLockspaces: true}, ocf.Success},
+		"started by systemd":   {daemonState{environ: foreign}, ocf.ErrGeneric},
+		"the same, in use":     {daemonState{environ: foreign, hasLockspaces: true}, ocf.Degraded},
+		"another fence agent":  {daemonState{environ: foreign, config: []byte("fence_all /bin/x\n")}, ocf.Success},
+		"commented out":        {daemonState{environ: foreign, config: []byte("#fence_all x\n")}, ocf.ErrGeneric},
 	} {
 		got := ocf.Success
 		if err, failed := errors.AsType[*ocf.Error](checkFenceAgent(c.state)); failed {

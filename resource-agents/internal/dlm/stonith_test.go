@@ -51,7 +51,8 @@ func TestDecide_RequestsTheFenceThatCrmdDoesNot(t *testing.T) {
 	quorate := api.Quorum{Quorate: true}
 	lost := api.View{Quorum: quorate, Departed: []api.Departed{{ID: 2, Incarnation: 7, How: api.DepartureLost}}}
 	restarted := api.View{Quorum: quorate}
-	early := api.FenceEvent{Action: "reboot", State: api.FenceDone, Incarnation: 7, Result: api.FenceResult{Done: 999e3}}
+	early := api.FenceEvent{Action: "reboot", State: api.FenceDone, Incarnation: 7,
+		Result: api.FenceResult{Done: 999e3}}
 	failed, executing := api.FenceEvent{State: api.FenceFailed}, api.FenceEvent{State: api.FenceExecuting}
 	type poll struct {
 		after   time.Duration
@@ -60,11 +61,13 @@ func TestDecide_RequestsTheFenceThatCrmdDoesNot(t *testing.T) {
 		want    decision
 	}
 	for name, polls := range map[string][]poll{
-		"maintenance mode": {{0, lost, nil, wait}, {crmdTimeout - 1, lost, nil, wait}, {crmdTimeout, lost, nil, request}},
+		"maintenance mode": {
+			{0, lost, nil, wait}, {crmdTimeout - 1, lost, nil, wait}, {crmdTimeout, lost, nil, request}},
 		"corosyncd has restarted and forgotten the incarnation": {
 			{0, restarted, []api.FenceEvent{early}, wait}, {crmdTimeout, restarted, []api.FenceEvent{early}, request}},
 		"crmd goes first when quorum returns": {
-			{crmdTimeout, api.View{}, nil, wait}, {crmdTimeout + 1, lost, nil, wait}, {2 * crmdTimeout, lost, nil, request}},
+			{crmdTimeout, api.View{}, nil, wait}, {crmdTimeout + 1, lost, nil, wait},
+			{2 * crmdTimeout, lost, nil, request}},
 		"crmd retries, then gives up": {
 			{0, lost, []api.FenceEvent{executing}, wait},
 			{crmdTimeout, lost, []api.FenceEvent{executing}, wait},
