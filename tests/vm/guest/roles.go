@@ -13,6 +13,8 @@ var roles = map[string]func(args []string) error{
 	"watch":  watchKey,
 	"append": appendRecords,
 	"busy":   busy,
+	"create": createFiles,
+	"verify": verifyFiles,
 }
 
 // busy keeps a processor busy and memory coming and going.
