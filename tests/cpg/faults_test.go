@@ -93,7 +93,8 @@ func checkKillNode(t *testing.T, c *holdfast.Cluster, from, target *lab.Node) {
 		}
 		return nil
 	})
-	expect(t, from, "grep -v message /run/events | tail -n 2", fmt.Sprintf("members 1 -%d:3", target.ID))
+	// The killed cpgd may restart before the fence, so that more rings follow the last change of the group.
+	expect(t, from, "grep members /run/events | tail -n 1", fmt.Sprintf("members 1 -%d:3", target.ID))
 	fences := 0
 	for _, e := range c.Power.Events() {
 		if e.Target == target.Name && e.Verb == "off" {
