@@ -107,6 +107,7 @@ lab) database=yes unpacked=yes ;;
 esac
 if [ "$what" = bench ]; then
 	case ${BENCH:-vrrp} in *vrrp*) need keepalived keepalived ;; esac
+	[ "${BENCH:-}" != cpg ] || { need gcc gcc; need /usr/sbin/corosync corosync; need /usr/include/corosync/cpg.h libcpg-dev; }
 	case ${BENCH:-} in *databases*)
 		database=yes unpacked=yes
 		need haproxy haproxy
@@ -256,6 +257,16 @@ if [ "$what" = vm ] && ! [ -e .tools/vm/debian ]; then
 		echo "Debian cannot be fetched, so that the tests with systemd are skipped" >&2
 		rm -rf .tools/vm/part
 	fi
+fi
+
+# The packages of DLM and GFS2, which the machines install.
+if [ "$what" = vm ] && ! [ -e .tools/vm/dlm ]; then
+	rm -rf .tools/vm/part
+	mkdir .tools/vm/part
+	(cd .tools/vm/part && apt-get download -qq dlm-controld lvm2-lockd gfs2-utils libdlm3 libdlmcontrol3 \
+		libsanlock-client1 libcfg7 libcmap4 libcpg4 libquorum5 libcorosync-common4 libqb100 2>/dev/null) ||
+		{ echo "cannot download the packages of DLM and GFS2" >&2; exit 1; }
+	mv .tools/vm/part .tools/vm/dlm
 fi
 
 [ "$need_go" ] || exit 0

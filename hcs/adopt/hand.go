@@ -101,6 +101,9 @@ func fits(ctx context.Context, s *session.Session, part *Part) error {
 		return session.Fail(api.CodeConfig, "the nodes have different versions of Holdfast: %s here, %s there. "+
 			"Install the same version on all", edition(), part.Version)
 	}
+	if err := refuseDLM("/", part.Node); err != nil {
+		return err
+	}
 	for _, name := range []string{"corosync", "pacemakerd", "cibadmin", "attrd_updater", "crm_attribute", "crm_simulate", "corosync-cpgtool"} {
 		if peerProgram(s, name) == "" {
 			return session.Fail(api.CodeConfig, "%s of Corosync and Pacemaker is not installed on %s", name, part.Node)

@@ -6,6 +6,7 @@
 // The name "stress" loads the machine instead, and counts members that are lost although nothing failed (stress.go).
 // The name "databases" compares replicated databases, and prints a table (databases.go); its stacks are others.
 // The name "growth" compares the CPU time of commands on small and large CIB files (growth.go).
+// The name "cpg" compares clients of libcpg with Corosync (cpg.go).
 // The name "vrrp" compares a floating address with keepalived (vrrp.go).
 // Without a name it measures everything else; BENCH in the environment names one too. BENCH_REPEATS or RUNS says how often
 // (5), BENCH_STACKS which stacks (holdfast,pacemaker), BENCH_LOAD for how long "overload" loads the machine (5m). Progress goes to standard error. Exit status 1 tells
@@ -110,6 +111,9 @@ func work() int {
 	}
 	if slices.Equal(names, []string{"growth"}) {
 		return measureGrowth(ctx, repeats, log)
+	}
+	if slices.Equal(names, []string{"cpg"}) {
+		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareCPG(ctx, repeats, log) })
 	}
 	if slices.Equal(names, []string{"stress"}) {
 		return inClusters(stacks, log, func(stacks []stack) error { return stressMain(ctx, stacks, log) })

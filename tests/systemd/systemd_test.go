@@ -21,6 +21,7 @@ func TestHosts_PackagesUnitsAndRemoteControl(t *testing.T) {
 		node := x.waitHealthy()
 		x.underLoad(1, func() { x.checkUnitName(node, "holdfast") })
 	})
+	x.step("cpgd starts on demand", checkCPGDaemon)
 	x.step("a daemon restarts alone", checkDaemonRestart)
 	x.step("crmd waits for the clock and the mounts", checkStartOrder)
 	x.step("named nodes", checkNamedNodes)
