@@ -7,6 +7,7 @@
 // The name "databases" compares replicated databases, and prints a table (databases.go); its stacks are others.
 // The name "growth" compares the CPU time of commands on small and large CIB files (growth.go).
 // The name "scale" does the same on live clusters, and adds a failover (scale.go).
+// The name "cpg" compares clients of libcpg with Corosync (cpg.go).
 // The name "vrrp" compares a floating address with keepalived (vrrp.go).
 // The names "remote" and "remote-fleet" measure remote nodes and bundles (remote.go, remotefleet.go).
 // Without a name it measures everything else; BENCH in the environment names one too. BENCH_REPEATS or RUNS says how often
@@ -116,6 +117,9 @@ func work() int {
 	}
 	if slices.Equal(names, []string{"scale"}) {
 		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareLiveSizes(ctx, repeats, log) })
+	}
+	if slices.Equal(names, []string{"cpg"}) {
+		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareCPG(ctx, repeats, log) })
 	}
 	if slices.Equal(names, []string{"stress"}) {
 		return inClusters(stacks, log, func(stacks []stack) error { return stressMain(ctx, stacks, log) })
