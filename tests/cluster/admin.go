@@ -250,6 +250,10 @@ func (a *admin) restore() {
 		a.standby(n, "off")
 	}
 	a.maintain(false)
+	if len(a.c.site.remotes) > 0 {
+		a.restoreRemoteNodes() // they must come back without a cleanup
+		return
+	}
 	for _, r := range a.c.site.resources {
 		a.manage(r, true)
 		a.setRole(r, "Started")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
-	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 )
 
@@ -46,7 +45,7 @@ type stopped struct {
 
 // agentRun is an agent that runs.
 type agentRun struct {
-	d      *crm
+	d      *runner
 	run    int
 	op     opqueue.Op
 	before bool // the resource was there when its start began
@@ -56,6 +55,7 @@ type agentRun struct {
 type mood struct {
 	rsc, task string
 	how       fault
+	node      string // "" for any
 }
 
 // fault is a way in which an agent goes wrong.
@@ -88,14 +88,15 @@ func (a *agents) knows(op opqueue.Op, s *service) bool {
 
 func (a *agents) remove(gone *service) {
 	a.services = slices.DeleteFunc(a.services, func(s *service) bool { return s == gone })
+	a.c.endContainer(gone)
 }
 
 // upset makes the next run of an agent go wrong.
 func (a *agents) upset(m mood) { a.moods = append(a.moods, m) }
 
-func (a *agents) moodFor(op opqueue.Op) fault {
+func (a *agents) moodFor(n *node, op opqueue.Op) fault {
 	for i, m := range a.moods {
-		if m.rsc == op.Rsc && m.task == op.Task {
+		if m.rsc == op.Rsc && m.task == op.Task && (m.node == "" || m.node == n.name) {
 			a.moods = slices.Delete(a.moods, i, i+1)
 			return m.how
 		}
@@ -114,10 +115,10 @@ func (a *agents) takes(task string) time.Duration {
 }
 
 // begin runs an agent.
-func (a *agents) begin(d *crm, b opqueue.Begin) {
+func (a *agents) begin(d *runner, b opqueue.Begin) {
 	r := &agentRun{d: d, run: b.Run, op: b.Op}
 	a.runs = append(a.runs, r)
-	how, took := a.moodFor(b.Op), a.takes(b.Op.Task)
+	how, took := a.moodFor(d.n, b.Op), a.takes(b.Op.Task)
 	if b.Op.Task != "monitor" {
 		a.c.note("%s: %s of %s begins %s", d.n.name, b.Op.Task, b.Op.Rsc, how)
 	}
@@ -141,18 +142,25 @@ func (a *agents) opens(r *agentRun) {
 		if s == nil {
 			s = &service{rsc: op.Rsc, n: n, agent: op.Type, address: op.Params["address"]}
 			a.services = append(a.services, s)
+			a.c.startContainer(s)
 		}
 		if !a.knows(op, s) {
 			a.c.fail("%s is started on %s while it runs there as it was configured before", s.rsc, n.name)
 		}
+		s.proven = n.isIsolated()
 		a.c.starts(s, op.Tag)
 	case "promote":
 		if s != nil {
 			a.c.promotes(s)
 			s.promoted = true
 		}
+	case "demote":
+		if s != nil {
+			a.c.checkUntouched(s, op.Task)
+		}
 	case "stop":
 		if s != nil {
+			a.c.checkUntouched(s, op.Task)
 			a.c.stops(s)
 			s.ending = true
 		}
@@ -193,12 +201,15 @@ func (a *agents) end(r *agentRun, how fault) {
 	if r.op.Task != "monitor" || out.RC != lrm.RCOK && out.RC != lrm.RCPromoted {
 		a.c.note("%s: %s of %s: %s", r.d.n.name, r.op.Task, r.op.Rsc, out.RC)
 	}
+	if x := r.d.n.remote; x != nil && r.op.Task == "stop" && out.RC != lrm.RCOK {
+		x.excuseFence()
+	}
 	if r.op.Task == "start" {
 		a.botched[r.op.Rsc] = out.RC != lrm.RCOK
 	}
 	a.score(r, out.RC)
 	r.d.execute(opqueue.Finished{Run: r.run, Outcome: out})
-	r.d.arm()
+	r.d.owner.arm()
 }
 
 // works is what an agent does and answers when all is well.
@@ -275,11 +286,11 @@ func (a *agents) score(r *agentRun, rc lrm.RC) {
 	}
 	d := r.d
 	u := api.AttrUpdate{Op: "update", Name: "master-" + r.op.Rsc, Node: d.n.name, Value: strconv.Itoa(10 + d.n.index), Dampen: -1}
-	d.post(func() { d.step(controller.AttrRequest{Update: u}) })
+	d.owner.setAttribute(u)
 }
 
 // kill ends an agent. The queue is told a moment later.
-func (a *agents) kill(d *crm, run int) {
+func (a *agents) kill(d *runner, run int) {
 	at := slices.IndexFunc(a.runs, func(r *agentRun) bool { return r.d == d && r.run == run })
 	if at < 0 {
 		return
@@ -289,7 +300,7 @@ func (a *agents) kill(d *crm, run int) {
 	a.interrupted(r)
 	d.after(time.Millisecond, func() {
 		d.execute(opqueue.Finished{Run: run, Outcome: opqueue.Outcome{Status: lrm.Cancelled, RC: lrm.RCError}})
-		d.arm()
+		d.owner.arm()
 	})
 }
 
@@ -314,7 +325,7 @@ func (a *agents) lost(n *node) {
 // proven notes that somebody has proven that a node has no power.
 func (a *agents) proven(n *node) {
 	for _, s := range a.services {
-		s.proven = s.proven || s.dead && s.n == n
+		s.proven = s.proven || s.dead && s.n.isOn(n)
 	}
 }
 
@@ -330,7 +341,7 @@ func (a *agents) heard(dc *crm, from string, updates []api.NodeUpdate) {
 
 // returned forgets what a node ran before, because it has told a DC what it runs now. Another DC of the same view has not heard that.
 func (a *agents) returned(n *node, dc string) {
-	a.services = slices.DeleteFunc(a.services, func(s *service) bool { return s.dead && s.n == n })
+	a.services = slices.DeleteFunc(a.services, func(s *service) bool { return s.dead && s.n.isOn(n) })
 	for i := range a.stopped {
 		if s := &a.stopped[i]; s.n == n && s.dc != dc {
 			s.dc, s.told = dc, a.c.now()
@@ -344,6 +355,9 @@ func (a *agents) die(rsc string) {
 		if s.rsc == rsc && s.started && !s.dead && !s.ending {
 			a.c.note("%s dies on %s", rsc, s.n.name)
 			s.failed = true
+			if guest := a.c.findGuest(s); guest != nil {
+				guest.cut("its container has died")
+			}
 			return
 		}
 	}

@@ -51,6 +51,12 @@ func (c *Cluster) carryAgain(from, to *node, until time.Time, pause time.Duratio
 
 // connects reports whether two machines can have a connection. A firewall may let only their heartbeats through.
 func (c *Cluster) connects(a, b *node) bool {
+	if a.remote != nil {
+		a, b = b, a
+	}
+	if b.remote != nil {
+		return b.remote.hasPathFrom(a)
+	}
 	return c.net.Reaches(a.index, b.index) && c.net.Reaches(b.index, a.index) && !c.now().Before(a.filtered) && !c.now().Before(b.filtered)
 }
 

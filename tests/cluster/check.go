@@ -10,10 +10,10 @@ import (
 
 // starts checks that a resource may be started by an order.
 func (c *Cluster) starts(s *service, order string) {
-	if c.site.device(s.rsc) {
+	if c.site.device(s.rsc) || s.proven {
 		return
 	}
-	if v := s.n.net.View; s.n.net.Up && v != nil && v.Stale {
+	if n := s.n.net; n != nil && n.Up && n.View != nil && n.View.Stale {
 		c.fail("%s is started on %s, which stood still and does not know what the others have done", s.rsc, s.n.name)
 	}
 	for _, o := range c.agents.services {
@@ -24,6 +24,9 @@ func (c *Cluster) starts(s *service, order string) {
 		default:
 			c.fail("%s is started on %s while it is on %s", s.rsc, s.n.name, o.n.name)
 		}
+	}
+	if s.n.remote != nil {
+		return // sites with remote nodes have no order constraints
 	}
 	if c.now().Sub(c.ordered[order]) > callTimeout {
 		return // the order was late; what it needed may have ended since
@@ -51,6 +54,10 @@ func (c *Cluster) orders(dc *crm, o api.Order) {
 
 // fences checks that a DC may have a node fenced. Without quorum that is only a member.
 func (c *Cluster) fences(dc *crm, target *node) {
+	if target.remote != nil {
+		c.checkRemoteFence(dc, target.remote)
+		return
+	}
 	if !dc.received.Quorum.Quorate && !dc.received.Has(target.id) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, target.name)
 	}
@@ -62,7 +69,7 @@ func (c *Cluster) fences(dc *crm, target *node) {
 // promotes checks that an instance may be promoted.
 func (c *Cluster) promotes(s *service) {
 	for _, o := range c.agents.services {
-		if o != s && o.rsc == s.rsc && o.promoted && !o.failed && !o.proven {
+		if o != s && o.rsc == s.rsc && o.promoted && !o.failed && !o.proven && !s.proven {
 			c.fail("%s is promoted on %s while it is promoted on %s", s.rsc, s.n.name, o.n.name)
 		}
 	}
@@ -87,7 +94,7 @@ func (c *Cluster) up(rsc string, dc *crm, then time.Time) bool {
 // partition. Like Pacemaker, the scheduler restarts nothing else when an agent is replaced.
 func (c *Cluster) stops(s *service) {
 	replaced := func(s *service) bool { return !c.site.device(s.rsc) && s.agent != c.configured(s.rsc) }
-	if s.n.crm.view == nil || slices.ContainsFunc(c.agents.services, replaced) {
+	if s.n.remote != nil || s.n.crm.view == nil || slices.ContainsFunc(c.agents.services, replaced) {
 		return
 	}
 	for _, o := range c.agents.services {

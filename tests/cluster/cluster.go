@@ -21,11 +21,13 @@ import (
 type Cluster struct {
 	net     *simnet.World
 	nodes   []*node
+	remotes remoteWorld
 	size    int // number of nodes in the cluster file: the first ones
 	rng     *rand.Rand
 	site    site
 	mistake mistake // planted, "" for none
 	names   int     // unique names that were given
+	groups  int     // of writes that were committed together
 
 	agents   agents
 	supply   supply
@@ -43,13 +45,24 @@ type Cluster struct {
 	trace    func(format string, args ...any)
 	inputs   func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
 	happened func(d *crm, ev incident.Event)        // gets what the incident machines get, unless it is nil
-	history  uint64                                 // digest of everything that was traced
-	calm     bool                                   // the faults are over
+	// meter is called before work of a crmd, and its result afterwards.
+	meter   func(*crm, cost) (stop func())
+	history uint64 // digest of everything that was traced
+	calm    bool   // the faults are over
 }
+
+// cost is a kind of work that a benchmark measures.
+type cost int
+
+const (
+	controllerCost cost = iota
+	schedulerCost
+)
 
 // newCluster makes a cluster that is switched off. Every node has the configuration.
 func newCluster(seed uint64, s site, trace func(string, ...any)) *Cluster {
 	c := &Cluster{leaders: make(map[office]string), differs: make(map[string]int), ordered: make(map[string]time.Time), rng: rand.New(rand.NewPCG(seed, 11)), site: s, trace: trace}
+	c.meter = func(*crm, cost) func() { return func() {} }
 	options := simnet.Options{Nodes: s.nodes, Seed: seed, Token: token, Grace: time.Second, Quorum: s.quorum}
 	if s.harmless {
 		options.Links, options.MaxPacket = 2, 1472
@@ -65,6 +78,7 @@ func newCluster(seed uint64, s site, trace func(string, ...any)) *Cluster {
 		c.nodes = append(c.nodes, newNode(c, i, n, disk))
 	}
 	c.size = s.size
+	c.addRemoteNodes()
 	c.net.Resize(s.size, 0)
 	c.net.At(lookEvery, c.look)
 	c.net.Published = func(n *simnet.Node) { c.nodes[n.Index].published() }
@@ -114,6 +128,9 @@ func (c *Cluster) node(name string) *node {
 		if n.name == name {
 			return n
 		}
+	}
+	if r := c.remotes.byName[name]; r != nil {
+		return r.node
 	}
 	panic("no node " + name)
 }

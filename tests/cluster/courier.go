@@ -131,7 +131,7 @@ func (d *crm) order(node string, k *courier, p parcel, try int, next func()) {
 
 func (d *crm) share(node string, entries []attrs.Entry, done func(error)) {
 	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
-		o.step(controller.AttrReceived{Entries: entries})
+		o.step(controller.AttrReceived{Entries: o.n.c.filterAttributes(entries)})
 		reply(struct{}{}, nil)
 	}, func(_ struct{}, err error) { done(err) })
 }

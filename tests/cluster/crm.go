@@ -21,12 +21,13 @@ import (
 
 // crm is a crmd: the machines that decide, with what carries out their decisions.
 type crm struct {
-	*process
-	session string
+	runner
 	machine *controller.Machine
-	worker  *worker.Worker
 	raft    *raft
-	queue   opqueue.Queue
+	host    connectionHost
+	// remoteQueues are the actions for each remote node that has a call in progress.
+	remoteQueues map[string][]controller.SendRemote
+	savedAttrs   uint64 // their revision
 
 	received *api.View // from corosyncd
 	view     *api.View // in force
@@ -51,11 +52,11 @@ type crm struct {
 
 func startCRM(n *node) *crm {
 	c := n.c
-	d := &crm{process: n.process(), session: c.name(), couriers: make(map[string]*courier), tickets: make(map[int]func(controller.Answer))}
+	d := &crm{couriers: make(map[string]*courier), tickets: make(map[int]func(controller.Answer)),
+		remoteQueues: make(map[string][]controller.SendRemote)}
+	d.runner = newRunner(n.process(), d)
 	d.machine = controller.New(controller.Config{Node: n.name, ID: n.id, UUID: c.name(), Version: version.Number, FeatureSet: cib.FeatureSet,
-		Throttle: controller.ThrottleChanged{All: throttle.Default()}, Times: controller.DefaultTimes()})
-	d.worker = worker.New(n.name, d.session, cores)
-	d.worker.Recall(n.recall())
+		Throttle: controller.ThrottleChanged{All: throttle.Default()}, Times: controller.DefaultTimes(), MaxGroup: maxGroup})
 	d.machine.Step(d.clock(), controller.Remembered{Met: n.met})
 	if n.c.mistake != forgottenTickets {
 		d.machine.Step(d.clock(), n.tickets)
@@ -70,6 +71,7 @@ func startCRM(n *node) *crm {
 		view := n.net.View
 		d.after(localLatency, func() { d.seen(view) })
 	}
+	d.resumeConnections()
 	d.hearFencer()
 	d.after(followPause, d.follow)
 	d.after(mirrorEvery, d.pulse)
@@ -80,7 +82,7 @@ func startCRM(n *node) *crm {
 const cores = 4
 
 // post has the loop do something after what it is doing.
-func (d *crm) post(f func()) { d.after(10*time.Microsecond, f) }
+func (d *runner) post(f func()) { d.after(10*time.Microsecond, f) }
 
 // logChanged tells the controller what is new in the log.
 func (d *crm) logChanged() {
@@ -105,14 +107,22 @@ func (d *crm) step(in controller.Input) {
 	}
 	d.decide(in)
 	d.reportHere()
-	d.n.attrs, d.n.met, d.n.tickets = d.machine.OwnAttrs(), d.machine.Met(), d.machine.Tickets()
+	stop := d.n.c.meter(d, controllerCost)
+	if revision := d.machine.OwnRevision(); revision != d.savedAttrs {
+		d.n.attrs, d.savedAttrs = d.machine.OwnAttrs(), revision
+	}
+	d.n.met, d.n.tickets = d.machine.Met(), d.machine.Tickets()
+	stop()
 	d.mirror()
 	d.push()
 	d.arm()
 }
 
 func (d *crm) decide(in controller.Input) {
-	for _, o := range d.machine.Step(d.clock(), in) {
+	stop := d.n.c.meter(d, controllerCost)
+	outputs := d.machine.Step(d.clock(), in)
+	stop()
+	for _, o := range outputs {
 		d.perform(o)
 	}
 }
@@ -120,7 +130,10 @@ func (d *crm) decide(in controller.Input) {
 // arm wakes the controller when it wants to be.
 func (d *crm) arm() {
 	now := d.clock()
-	at := deadline.Earliest(d.machine.Deadline(), d.queue.Deadline())
+	stop := d.n.c.meter(d, controllerCost)
+	at := d.machine.Deadline()
+	stop()
+	at = deadline.Earliest(at, d.queue.Deadline())
 	if at.IsZero() || at.Equal(d.wakeAt) && at.After(now) {
 		return
 	}
@@ -149,7 +162,10 @@ func (d *crm) perform(o controller.Output) {
 		if c.inputs != nil {
 			c.inputs(fmt.Sprintf("%08.3f-%s.xml", c.net.Since().Seconds(), d.n.name), o.Doc)
 		}
+		c.countPlan(d)
+		stop := c.meter(d, schedulerCost)
 		p := planner.Schedule(c.planned(o.Doc), d.clock())
+		stop()
 		if p.Err != nil {
 			c.fail("the scheduler on %s: %v", d.n.name, p.Err)
 		}
@@ -169,6 +185,13 @@ func (d *crm) perform(o controller.Output) {
 	case controller.Send:
 		c.orders(d, o.Order)
 		d.send(o)
+	case controller.EnlistRemote:
+		d.enlistRemote(o)
+	case controller.SendRemote:
+		c.orders(d, o.Order)
+		d.sendRemote(o)
+	case controller.ProbeRemote:
+		d.probeRemote(o)
 	case controller.Share:
 		for _, name := range d.members() {
 			d.put(name, parcel{entries: o.Entries})
@@ -177,6 +200,8 @@ func (d *crm) perform(o controller.Output) {
 		d.put(o.Node, parcel{entries: o.Entries})
 	case controller.Propose:
 		d.propose(o)
+	case controller.ProposeGroup:
+		d.proposeGroup(o.Proposals)
 	case controller.AskProgress:
 		d.askProgress(o.Nodes)
 	case controller.Note:
@@ -199,12 +224,11 @@ func (d *crm) perform(o controller.Output) {
 // propose hands a change of the configuration to the log.
 func (d *crm) propose(o controller.Propose) {
 	done := func(err error) { d.post(func() { d.step(controller.Committed{ID: o.ID, Err: err}) }) }
-	diff := cib.Diff(o.Old, o.New, cib.DiffOptions{AttributeOrder: true})
-	if diff == nil {
+	change, changes := makePatch(o)
+	if !changes {
 		done(nil)
 		return
 	}
-	change := content.Patch{Base: content.Version(o.Old), Version: content.Version(o.New), Diff: diff.XML().Compact()}
 	d.post(func() { d.raft.propose(change, done) })
 }
 

@@ -15,10 +15,16 @@ type event struct {
 	node   int           // its index
 	last   time.Duration // how long it lasts
 	rsc    int           // index of a resource
+	remote int           // number of a remote node, from 1
 	with   int           // whatever else the event needs
 }
 
 func (e event) String() string {
+	if e.remote > 0 {
+		remote := e.remote
+		e.remote = 0
+		return fmt.Sprintf("%s, remote node %d", e, remote)
+	}
 	return fmt.Sprintf("%2d %7.3f s: %s (n%d, r%d, %d) for %.3f s", e.number, e.at.Seconds(), e.kind, e.node+1, e.rsc+1, e.with, e.last.Seconds())
 }
 
@@ -171,7 +177,7 @@ func events(rng *rand.Rand, s *site) []event {
 
 func (c *Cluster) happen(e event) {
 	c.note("--- %s", e)
-	for _, k := range slices.Concat(kinds, harmlessKinds) {
+	for _, k := range slices.Concat(kinds, harmlessKinds, remoteKinds) {
 		if k.kind == e.kind {
 			k.do(c, e)
 		}

@@ -22,13 +22,18 @@ type history struct {
 func newHistory(seed uint64) history {
 	h := history{seed: seed}
 	s, rng := h.site()
-	h.events = events(rng, &s)
+	if h.events = events(rng, &s); seed >= firstRemoteSeed {
+		h.events = makeRemoteEvents(rng, &s)
+	}
 	return h
 }
 
 // site makes the cluster of the history, with the source of what else is random in it.
 func (h *history) site() (site, *rand.Rand) {
 	rng := rand.New(rand.NewPCG(h.seed, 5))
+	if h.seed >= firstRemoteSeed {
+		return newRemoteSite(rng), rng
+	}
 	s := newSite(rng)
 	s.harmless = isHarmless(h.seed)
 	return s, rng
@@ -48,6 +53,7 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 	c.mistake, c.inputs = h.mistake, h.inputs
 	c.form()
 	c.harmless = harmlessState{active: s.harmless, granted: []string{""}}
+	c.remotes.guarded = s.gentle
 	end := time.Duration(0)
 	for _, e := range h.events {
 		c.net.At(e.at, func() { c.happen(e) })
@@ -66,10 +72,17 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 
 // form switches the nodes on, and waits until everything runs.
 func (c *Cluster) form() {
+	c.switchOn()
+	c.net.RunUntil(c.now().Add(recovery), func() bool { return c.unsettled() == "" })
+}
+
+func (c *Cluster) switchOn() {
 	for _, n := range c.present() {
 		c.net.At(c.between(0, 50*time.Millisecond), n.boot)
 	}
-	c.net.RunUntil(c.now().Add(recovery), func() bool { return c.unsettled() == "" })
+	for _, r := range c.remotes.listMachines() {
+		r.powerOn()
+	}
 }
 
 // settle ends the faults and waits until everything is as it should be.
@@ -78,6 +91,7 @@ func (c *Cluster) settle() {
 	c.calm = true
 	c.net.Heal()
 	c.supply, c.wires, c.traps, c.delays, c.ambushes = supply{}, nil, nil, nil, nil
+	c.endRemoteFaults()
 	c.admin.restore()
 	c.agents.moods = nil
 	for _, n := range c.present() {
@@ -99,6 +113,7 @@ func (c *Cluster) settle() {
 				n.killCorosync(0) // as its view says
 			}
 		}
+		c.reviveRemoteNodes()
 		if why = c.unsettled(); why == "" {
 			if c.net.Run(steady); c.unsettled() == "" {
 				c.admin.lost()
@@ -154,13 +169,18 @@ func (c *Cluster) unsettled() string {
 	if len(c.admin.writes) > 0 {
 		return "the administrator still writes"
 	}
+	if why := c.findUnsettledRemote(dc); why != "" {
+		return why
+	}
 	for _, r := range c.site.resources {
 		wanted := 1
 		switch {
 		case r.removed:
 			wanted = 0
+		case r.bundled:
+			wanted = bundleReplicas
 		case r.clone:
-			wanted = c.size
+			wanted = c.size + c.site.countCloneHosts()
 		}
 		on := c.agents.where(r.id)
 		if len(on) != wanted {

@@ -54,10 +54,15 @@ func TestHistories(t *testing.T) {
 		}
 		return
 	}
-	first := number(t, "SIMULATE_FIRST", 0)
-	count := uint64(100)
+	checkSeeds(t, number(t, "SIMULATE_FIRST", 0), 100)
+}
+
+// TestRemoteHistories checks clusters with remote nodes, guests and bundles.
+func TestRemoteHistories(t *testing.T) { checkSeeds(t, firstRemoteSeed, 40) }
+
+func checkSeeds(t *testing.T, first, count uint64) {
 	if testing.Short() {
-		count = 25
+		count /= 4
 	}
 	seeds := first + number(t, "SIMULATE_SEEDS", count)
 	var next, failed atomic.Uint64
@@ -82,7 +87,7 @@ func TestHistories(t *testing.T) {
 
 // A seed that fails can be looked at only if it fails again.
 func TestHistories_ASeedReplays(t *testing.T) {
-	for seed := range uint64(5) {
+	for _, seed := range []uint64{0, 1, 2, 3, 4, firstRemoteSeed, firstRemoteSeed + 1} {
 		h := newHistory(seed)
 		if a, b := h.run(nil), h.run(nil); a.history != b.history {
 			t.Errorf("seed %d has two histories", seed)

@@ -58,6 +58,20 @@ const (
 	needlessElection mistake = "the loss of a follower starts an election"
 )
 
+// Remote nodes.
+const (
+	unannounced        mistake = "the members never learn that a remote node is connected"
+	ignoredUnconfirmed mistake = "a new DC plans without the remote nodes that it has not heard from"
+	hostOnlyProbes     mistake = "only the host of a connection probes its remote node"
+	blindConnection    mistake = "a probe of a remote node always succeeds"
+	unreportedRestart  mistake = "holdfast-remote does not report that it has restarted"
+	droppedConnections mistake = "a crmd that restarts drops its connections"
+	unreportedSilence  mistake = "a host does not report that a remote node is silent"
+)
+
+var remoteMistakes = []mistake{unannounced, ignoredUnconfirmed, hostOnlyProbes, blindConnection, unreportedRestart,
+	droppedConnections, unreportedSilence}
+
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,
 	falseSuccess, lostReport, lostFailure, overtaking, lostAbort, doubleVote, earlyCommit, earlyAnew, oldMirror, oldOrders, oldLog, freshVote,
@@ -87,12 +101,16 @@ func (c *Cluster) proof(r api.FenceResult) api.FenceResult {
 
 // planned is the document that the scheduler gets.
 func (c *Cluster) planned(doc *cibxml.Element) *cibxml.Element {
-	if c.mistake != forgottenFlights {
+	if c.mistake != forgottenFlights && c.mistake != ignoredUnconfirmed {
 		return doc
 	}
 	status := doc.Child("status")
 	in := lrm.ParsePlanInput(status)
-	in.InFlight = nil
+	if c.mistake == forgottenFlights {
+		in.InFlight = nil
+	} else {
+		in.Unconfirmed = nil
+	}
 	next := lrm.WithoutPlanInput(status)
 	if e := in.XML(); e != nil {
 		next = next.WithChild(nil, e)
@@ -128,7 +146,7 @@ func (d *crm) believes(dc *crm) bool {
 }
 
 // submitted is an operation as the executor gets it.
-func (d *crm) submitted(x worker.Submit) api.Order {
+func (d *runner) submitted(x worker.Submit) api.Order {
 	o := x.Order
 	if d.n.c.mistake == presentStop && o.Task == "stop" && o.Class != "stonith" {
 		o.Params = map[string]string{"address": d.n.c.configured(o.Rsc + "-a")}
@@ -137,7 +155,7 @@ func (d *crm) submitted(x worker.Submit) api.Order {
 }
 
 // told is a result as the worker gets it, false when it does not get it.
-func (d *crm) told(r opqueue.Result) (opqueue.Result, bool) {
+func (d *runner) told(r opqueue.Result) (opqueue.Result, bool) {
 	switch m := d.n.c.mistake; {
 	case m == falseSuccess && r.Op.Task == "start" && r.Status == lrm.Done:
 		r.RC = lrm.RCOK

@@ -18,6 +18,8 @@ type node struct {
 	id    api.NodeID
 	name  string
 	net   *simnet.Node // its corosyncd
+	// remote is set on a remote or guest node, which has none of the daemons of a cluster node.
+	remote *remoteNode
 
 	power  bool
 	cutAt  time.Time
@@ -44,6 +46,7 @@ type node struct {
 	attrs   []attrs.Entry
 	met     []controller.Met
 	tickets controller.Tickets
+	hosted  []*remoteNode // the nodes whose connections it hosts
 }
 
 func newNode(c *Cluster, index int, n *simnet.Node, first replica) *node {
@@ -52,11 +55,15 @@ func newNode(c *Cluster, index int, n *simnet.Node, first replica) *node {
 
 // boot switches the machine on. Its daemons start.
 func (n *node) boot() {
+	if n.remote != nil {
+		n.remote.powerOn()
+		return
+	}
 	if n.power || n.staysOff || n.index >= n.c.size {
 		return
 	}
 	n.power, n.paused, n.left, n.run = true, false, false, make(map[string]worker.Started)
-	n.attrs, n.met, n.tickets = nil, nil, controller.Tickets{}
+	n.attrs, n.met, n.tickets, n.hosted = nil, nil, controller.Tickets{}, nil
 	n.boots++
 	n.c.note("%s boots", n.name)
 	n.startStack()
@@ -86,6 +93,14 @@ func (n *node) cut(why string) {
 	}
 	n.c.note("%s has no power: %s", n.name, why)
 	n.power, n.paused, n.cutAt = false, false, n.c.now()
+	if n.remote != nil {
+		n.remote.endDaemon()
+		n.c.agents.lost(n)
+		return
+	}
+	for _, guest := range n.listGuests() {
+		guest.cut("its host has no power")
+	}
 	n.endCRM(false)
 	n.endFencer()
 	n.net.Crash()
@@ -121,6 +136,9 @@ func (n *node) pause() {
 		n.c.note("%s stands still", n.name)
 		n.paused, n.pausedAt = true, n.c.now()
 		n.net.Pause()
+		for _, guest := range n.listGuests() {
+			guest.paused = true
+		}
 	}
 }
 
@@ -132,6 +150,9 @@ func (n *node) resume() {
 	n.c.note("%s goes on", n.name)
 	n.paused = false
 	n.net.Resume()
+	for _, guest := range n.listGuests() {
+		guest.thaw()
+	}
 	if n.crm != nil && !n.crm.hangs {
 		n.crm.goOn(n.pausedAt)
 	}

@@ -8,9 +8,59 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 )
+
+// runner is a worker with its queue of operations. Both crmd and holdfast-remote have one.
+type runner struct {
+	*process
+	owner   runnerOwner
+	session string
+	worker  *worker.Worker
+	queue   opqueue.Queue
+}
+
+// runnerOwner is the daemon that a runner is part of.
+type runnerOwner interface {
+	beginOperation(opqueue.Begin)
+	killOperation(run int)
+	reportResults()
+	setAttribute(api.AttrUpdate)
+	arm()
+	leave()
+}
+
+func newRunner(p *process, owner runnerOwner) runner {
+	r := runner{process: p, owner: owner, session: p.n.c.name()}
+	r.worker = worker.New(p.n.name, r.session, cores)
+	r.worker.Recall(p.n.recall())
+	return r
+}
+
+func (d *crm) beginOperation(b opqueue.Begin) {
+	if lrm.IsConnectionAgent(b.Op.Class, b.Op.Provider, b.Op.Type) {
+		d.performConnection(b)
+	} else {
+		d.n.c.agents.begin(&d.runner, b)
+	}
+}
+
+func (d *crm) killOperation(run int) {
+	d.killConnection(run)
+	d.n.c.agents.kill(&d.runner, run)
+}
+
+func (d *crm) reportResults() {
+	d.report()
+	d.reportHere()
+	d.mirror()
+}
+
+func (d *crm) setAttribute(u api.AttrUpdate) {
+	d.post(func() { d.step(controller.AttrRequest{Update: u}) })
+}
 
 // obey gives the worker orders.
 func (d *crm) obey(orders api.Orders) error {
@@ -25,7 +75,7 @@ func (d *crm) obey(orders api.Orders) error {
 }
 
 // act carries out what the worker says.
-func (d *crm) act(out []worker.Output) {
+func (d *runner) act(out []worker.Output) {
 	for _, x := range out {
 		switch x := x.(type) {
 		case worker.Remember:
@@ -44,21 +94,21 @@ func (d *crm) act(out []worker.Output) {
 		case worker.Unregister:
 			d.execute(opqueue.Unregister{Rsc: x.Rsc})
 		case worker.Leave:
-			d.leave()
+			d.owner.leave()
 		}
 	}
 }
 
 // execute gives the queue of operations an input. It reports whether that was refused.
-func (d *crm) execute(in opqueue.Input) (refused bool) {
+func (d *runner) execute(in opqueue.Input) (refused bool) {
 	for _, o := range d.queue.Step(d.clock(), in) {
 		switch o := o.(type) {
 		case opqueue.Refused:
 			refused = true
 		case opqueue.Begin:
-			d.n.c.agents.begin(d, o)
+			d.owner.beginOperation(o)
 		case opqueue.Kill:
-			d.n.c.agents.kill(d, o.Run)
+			d.owner.killOperation(o.Run)
 		case opqueue.Report:
 			d.post(func() { d.ended(o.Result) })
 		}
@@ -67,7 +117,7 @@ func (d *crm) execute(in opqueue.Input) (refused bool) {
 }
 
 // ended takes the result of an operation.
-func (d *crm) ended(r opqueue.Result) {
+func (d *runner) ended(r opqueue.Result) {
 	r, told := d.told(r)
 	if r.Deleted || !told {
 		return
@@ -76,10 +126,8 @@ func (d *crm) ended(r opqueue.Result) {
 		Order: api.Order{Kind: api.OrderOp, Key: r.Op.Tag, Rsc: r.Op.Rsc, Class: r.Op.Class, Provider: r.Op.Provider, Type: r.Op.Type,
 			Task: r.Op.Task, Interval: r.Op.IntervalMs, Timeout: r.Op.TimeoutMs, Params: r.Op.Params, Meta: r.Op.Meta, FeatureSet: cib.FeatureSet},
 		CallID: r.CallID, Status: r.Status, RC: r.RC, ExitReason: r.ExitReason, LastChange: r.LastRCChange, ExecMs: r.ExecMs, QueueMs: r.QueueMs, Again: !r.First}))
-	d.report()
-	d.reportHere()
-	d.mirror()
-	d.arm()
+	d.owner.reportResults()
+	d.owner.arm()
 }
 
 // leave ends this node's part in the cluster, after its resources were stopped.

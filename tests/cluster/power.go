@@ -97,6 +97,9 @@ func (c *Cluster) outlets() string {
 	for _, n := range c.nodes {
 		names = append(names, n.name)
 	}
+	for _, r := range c.remotes.listMachines() {
+		names = append(names, r.name)
+	}
 	return strings.Join(names, "\n")
 }
 
@@ -126,7 +129,12 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	}
 	victim := c.node(call.Target)
 	lying := c.now().Before(c.supply.liesUntil)
+	isolates := victim.remote != nil && c.site.isolates
 	c.net.At(took/2, func() { // the switch does what it was told, also when nobody waits any more
+		if isolates {
+			victim.remote.isolate(call.Action)
+			return
+		}
 		if call.Action == "off" && !lying || call.Action == "reboot" {
 			victim.cut(call.Action + " by " + f.n.name)
 		}
@@ -141,7 +149,7 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	})
 	f.after(took, func() {
 		r := device.Result{}
-		if call.Action == "status" && !victim.power {
+		if call.Action == "status" && (!victim.power || isolates && victim.remote.switchedOff) {
 			r.RC = 2
 		}
 		if call.Action != "on" && !victim.power {

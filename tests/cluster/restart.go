@@ -79,7 +79,7 @@ func (n *node) leave() {
 	n.net.Do(engine.Leave{})
 	n.endCRM(true)
 	n.endFencer()
-	n.attrs, n.met, n.tickets, n.left = nil, nil, controller.Tickets{}, true
+	n.attrs, n.met, n.tickets, n.hosted, n.left = nil, nil, controller.Tickets{}, nil, true
 	boots := n.boots
 	n.c.net.At(2*token, func() {
 		if n.left && n.boots == boots && n.net.Up { // the others have not let it go

@@ -23,6 +23,7 @@ type site struct {
 	// fenceable is the host list of the power switch; without one it fences every node.
 	fenceable     []string
 	followsHealth bool // resources leave a node whose health is red
+	remoteSite
 }
 
 // resource is a configured primitive.
@@ -35,6 +36,8 @@ type resource struct {
 	group      string // "" for none
 	with       string // the resource on whose node it has to run
 	after      []string
+	home       string    // the remote node that it prefers
+	bundled    bool      // it is the primitive of the bundle
 	agent      string    // its type
 	removed    bool      // from the configuration
 	singleFrom time.Time // when it was a clone before
@@ -148,7 +151,7 @@ func (s *site) constraints() string {
 			fmt.Fprintf(&b, `<rsc_colocation id="c-%s" rsc="%[1]s" with-rsc="%s" score="INFINITY"/>`, r.top(), of.top())
 		}
 	}
-	return b.String() + "</constraints>"
+	return b.String() + s.remoteConstraints() + "</constraints>"
 }
 
 // log is the log with which all nodes begin.
@@ -198,6 +201,8 @@ func (s *site) configuration() string {
 		first := r.group != "" && (i == 0 || s.resources[i-1].group != r.group)
 		last := r.group != "" && (i == len(s.resources)-1 || s.resources[i+1].group != r.group)
 		switch {
+		case r.bundled:
+			continue
 		case r.clone, r.sole:
 			b.WriteString(r.alone())
 			continue
@@ -209,7 +214,7 @@ func (s *site) configuration() string {
 			b.WriteString("</group>")
 		}
 	}
-	return b.String() + "</resources>"
+	return b.String() + s.remoteResources() + "</resources>"
 }
 
 // alone is the configuration of a resource that is in no group.

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+)
+
+const (
+	sampleInterval = 100 * time.Millisecond
+	// excuseTime is how long after its last fault a remote node may be fenced although the DC has been idle since.
+	excuseTime = 3 * time.Second
+	// maxPlans is how often the schedulers may run within planWindow.
+	maxPlans, planWindow = 150, 10 * time.Second
+)
+
+// session is that of the node's daemon, "" when it does not run.
+func (r *remoteNode) session() string {
+	if r.daemon == nil {
+		return ""
+	}
+	return r.daemon.session
+}
+
+func (r *remoteNode) excuseFence() { r.excusedAt = r.c.now() }
+
+// sampleReachability notes which remote nodes no member of a quorate partition reaches.
+func (c *Cluster) sampleReachability() {
+	c.net.At(sampleInterval, c.sampleReachability)
+	for _, n := range c.nodes {
+		dc := n.crm
+		if dc == nil || !dc.machine.Leads() || dc.view == nil || !dc.view.Quorum.Quorate {
+			continue
+		}
+		members := slices.DeleteFunc(slices.Clone(c.nodes), func(m *node) bool {
+			return m.crm == nil || m.crm.stands() || !dc.view.Has(m.id) || m != n && !c.connects(n, m)
+		})
+		isIdle := dc.machine.State() == "S_IDLE"
+		for _, r := range c.remotes.all {
+			switch {
+			case !slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable }):
+				r.excuseFence()
+			case isIdle && !r.excusedAt.IsZero() && c.now().Sub(r.excusedAt) > excuseTime &&
+				dc.machine.Takes(r.name, r.session()) && c.isManaged(r) && len(dc.machine.FenceFailures()) == 0:
+				r.excusedAt = time.Time{}
+			}
+		}
+	}
+}
+
+func (c *Cluster) isManaged(r *remoteNode) bool {
+	return c.configured("maintenance") != "true" && c.configured(r.name+"-maintenance") != "true"
+}
+
+// checkRemoteFence checks that a DC may have a remote node fenced.
+func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
+	switch {
+	case !dc.received.Quorum.Quorate && !dc.machine.Takes(r.name, r.session()):
+		c.fail("%s has %s fenced without quorum", dc.n.name, r.name)
+	case r.container != "":
+		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)
+	case c.remotes.guarded || r.excusedAt.IsZero():
+		c.fail("%s has %s fenced, which a member reaches", dc.n.name, r.name)
+	}
+}
+
+// checkUntouched checks that the loss of a host or of a path does not stop or demote a service on a remote machine.
+func (c *Cluster) checkUntouched(s *service, task string) {
+	r, rsc := s.n.remote, c.site.resource(s.rsc)
+	if c.remotes.guarded && r != nil && r.container == "" && (rsc.clone || rsc.home == r.name) {
+		c.fail("%s of %s on %s, which was not harmed", task, s.rsc, r.name)
+	}
+}
+
+// countPlan checks that no DC plans in a busy loop.
+func (c *Cluster) countPlan(dc *crm) {
+	w := &c.remotes
+	if len(w.all) == 0 {
+		return
+	}
+	if w.plans = append(w.plans, c.now()); len(w.plans) > maxPlans {
+		if c.now().Sub(w.plans[0]) < planWindow {
+			c.fail("%s has made %d plans within %s", dc.n.name, maxPlans, planWindow)
+		}
+		w.plans = w.plans[1:]
+	}
+}
+
+// findUnsettledRemote says which remote node is not as it should be when there are no faults.
+func (c *Cluster) findUnsettledRemote(dc *crm) string {
+	hosts, marks := make(map[*remoteNode]int), make(map[string]int)
+	for _, n := range c.present() {
+		for _, e := range n.attrs {
+			if e.Name == attrs.Connected && !e.Deleted {
+				marks[e.Node]++
+			}
+		}
+		for _, k := range n.crm.host.connections {
+			hosts[k.to]++
+		}
+	}
+	for _, r := range c.remotes.all {
+		switch {
+		case !dc.machine.Takes(r.name, r.session()) || r.daemon.worker.DC() != dc.n.name:
+			return r.name + " has not joined"
+		case marks[r.name] != c.size && c.mistake != unannounced:
+			return r.name + " is not marked as connected on every member"
+		case hosts[r] != 1:
+			return fmt.Sprintf("%d nodes host the connection to %s", hosts[r], r.name)
+		}
+	}
+	for _, r := range c.site.resources {
+		if on := c.agents.where(r.id); r.home != "" && !slices.Equal(on, []string{r.home}) {
+			return fmt.Sprintf("%s is on %v, and prefers %s", r.id, on, r.home)
+		}
+	}
+	if len(c.remotes.all) > 0 {
+		if problems := dc.machine.Status().RemoteProblems; len(problems) > 0 {
+			return fmt.Sprintf("the DC reports %v", problems)
+		}
+	}
+	return ""
+}
