@@ -24,6 +24,9 @@ func (a *Attrs) ListConnected() (nodes []string) {
 	return nodes
 }
 
+// WasDisconnected reports whether a remote node was stopped cleanly or fenced, and has not been connected since.
+func (a *Attrs) WasDisconnected(node string) bool { return a.Entry(Connected, node).Deleted }
+
 // Entry returns the entry of an attribute on a node, the zero value if there is none.
 func (a *Attrs) Entry(name, node string) Entry {
 	if at := a.byName[name]; at != nil && at.values[node] != nil {

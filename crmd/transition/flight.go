@@ -151,12 +151,14 @@ func (e *Engine) tooLate(s *synapse) bool {
 // Adopted lists the actions of the graph that were already in flight when the graph was started.
 func (e *Engine) Adopted() []*graph.Action { return e.Pending() }
 
-// Leave keeps actions of resources, and the shutdown of nodes, from starting, because the graph was made without something that
-// is known now, or will be soon. They may be done already, or not be needed.
+// Leave keeps actions of resources, fences and the shutdown of nodes from starting, because the graph was made without
+// something that is known now, or will be soon. They may be done already, or not be needed.
 func (e *Engine) Leave(outdated func(a *graph.Action) bool) {
 	e.requeue()
 	for _, s := range e.synapses {
-		if s.state == waiting && s.Action.Kind != graph.Pseudo && (s.Action.Resource != nil || s.Action.Task == graph.TaskShutdown) && outdated(s.Action) {
+		a := s.Action
+		isDeferrable := a.Resource != nil || a.Task == graph.TaskShutdown || a.Task == graph.TaskFence
+		if s.state == waiting && a.Kind != graph.Pseudo && isDeferrable && outdated(a) {
 			s.outdated, e.hasOutdated = true, true
 		}
 	}

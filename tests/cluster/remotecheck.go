@@ -62,6 +62,8 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, r.name)
 	case r.container != "":
 		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)
+	case len(dc.view.Members) < c.size && (r.removed || c.configured(r.name+"-target-role") == "Stopped"):
+		// Its host may have been lost while it stopped the services, and no other one may connect to find out.
 	case c.remotes.guarded || r.excusedAt.IsZero():
 		c.fail("%s has %s fenced, which a member reaches", dc.n.name, r.name)
 	}

@@ -42,6 +42,15 @@ func (m *Machine) markProbed(node string, r *livestatus.Resource) {
 	}
 }
 
+// HasUnprobedConnection reports whether a member may be hosting the connection of a remote node without the status
+// showing it.
+func (m *Machine) HasUnprobedConnection(remote string) bool {
+	return slices.ContainsFunc(m.members.Names(), func(host string) bool {
+		u := m.unprobed[host]
+		return u != nil && u.resources[remote].IsConnection() && m.probes.Nodes[host]
+	})
+}
+
 // probeTimeout is how long everything else waits for such probes. Most end within a second.
 const probeTimeout = 5 * time.Second
 
@@ -129,11 +138,26 @@ func newCatalogue(config *cibxml.Element) *catalogue {
 		top.Walk(func(e *cibxml.Element) bool {
 			if e.IsTag("primitive") {
 				c.tops[e.ID()] = top
+				if guest := findGuestName(e); guest != "" {
+					c.tops[guest] = e // its connection
+				}
 			}
 			return !e.IsTag("primitive")
 		})
 	}
 	return c
+}
+
+// findGuestName returns the guest node that runs in a primitive, "" if there is none.
+func findGuestName(primitive *cibxml.Element) string {
+	for set := range primitive.Tags("meta_attributes") {
+		for nv := range set.Tags("nvpair") {
+			if nv.Get("name") == "remote-node" {
+				return nv.Get("value")
+			}
+		}
+	}
+	return ""
 }
 
 // has reports whether the configuration contains what the history knows under a name. Only instances of a globally

@@ -10,13 +10,13 @@ import (
 )
 
 // A filter defers actions of a plan that was made without something that is known now, or will be soon. A later plan
-// decides again. Fences are never deferred.
+// decides again. No filter sees a fence.
 type filter struct {
 	reason string
 	defers func(*facts, *graph.Action) bool
 }
 
-// filters are all the ways in which a transition differs from its plan.
+// filters are, with fenceFilter, all the ways in which a transition differs from its plan.
 var filters = []filter{
 	{"the resource has reported since the plan was made", func(f *facts, a *graph.Action) bool {
 		return f.wanted.reason != "" && a.Resource != nil && f.run.changed[a.Resource.ID]
@@ -49,6 +49,22 @@ var filters = []filter{
 	{"it is not known yet where the resource is", func(f *facts, a *graph.Action) bool {
 		return a.Task == "start" && a.Resource != nil && f.unlocated[a.Resource.ID]
 	}},
+}
+
+// fenceFilter is the only reason to defer a fence: the plan takes a remote node for lost, because its host has not been
+// probed since a restart of crmd or a refresh.
+var fenceFilter = filter{"the connection has not been probed", func(f *facts, a *graph.Action) bool {
+	return !f.current.probesUntil.IsZero() && f.parts.Histories.HasUnprobedConnection(a.Node)
+}}
+
+// unorderConnectionProbes lets the probes of connections run at once; they only ask crmd. The scheduler orders that of
+// a bundle after the start of its container, which it restarts for as long as the connection seems to be stopped.
+func unorderConnectionProbes(g *graph.Graph) {
+	for _, s := range g.Synapses {
+		if remote.IsConnectionAction(s.Action) && ophistory.IsProbe(s.Action) {
+			s.Inputs = nil
+		}
+	}
 }
 
 // facts are what the filters read.
@@ -93,10 +109,10 @@ func (m *Machine) applyFilters() {
 			}
 		}
 	}
-	for _, row := range filters {
+	for i, row := range append([]filter{fenceFilter}, filters...) {
 		var keys []string
 		m.current.engine.Leave(func(a *graph.Action) bool {
-			defers := row.defers(f, a)
+			defers := (a.Task == graph.TaskFence) == (i == 0) && row.defers(f, a)
 			if defers {
 				keys = append(keys, a.Key)
 			}

@@ -68,6 +68,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	for a := range m.parts.Flights.All() {
 		inFlight = append(inFlight, a.Work)
 	}
+	unorderConnectionProbes(in.Graph)
 	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
 	t.engine.Refused(attribute.FindFailedStarts(c.Status))
 	t.engine.Prioritize(m.recovery.includes)

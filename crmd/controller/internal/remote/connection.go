@@ -199,6 +199,11 @@ func (m *Machine) configure(now time.Time, list []Config) {
 		switch {
 		case c.Container != "":
 			m.guests[c.Container] = c.Name
+		case status == nil && m.Attributes.WasDisconnected(c.Name):
+			// The status section was lost with the DC's crmd. Startup fencing is only for nodes of which nobody knows.
+			status = m.Cluster.EditStatus(c.Name)
+			status.MarkRemote(livestatus.Absent, "disconnected")
+			m.out.Replan("Remote node is known to be stopped: " + c.Name)
 		case added && status == nil && !m.mayRunResources(n):
 			// The cluster cannot have started anything there, so a wrong address must not get the machine fenced.
 			m.Cluster.EditStatus(c.Name).MarkRemote(livestatus.Absent, "added")

@@ -64,7 +64,9 @@ func (n *node) needsRetry() bool {
 // supervise does what is due for a node.
 func (m *Machine) supervise(now time.Time, n *node) {
 	if !m.isSuspect(now, n) {
-		n.silence = silence{}
+		if n.silence = (silence{}); n.Container != "" {
+			n.probes = probes{} // a guest is only probed while it is silent, so nothing else would clear a failure
+		}
 	}
 	if n.host != "" && n.failure.reason == "" && !n.Maintenance {
 		m.judge(now, n)
