@@ -62,8 +62,11 @@ type attribute struct {
 	dampen  time.Duration
 	private bool
 	values  map[string]*Entry // by node
-	dirty   bool              // the CIB does not hold the values yet
-	due     time.Time         // when they are to be written
+	sorted  []*Entry          // the values, by node
+	// written are the remote nodes whose value the CIB holds. Writing a thousand of them for each change is too slow.
+	written map[string]bool
+	dirty   bool      // the CIB does not hold the values yet
+	due     time.Time // when they are to be written
 }
 
 // Attrs is the machine. One goroutine owns it.
@@ -223,10 +226,13 @@ func score(s string) int {
 }
 
 func (a *Attrs) store(now time.Time, at *attribute, e Entry) {
-	if at.values[e.Node] == nil {
+	if old := at.values[e.Node]; old != nil {
+		*old = e
+	} else {
 		a.count++
+		at.values[e.Node], at.sorted = &e, slices.Insert(at.sorted, at.search(e.Node), &e)
 	}
-	at.values[e.Node] = &e
+	delete(at.written, e.Node)
 	if e.Node == a.local || a.isRemote(e.Node) {
 		a.own++
 	}
@@ -250,6 +256,7 @@ func (a *Attrs) Forget(node string) {
 	for name, at := range a.byName {
 		if at.values[node] != nil {
 			delete(at.values, node)
+			at.sorted = slices.Delete(at.sorted, at.search(node), at.search(node)+1)
 			a.count--
 		}
 		if len(at.values) == 0 {
@@ -270,7 +277,7 @@ func (a *Attrs) SetWriter(now time.Time, writer bool) []Output {
 func (a *Attrs) writeAll(now time.Time) {
 	for _, at := range a.byName {
 		if !at.private {
-			at.dirty, at.due = true, now
+			at.dirty, at.due, at.written = true, now, nil
 		}
 	}
 }
@@ -280,16 +287,16 @@ func (a *Attrs) Wake(now time.Time) []Output {
 	if !a.writer {
 		return nil
 	}
+	var due []string
+	for name, at := range a.byName {
+		if at.dirty && !now.Before(at.due) {
+			at.dirty, due = false, append(due, name)
+		}
+	}
+	slices.Sort(due)
 	var values []Entry
-	for _, name := range a.names() {
-		at := a.byName[name]
-		if !at.dirty || now.Before(at.due) {
-			continue
-		}
-		at.dirty = false
-		for _, node := range at.nodes() {
-			values = append(values, *at.values[node])
-		}
+	for _, name := range due {
+		values = a.appendUnwritten(values, a.byName[name])
 	}
 	if values == nil {
 		return nil
@@ -329,10 +336,10 @@ func (a *Attrs) Query(name, node string) (values []api.AttrValue, known bool) {
 			continue
 		}
 		at := a.byName[n]
-		for _, host := range at.nodes() {
+		for _, e := range at.sorted {
 			known = true
-			if e := at.values[host]; !e.Deleted && (node == "" || node == host) {
-				values = append(values, api.AttrValue{Name: n, Node: host, Value: e.Value, Private: at.private})
+			if !e.Deleted && (node == "" || node == e.Node) {
+				values = append(values, api.AttrValue{Name: n, Node: e.Node, Value: e.Value, Private: at.private})
 			}
 		}
 	}
@@ -343,8 +350,8 @@ func (a *Attrs) Query(name, node string) (values []api.AttrValue, known bool) {
 func (a *Attrs) All() []Entry {
 	var out []Entry
 	for _, n := range a.names() {
-		for _, host := range a.byName[n].nodes() {
-			out = append(out, *a.byName[n].values[host])
+		for _, e := range a.byName[n].sorted {
+			out = append(out, *e)
 		}
 	}
 	return out
@@ -359,11 +366,8 @@ func (a *Attrs) names() []string {
 	return out
 }
 
-func (at *attribute) nodes() []string {
-	out := make([]string, 0, len(at.values))
-	for n := range at.values {
-		out = append(out, n)
-	}
-	slices.Sort(out)
-	return out
+// search returns the place of a node in sorted.
+func (at *attribute) search(node string) int {
+	i, _ := slices.BinarySearchFunc(at.sorted, node, func(e *Entry, node string) int { return cmp.Compare(e.Node, node) })
+	return i
 }

@@ -46,12 +46,20 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 // What the cluster has found out about a node (#...) is not among them: that is for the DC to find out again.
 func (a *Attrs) Own(others ...string) []Entry {
 	var out []Entry
-	for _, e := range a.All() {
-		repeated := e.Node == a.local || slices.Contains(others, e.Node) || a.isRemote(e.Node)
-		if repeated && !strings.HasPrefix(e.Name, "#") || e.Name == Connected {
-			e.Settled = true
-			out = append(out, e)
+	for _, name := range a.names() {
+		if strings.HasPrefix(name, "#") && name != Connected {
+			continue
 		}
+		out = slices.Grow(out, len(a.byName[name].sorted))
+		for _, e := range a.byName[name].sorted {
+			if name == Connected || e.Node == a.local || slices.Contains(others, e.Node) || a.isRemote(e.Node) {
+				out = append(out, *e)
+				out[len(out)-1].Settled = true
+			}
+		}
+	}
+	if len(out) == 0 {
+		return nil
 	}
 	return out
 }

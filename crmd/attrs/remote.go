@@ -12,12 +12,28 @@ func (a *Attrs) isRemote(node string) bool {
 	return at != nil && at.values[node] != nil
 }
 
+// appendUnwritten appends the values of all cluster nodes, and those of remote nodes that have changed.
+func (a *Attrs) appendUnwritten(values []Entry, at *attribute) []Entry {
+	for _, e := range at.sorted {
+		if at.written[e.Node] {
+			continue
+		}
+		if values = append(values, *e); a.isRemote(e.Node) {
+			if at.written == nil {
+				at.written = make(map[string]bool)
+			}
+			at.written[e.Node] = true
+		}
+	}
+	return values
+}
+
 // ListConnected returns the remote nodes that may be running resources, sorted.
 func (a *Attrs) ListConnected() (nodes []string) {
 	if at := a.byName[Connected]; at != nil {
-		for _, node := range at.nodes() {
-			if !at.values[node].Deleted {
-				nodes = append(nodes, node)
+		for _, e := range at.sorted {
+			if !e.Deleted {
+				nodes = append(nodes, e.Node)
 			}
 		}
 	}

@@ -51,6 +51,7 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 	case join.Request:
 		request := Enlist{Node: o.Node, Generation: m.role.Generation()}
 		if x := m.members.Member(o.Node); x.IsRemote {
+			tell[remote.Input](m, m.remotes, remote.Joining(o))
 			m.emit(EnlistRemote{request, x.Host, m.attributes.Store.Entry(attrs.Connected, o.Node), m.members.Names()})
 		} else {
 			m.emit(request)

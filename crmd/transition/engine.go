@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -97,6 +98,7 @@ type Engine struct {
 	finished   bool
 
 	inFlight    []*synapse // in the order of the graph
+	deadlines   deadline.Queue[*synapse]
 	released    []*synapse // their last input has ended since the last step
 	lanes       map[laneKey]*lane
 	ended       int // how many are confirmed or have failed
@@ -171,13 +173,13 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 
 // Deadline is when Step has to be called with Wake; the zero time means never.
 func (e *Engine) Deadline() time.Time {
-	var next time.Time
-	for _, s := range e.inFlight {
-		if next.IsZero() || s.deadline.Before(next) {
-			next = s.deadline
-		}
-	}
+	next, _ := e.deadlines.First(func(at time.Time, s *synapse) bool { return s.state == fired && s.deadline.Equal(at) })
 	return next
+}
+
+func (e *Engine) setDeadline(s *synapse, at time.Time) {
+	s.deadline = at
+	e.deadlines.Add(at, s)
 }
 
 func (e *Engine) done(in Done) {
@@ -243,6 +245,9 @@ func (e *Engine) nodeLost(node string) {
 }
 
 func (e *Engine) expire(now time.Time) []Output {
+	if now.Before(e.Deadline()) {
+		return nil
+	}
 	var out []Output
 	for _, s := range slices.Clone(e.inFlight) {
 		if !now.Before(s.deadline) {

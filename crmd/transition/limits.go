@@ -23,6 +23,8 @@ type Limits struct {
 	Maximum map[string]int
 	// Strict names the nodes whose Maximum an administrator has set. There, recovery shares it with routine work.
 	Strict map[string]bool
+	// Remote, if set, returns Maximum and Strict of the nodes that Maximum lacks. There may be thousands of them.
+	Remote func(node string) (maximum int, strict bool)
 }
 
 // Limit names one of the limits.
@@ -147,8 +149,12 @@ func (e *Engine) findLimit(u usage, s *synapse) Limit {
 	if e.isRecovery(s) {
 		busy = u.recovery
 	}
-	maximum, jobs := e.limits.Maximum[host(a)], busy.allOn[host(a)]
-	if e.limits.Strict[host(a)] {
+	maximum, listed := e.limits.Maximum[host(a)]
+	strict, jobs := e.limits.Strict[host(a)], busy.allOn[host(a)]
+	if !listed && e.limits.Remote != nil {
+		maximum, strict = e.limits.Remote(host(a))
+	}
+	if strict {
 		jobs = u.all.allOn[host(a)]
 	}
 	switch {

@@ -5,7 +5,7 @@ import "time"
 // Ordered tells the engine when an action that it has adopted was ordered. Otherwise each new plan would begin the wait for its result anew.
 func (e *Engine) Ordered(action int, at time.Time) {
 	if s := e.byAction[action]; s != nil && s.state == fired {
-		s.deadline = at.Add(e.timeout(s.Action))
+		e.setDeadline(s, at.Add(e.timeout(s.Action)))
 	}
 }
 
@@ -14,7 +14,7 @@ func (e *Engine) Ordered(action int, at time.Time) {
 func (e *Engine) Prolong(action int, until time.Time) {
 	if s := e.byAction[action]; s != nil && s.state == fired {
 		if until = until.Add(e.clusterDelay()); until.After(s.deadline) {
-			s.deadline = until
+			e.setDeadline(s, until)
 		}
 	}
 }

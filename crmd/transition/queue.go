@@ -41,6 +41,9 @@ func (e *Engine) dispatch(now time.Time) (out []Output) {
 		}
 		open = append(open, l)
 	}
+	if len(open) == 0 {
+		return nil
+	}
 	busy := e.usage()
 	for len(open) > 0 {
 		l := slices.MinFunc(open, func(a, b *lane) int { return compareUrgency(a.actions[0], b.actions[0]) })
@@ -118,7 +121,8 @@ func (e *Engine) hasQueued() bool {
 
 // begin marks an action as in flight.
 func (e *Engine) begin(now time.Time, s *synapse) {
-	s.state, s.held, s.lane, s.deadline = fired, time.Time{}, nil, now.Add(e.timeout(s.Action))
+	s.state, s.held, s.lane = fired, time.Time{}, nil
+	e.setDeadline(s, now.Add(e.timeout(s.Action)))
 	at, _ := slices.BinarySearchFunc(e.inFlight, s, func(a, b *synapse) int { return cmp.Compare(a.index, b.index) })
 	e.inFlight = slices.Insert(e.inFlight, at, s)
 }
@@ -126,7 +130,8 @@ func (e *Engine) begin(now time.Time, s *synapse) {
 // end gives an action its final state.
 func (e *Engine) end(s *synapse, result state) {
 	if s.state == fired {
-		e.inFlight = slices.DeleteFunc(e.inFlight, func(x *synapse) bool { return x == s })
+		at := slices.Index(e.inFlight, s)
+		e.inFlight = slices.Delete(e.inFlight, at, at+1)
 	}
 	s.state = result
 	e.ended++

@@ -117,10 +117,8 @@ func (s *State) StatusKey(name string) livestatus.Key {
 	if id := s.NodeID(name); id != 0 {
 		return status.NodeOf(id, name)
 	}
-	for _, n := range s.Status.Nodes() {
-		if n.Key().Name == name {
-			return n.Key()
-		}
+	if n := s.Status.FindName(name); n != nil && n.Key().Name == name {
+		return n.Key()
 	}
 	return livestatus.Key{ID: name, Name: name}
 }

@@ -88,13 +88,14 @@ type Machine struct {
 	c       *cluster.State
 	members *join.Machine
 	actions map[string]*Action // by transition key
+	index   index
 	serial  int
 	out     effect.List
 }
 
 // New returns an empty table.
 func New(c *cluster.State, members *join.Machine) *Machine {
-	return &Machine{c: c, members: members, actions: make(map[string]*Action)}
+	return &Machine{c: c, members: members, actions: make(map[string]*Action), index: make(index)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -102,12 +103,13 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Reset:
 		clear(m.actions)
+		clear(m.index)
 	case Launch:
 		m.launch(in)
 	case Track:
-		m.actions[in.Action.Order.Key] = &in.Action
+		m.put(&in.Action)
 	case Untrack:
-		delete(m.actions, in.Key)
+		m.remove(in.Key)
 	case Adopt:
 		m.adopt(now, in.Actions)
 	case Inherit:
@@ -129,9 +131,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.out.Add(Prolonged{})
 		}
 	case NodeLost:
-		maps.DeleteFunc(m.actions, func(_ string, a *Action) bool {
-			return a.Node == in.Node && a.Task != graph.TaskFence
-		})
+		for _, a := range m.List(in.Node, "") {
+			m.remove(a.Order.Key)
+		}
 	case Stalled:
 		for _, a := range m.actions {
 			a.Since = time.Time{}
@@ -147,7 +149,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 func (m *Machine) add(a Action) *Action {
 	m.serial++
 	a.serial = m.serial
-	m.actions[a.Order.Key] = &a
+	m.put(&a)
 	return &a
 }
 
@@ -226,17 +228,6 @@ func (m *Machine) Has(matches func(*Action) bool) bool {
 		}
 	}
 	return false
-}
-
-// List returns the operations of a resource on a node, in the order of dispatch. "" matches all.
-func (m *Machine) List(node, resource string) (list []*Action) {
-	for _, a := range m.actions {
-		if (node == "" || a.Node == node) && (resource == "" || a.Order.Rsc == resource) && a.Task != graph.TaskFence {
-			list = append(list, a)
-		}
-	}
-	slices.SortFunc(list, func(a, b *Action) int { return cmp.Compare(a.serial, b.serial) })
-	return list
 }
 
 // ListUnanswered returns what a node must get again before an order. If a stop overtook a lost start, the resource

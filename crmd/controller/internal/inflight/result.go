@@ -51,7 +51,7 @@ func (m *Machine) judge(in Result) {
 	}
 	ok := hasSucceeded(a, ev)
 	if a != nil {
-		delete(m.actions, ev.Key)
+		m.remove(ev.Key)
 		if ev.Params != nil { // a resource migrates with the parameters of its start, not those of the order
 			a.Order.Params = ev.Params
 		}
@@ -120,7 +120,7 @@ func (m *Machine) expire(now time.Time, a *graph.Action) {
 	for k, x := range m.actions {
 		if x.ID == a.ID && x.Transition == m.c.Transition {
 			key, _ = lrm.ParseKey(k)
-			delete(m.actions, k) // a fence is requested again; a late confirmation still counts
+			m.remove(k) // a fence is requested again; a late confirmation still counts
 		}
 	}
 	if a.Kind != graph.Resource || a.Resource == nil || a.Task == graph.TaskCancel || a.Task == graph.TaskDelete ||

@@ -56,8 +56,11 @@ func (p *Policy) Limits(batch int) transition.Limits {
 		l.Node[name], l.Maximum[name], l.Strict[name] = own.Jobs(n.Mode, n.Maximum), n.Maximum, own.NodeActionLimit > 0
 	}
 	l.Total = all.Total(batch, nodes)
-	for name, x := range p.Members.Remotes() {
-		l.Maximum[name], l.Strict[name] = all.Maximum(max(1, x.Cores)), all.NodeActionLimit > 0
+	l.Remote = func(node string) (maximum int, strict bool) {
+		if x := p.Members.Member(node); x != nil {
+			maximum = all.Maximum(max(1, x.Cores))
+		}
+		return maximum, all.NodeActionLimit > 0
 	}
 	return l
 }

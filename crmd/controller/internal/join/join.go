@@ -77,6 +77,8 @@ type Machine struct {
 
 	members map[string]*Member
 	remotes map[string]*Member
+	// unasked are the remote nodes that may have to be asked to join, so that a step need not look at the others.
+	unasked map[string]*Member
 	// remembered were online before this crmd started. The DC must hear from them before it starts anything.
 	remembered []Known
 	settled    bool      // a plan could be made since this node became the DC
@@ -86,7 +88,7 @@ type Machine struct {
 // New returns a machine without members.
 func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, t Timeouts) *Machine {
 	return &Machine{c: c, role: role, incarnations: incarnations, timeouts: t, members: make(map[string]*Member),
-		remotes: make(map[string]*Member)}
+		remotes: make(map[string]*Member), unasked: make(map[string]*Member)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -252,5 +254,6 @@ func (m *Machine) rejoinAll(now, from time.Time) {
 	}
 	for _, x := range m.remotes {
 		x.phase, x.since, x.nextTry = joining, now, from
+		m.queueRemote(x)
 	}
 }

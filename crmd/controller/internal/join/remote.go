@@ -1,8 +1,6 @@
 package join
 
 import (
-	"iter"
-	"maps"
 	"slices"
 	"time"
 
@@ -44,9 +42,6 @@ func (m *Machine) ListLackingRemoteNodes() []string {
 	return slices.DeleteFunc(m.Names(), func(name string) bool { return !m.members[name].LacksRemoteNodes })
 }
 
-// Remotes yields the remote nodes that are attached, for reading and in no particular order.
-func (m *Machine) Remotes() iter.Seq2[string, *Member] { return maps.All(m.remotes) }
-
 func (m *Machine) attach(now time.Time, in Attach) {
 	x := m.remotes[in.Node]
 	if x == nil {
@@ -55,6 +50,13 @@ func (m *Machine) attach(now time.Time, in Attach) {
 		m.out.Add(Added{in.Node})
 	}
 	x.Host, x.phase, x.since, x.nextTry, x.asked = in.Host, joining, now, now, false
+	m.queueRemote(x)
+}
+
+func (m *Machine) queueRemote(x *Member) {
+	if x.IsRemote {
+		m.unasked[x.Name] = x
+	}
 }
 
 func (m *Machine) detach(node string) {
@@ -65,14 +67,22 @@ func (m *Machine) detach(node string) {
 }
 
 func (m *Machine) needsRequest(x *Member) bool {
-	return x.phase == joining && x.Host != "" && !x.asked && !m.role.IsOutdated()
+	return m.remotes[x.Name] == x && x.phase == joining && x.Host != "" && !x.asked
+}
+
+// canRequest is false while the host would not relay the request.
+func (m *Machine) canRequest(x *Member) bool {
+	return m.needsRequest(x) && m.members[x.Host].IsReady() && !m.role.IsOutdated()
 }
 
 func (m *Machine) askRemotes(now time.Time) {
 	var due []string
-	for name, x := range m.remotes {
-		if m.needsRequest(x) && !now.Before(x.nextTry) {
+	for name, x := range m.unasked {
+		if m.canRequest(x) && !now.Before(x.nextTry) {
 			x.asked, x.generation, due = true, m.role.Generation(), append(due, name)
+		}
+		if !m.needsRequest(x) {
+			delete(m.unasked, name)
 		}
 	}
 	slices.Sort(due)
@@ -82,8 +92,8 @@ func (m *Machine) askRemotes(now time.Time) {
 }
 
 func (m *Machine) nextRemoteRequest() (next time.Time) {
-	for _, x := range m.remotes {
-		if m.needsRequest(x) {
+	for _, x := range m.unasked {
+		if m.canRequest(x) {
 			next = deadline.Earliest(next, x.nextTry)
 		}
 	}

@@ -14,6 +14,7 @@ func (m *Machine) closeRequest(node string) *Member {
 	if x == nil || !x.asked {
 		return nil
 	}
+	m.queueRemote(x)
 	if x.asked = false; m.incarnations.IsFenced(x.Member) {
 		return nil
 	}
@@ -97,6 +98,7 @@ func (m *Machine) markDisconnected(now time.Time, in Disconnected) {
 		x.nextTry = now
 	}
 	x.phase, x.since, x.Problem = joining, now, in.Reason
+	m.queueRemote(x)
 	m.out.Notef("crm-away", in.Node, "%s does not answer: %s", x.DescribeDaemon(), in.Reason)
 	if in.Node == m.c.Node && in.Session == "" { // it follows another DC, and so may every member
 		m.rejoinAll(now, x.nextTry)

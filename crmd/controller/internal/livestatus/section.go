@@ -19,8 +19,10 @@ type Key = status.Node
 
 // Section is the status section. Use New.
 type Section struct {
-	nodes   []*Node
-	tickets *cibxml.Element
+	nodes []*Node
+	// byID and byName have the first node with each key. They are nil until they are needed.
+	byID, byName map[string]*Node
+	tickets      *cibxml.Element
 	// foreign is the status element with the children that the controller does not know.
 	foreign  *cibxml.Element
 	xml      *cibxml.Element // nil after a change
@@ -44,13 +46,17 @@ func (s *Section) Load(e *cibxml.Element) {
 	if e = lrm.WithoutPlanInput(e); e == s.xml {
 		return
 	}
-	old := s.nodes
+	old := make(map[*cibxml.Element]*Node, len(s.nodes))
+	for _, n := range s.nodes {
+		old[n.xml] = n
+	}
+	s.byID, s.byName = nil, nil
 	s.nodes, s.tickets, s.foreign = nil, nil, e.WithChildren(nil)
 	for _, c := range e.Children {
 		switch {
 		case c.IsTag("node_state"):
-			if at := slices.IndexFunc(old, func(n *Node) bool { return n.xml == c }); at >= 0 {
-				s.nodes = append(s.nodes, old[at])
+			if n := old[c]; n != nil {
+				s.nodes = append(s.nodes, n)
 			} else {
 				s.nodes = append(s.nodes, parseNode(s, c))
 			}
@@ -84,15 +90,28 @@ func (s *Section) Nodes() []*Node { return s.nodes }
 
 // Find returns a node, nil if the section does not have it. A nil Node can be read.
 func (s *Section) Find(k Key) *Node {
-	at := slices.IndexFunc(s.nodes, func(n *Node) bool { return n.key.ID == k.ID })
-	if at < 0 {
-		at = slices.IndexFunc(s.nodes, func(n *Node) bool { return strings.EqualFold(n.key.Name, k.Name) })
+	if s.buildIndex(); s.byID[k.ID] != nil {
+		return s.byID[k.ID]
 	}
-	if at < 0 {
-		return nil
-	}
-	return s.nodes[at]
+	return s.FindName(k.Name)
 }
+
+// FindName returns the node with a name, in any case; nil if there is none.
+func (s *Section) FindName(name string) *Node {
+	s.buildIndex()
+	return s.byName[strings.ToLower(name)]
+}
+
+func (s *Section) buildIndex() {
+	if s.byID == nil {
+		s.byID, s.byName = make(map[string]*Node, len(s.nodes)), make(map[string]*Node, len(s.nodes))
+		for _, n := range slices.Backward(s.nodes) {
+			s.index(n)
+		}
+	}
+}
+
+func (s *Section) index(n *Node) { s.byID[n.key.ID], s.byName[strings.ToLower(n.key.Name)] = n, n }
 
 // Ensure returns a node, and adds it if it is missing. Nodes are sorted by id: the order decides which clone instance
 // makes way for a returning node, and the next DC has to plan as the last one did.
@@ -101,11 +120,14 @@ func (s *Section) Ensure(k Key) *Node {
 		return n
 	}
 	added := parseNode(s, cibxml.New("node_state", "id", k.ID, "uname", k.Name))
-	at := slices.IndexFunc(s.nodes, func(n *Node) bool { return parseID(n.key) > parseID(k) })
-	if at < 0 {
-		at = len(s.nodes)
+	if id := parseID(k); id == math.MaxUint64 {
+		s.nodes = append(s.nodes, added)
+	} else if at := slices.IndexFunc(s.nodes, func(n *Node) bool { return parseID(n.key) > id }); at >= 0 {
+		s.nodes = slices.Insert(slices.Clone(s.nodes), at, added)
+	} else {
+		s.nodes = append(s.nodes, added)
 	}
-	s.nodes = slices.Insert(slices.Clone(s.nodes), at, added)
+	s.index(added)
 	s.markChanged()
 	return added
 }
@@ -123,6 +145,7 @@ func parseID(k Key) uint64 {
 func (s *Section) Remove(k Key) {
 	if gone := s.Find(k); gone != nil {
 		s.nodes = slices.DeleteFunc(slices.Clone(s.nodes), func(n *Node) bool { return n == gone })
+		s.byID, s.byName = nil, nil
 		s.markChanged()
 	}
 }

@@ -194,7 +194,7 @@ func (m *Machine) expireTimers(now time.Time) {
 		t.hasSilentMembers = false
 		m.replan("Every member has answered or failed")
 	}
-	if t.awaitsRemotes && len(m.parts.Remotes.ListAwaited()) == 0 {
+	if t.awaitsRemotes && !m.parts.Remotes.HasAwaited() {
 		t.awaitsRemotes = false
 		m.replan("Every remote node has answered or failed")
 	}

@@ -42,7 +42,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	c.Transition++
 	probes, silent := m.parts.Histories.Probes(), m.parts.Members.ListSilent()
 	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter, probesUntil: probes.Until,
-		hasSilentMembers: len(silent) > 0, awaitsRemotes: len(m.parts.Remotes.ListAwaited()) > 0,
+		hasSilentMembers: len(silent) > 0, awaitsRemotes: m.parts.Remotes.HasAwaited(),
 		leavesStopped: slices.ContainsFunc(in.Changes,
 			func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
 	m.reportDuplicates(in.Duplicates)

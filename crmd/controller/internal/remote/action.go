@@ -1,12 +1,12 @@
 package remote
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
-	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -46,15 +46,14 @@ func (m *Machine) delay(now time.Time, in Begin) {
 	if n == nil {
 		n = m.nodes[in.Action.Node]
 	}
-	n.delayed = append(n.delayed, in)
+	n.delayed, m.delaying[n.Name] = append(n.delayed, in), n
 	m.supervise(now, n)
 }
 
 // dispatchConnections starts a connection whose host has just reached the node. It waits for a fence that is in
 // flight, whose confirmation would otherwise delete what has been started since.
 func (m *Machine) dispatchConnections(now time.Time, n *node) {
-	if len(n.delayed) == 0 ||
-		m.Flights.Has(func(a *inflight.Action) bool { return a.Task == graph.TaskFence && a.Node == n.Name }) {
+	if len(n.delayed) == 0 || m.Flights.IsFencing(n.Name) {
 		return
 	}
 	m.dispatch(n, func(b Begin) bool {
@@ -84,11 +83,22 @@ func (m *Machine) release(n *node) {
 	n.delayed = nil
 }
 
+func (m *Machine) releaseAll() {
+	if len(m.delaying) == 0 {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.delaying)) {
+		m.release(m.delaying[name])
+	}
+	m.delaying = make(map[string]*node)
+}
+
 // takePlan finds the unconfirmed nodes that are going to answer.
 func (m *Machine) takePlan(g *graph.Graph) {
-	for _, n := range m.nodes {
+	for _, n := range m.delaying {
 		n.delayed = nil
 	}
+	m.delaying = make(map[string]*node)
 	m.awaited = m.ListUnconfirmed()
 	if len(m.awaited) == 0 {
 		return

@@ -13,13 +13,16 @@ import (
 )
 
 // readHistory follows a change in the history of a connection.
-func (m *Machine) readHistory(in Recorded) {
+func (m *Machine) readHistory(now time.Time, in Recorded) {
 	r := m.Cluster.StatusOf(in.Node).Resource(in.Resource)
 	if x := m.Members.Member(in.Node); x != nil && !x.IsRemote {
 		m.readConnection(in.Node, r)
 	}
 	if n := m.nodes[in.Resource]; n != nil && n.host == in.Node && r == nil {
 		n.failure.recorded = false // a cleanup does not revive the node
+	}
+	if n := m.nodes[in.Resource]; n != nil && m.isWatched(n) {
+		m.schedule(now, n)
 	}
 }
 
@@ -105,11 +108,13 @@ func (m *Machine) markDown(n *node, origin string) {
 	}
 }
 
-func (m *Machine) listGuestsOn(host string) []*node {
-	status := m.Cluster.StatusOf(host)
-	return m.list(func(n *node) bool {
-		return n.Container != "" && n.Name != host && status.Resource(n.Container).IsActive()
-	})
+func (m *Machine) listGuestsOn(host string) (guests []*node) {
+	for _, r := range m.Cluster.StatusOf(host).Resources() {
+		if n := m.nodes[m.guests[r.ID()]]; n != nil && n.Name != host && r.IsActive() {
+			guests = append(guests, n)
+		}
+	}
+	return guests
 }
 
 // loseHost leaves the nodes of a lost host as they are, until their connections are started elsewhere.
@@ -126,8 +131,9 @@ func (m *Machine) takeFence(now time.Time, name string) {
 	for _, guest := range m.listGuestsOn(name) {
 		m.markDown(guest, "host_fenced")
 	}
-	m.loseHost(name)
-	if m.Has(name) || m.Cluster.StatusOf(name).IsRemote() {
+	if !m.Has(name) && !m.Cluster.StatusOf(name).IsRemote() {
+		m.loseHost(name)
+	} else {
 		n := m.ensure(name)
 		m.markDown(n, "fenced")
 		m.Cluster.EditStatus(name).SetFenceTime(now)
@@ -135,6 +141,7 @@ func (m *Machine) takeFence(now time.Time, name string) {
 		if n.host != "" && n.failure.reason == "" {
 			n.failure.reason = "it was fenced"
 		}
+		m.schedule(now, n)
 	}
 }
 
@@ -195,7 +202,10 @@ func (m *Machine) configure(now time.Time, list []Config) {
 		if n.Address != c.Address {
 			m.adoptUnreachable(now, n, status.UnreachableFrom())
 		}
-		n.Config = c
+		if n.Config != c {
+			n.Config = c
+			m.schedule(now, n)
+		}
 		switch {
 		case c.Container != "":
 			m.guests[c.Container] = c.Name

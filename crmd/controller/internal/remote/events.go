@@ -38,6 +38,8 @@ type (
 	Recorded struct{ Node, Resource string }
 	// Result is the result of any operation. It follows Recorded.
 	Result inflight.Judged
+	// Joining says that a node is being asked to join.
+	Joining struct{ Node string }
 	// Joined says that a remote node takes actions, and that the status has its history.
 	Joined struct {
 		Node        string
@@ -90,6 +92,7 @@ func (HostJoined) input() {}
 func (HostLost) input()   {}
 func (Recorded) input()   {}
 func (Result) input()     {}
+func (Joining) input()    {}
 func (Joined) input()     {}
 func (Fenced) input()     {}
 func (Configured) input() {}

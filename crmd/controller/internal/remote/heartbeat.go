@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
-	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
 // silence is the host's last report that a node does not answer its heartbeats.
@@ -53,7 +52,15 @@ func (m *Machine) isWatched(n *node) bool {
 	if len(n.delayed) > 0 || !n.silence.reportedAt.IsZero() || n.host != "" && !m.Members.Member(n.Name).IsReady() {
 		return true
 	}
-	return n.needsRetry()
+	return n.needsRetry() || n.host != "" && n.failure.reason != "" && !n.failure.recorded
+}
+
+// watchJoin starts the timeout of a join. The mark is set again in case another DC's deletion has overwritten it.
+func (m *Machine) watchJoin(now time.Time, name string) {
+	if n := m.nodes[name]; n != nil {
+		m.markConnected(n)
+		m.schedule(now.Add(probeInterval), n)
+	}
 }
 
 // needsRetry reports whether members that could not reach a node have to try again.
@@ -90,8 +97,10 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 	if len(p.pending) == 0 && (isFirst || (needed || m.awaitsProbe(n)) && !now.Before(p.began.Add(interval))) {
 		m.probe(now, n, timeout)
 	}
-	if p.wakeAt = now.Add(interval); p.began.Add(interval).After(now) {
-		p.wakeAt = deadline.Earliest(p.wakeAt, p.began.Add(interval))
+	if next := p.began.Add(interval); m.isWatched(n) && next.After(now) {
+		m.schedule(next, n)
+	} else if m.isWatched(n) {
+		m.schedule(now.Add(interval), n)
 	}
 }
 

@@ -29,7 +29,6 @@ type probes struct {
 	// failingSince is since when no member has reached the node.
 	failingSince time.Time
 	summary      string // of the failures, for people
-	wakeAt       time.Time
 }
 
 type result struct {

@@ -43,6 +43,7 @@ type node struct {
 	silence silence
 	probes  probes
 	delayed []Begin
+	wakeAt  time.Time // zero without a timer
 }
 
 // failure is the verdict that a node has failed.
@@ -61,6 +62,8 @@ type Machine struct {
 
 	nodes      map[string]*node
 	guests     map[string]string // by container
+	delaying   map[string]*node  // the nodes that may have delayed actions
+	timers     deadline.Queue[*node]
 	hasPlanned bool
 	awaited    []string
 	round      int
@@ -68,7 +71,8 @@ type Machine struct {
 
 // New returns a machine without nodes.
 func New(parts Parts, grace time.Duration) *Machine {
-	return &Machine{Parts: parts, grace: grace, nodes: make(map[string]*node), guests: make(map[string]string)}
+	return &Machine{Parts: parts, grace: grace, nodes: make(map[string]*node), guests: make(map[string]string),
+		delaying: make(map[string]*node)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -87,11 +91,13 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.readConnection(in.Node, r)
 		}
 	case HostLost:
-		if m.Members.Member(in.Node) == nil {
+		if m.Members.Member(in.Node) == nil && !m.Has(in.Node) {
 			m.loseHost(in.Node)
 		}
+	case Joining:
+		m.watchJoin(now, in.Node)
 	case Recorded:
-		m.readHistory(in)
+		m.readHistory(now, in)
 	case Result:
 		m.takeResult(now, in)
 	case Joined:
@@ -105,29 +111,15 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Begin:
 		m.delay(now, in)
 	case Release:
-		for _, n := range m.list(func(n *node) bool { return len(n.delayed) > 0 }) {
-			m.release(n)
-		}
+		m.releaseAll()
 	case Silence:
 		m.takeSilence(now, in)
 	case Probed:
 		m.takeProbe(now, in)
 	case Wake:
-		for _, n := range m.list(m.isWatched) {
-			m.supervise(now, n)
-		}
+		m.expireTimers(now)
 	}
 	return m.out.Take()
-}
-
-// Deadline is when Step needs a Wake, zero for never.
-func (m *Machine) Deadline() (next time.Time) {
-	for _, n := range m.nodes {
-		if m.isWatched(n) {
-			next = deadline.Earliest(next, n.probes.wakeAt)
-		}
-	}
-	return next
 }
 
 // Has reports whether a node is a remote or guest node.
@@ -148,11 +140,9 @@ func (m *Machine) ListUnconfirmed() []string {
 	})
 }
 
-// ListAwaited returns those of them that the last plan neither fences nor ignores, until they have joined.
-func (m *Machine) ListAwaited() []string {
-	return slices.DeleteFunc(slices.Clone(m.awaited), func(name string) bool {
-		return m.nodes[name] == nil || m.nodes[name].confirmed
-	})
+// HasAwaited reports whether one of them, which the last plan neither fences nor ignores, has yet to join.
+func (m *Machine) HasAwaited() bool {
+	return slices.ContainsFunc(m.awaited, func(name string) bool { return m.nodes[name] != nil && !m.nodes[name].confirmed })
 }
 
 // Problems says why nodes that should be connected are not.
