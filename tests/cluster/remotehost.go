@@ -212,7 +212,7 @@ func (d *crm) probe(p api.RemoteProbe, attempt int, reply func(api.RemoteProbeRe
 	answer := r.answer(d.n)
 	if d.n.c.mistake == blindConnection {
 		answer = api.Reachable
-	} else if answer == api.Reachable && r.daemon.draining {
+	} else if answer == api.Reachable && r.daemon.draining && !r.daemon.isExpected {
 		answer = api.Refused
 	}
 	if attempt == 3 || answer == api.Reachable || answer == api.Refused {

@@ -105,7 +105,9 @@ func (d *Daemon) acceptLinks(ctx context.Context) error {
 		handshake, cancel := context.WithCancel(ctx)
 		handshakes[n%maxHandshakes] = cancel
 		served.Go(func() {
-			link, err := remotelink.Accept(handshake, conn, d.identity.Identity(), d.draining.Load())
+			// A daemon that loses its host during a drain needs a new link, or its resources could not be stopped.
+			_, isExpected, _ := d.links.current()
+			link, err := remotelink.Accept(handshake, conn, d.identity.Identity(), d.draining.Load() && !isExpected)
 			if cancel(); err != nil {
 				d.log.Debug("refused a connection", "from", conn.RemoteAddr(), "err", err)
 			} else if link != nil {
