@@ -234,7 +234,8 @@ func (m *Machine) configure(now time.Time, list []Config) {
 	}
 }
 
-// answerShutdown deals with a request to shut down that no plan is going to carry out.
+// answerShutdown deals with a request to shut down that no plan is going to carry out. A node that has lost its host
+// would be fenced instead of connected; it repeats the request through the next one.
 func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
 	if at := status.Attribute("shutdown"); at == "" || at == "0" {
 		return
@@ -243,7 +244,7 @@ func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
 	case n.Maintenance && m.Members.Member(n.Name).IsReady():
 		m.out.Notef("shutdown", n.Name, "%s is leaving, and its resources stay as they are: it is in maintenance", n.Name)
 		m.out.Add(effect.Send{Node: n.Name, Order: api.Order{Kind: api.OrderShutdown}})
-	case m.mayRunResources(n):
+	case m.mayRunResources(n) && n.host != "":
 		return
 	}
 	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "delete", Name: "shutdown", Node: n.Name}})
