@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"os"
+	"slices"
 	"testing"
 )
 
@@ -10,13 +11,16 @@ const plantedSeeds = 500
 
 // TestPlanted plants mistakes and looks for them. `make planted` looks for all of them, and shows what is seen of each.
 func TestPlanted(t *testing.T) {
-	some := []mistake{earlyProof, presentStop, lostFailure, skippedPreVote, needlessElection}
+	some := []mistake{earlyProof, presentStop, lostFailure, skippedPreVote, needlessElection, droppedConnections}
 	if os.Getenv("SIMULATE_PLANTED") != "" {
-		some = mistakes
+		some = slices.Concat(mistakes, remoteMistakes)
 	}
 	for _, m := range some {
 		t.Run(string(m), func(t *testing.T) {
 			for seed := range uint64(plantedSeeds) {
+				if slices.Contains(remoteMistakes, m) {
+					seed += firstRemoteSeed
+				}
 				h := newHistory(seed)
 				h.mistake = m
 				if c := h.run(nil); len(c.broken) > 0 {

@@ -141,14 +141,14 @@ var gentleKinds = []kind{"the host loses power", "the host's crmd is killed", "t
 const gentlePause = 40 * time.Second
 
 func makeRemoteEvents(rng *rand.Rand, s *site) (out []event) {
-	all, count := slices.Clone(sharedKinds), 1+rng.IntN(8)
+	all, count := slices.Clone(sharedKinds), 3+rng.IntN(16)
 	for _, k := range remoteKinds {
 		all = append(all, k.kind)
 	}
 	if s.gentle {
 		all, count = gentleKinds, 1+rng.IntN(3)
 	}
-	some := make([]kind, 2+rng.IntN(4))
+	some := make([]kind, 3+rng.IntN(6))
 	for i := range some {
 		some[i] = all[rng.IntN(len(all))]
 	}

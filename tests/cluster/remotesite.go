@@ -33,7 +33,7 @@ const bundleReplicas = 2
 
 func newRemoteSite(rng *rand.Rand) site {
 	s := site{nodes: []int{2, 3, 3, 3, 3, 4, 5}[rng.IntN(7)], reboots: rng.IntN(2) == 0}
-	s.size, s.gentle, s.isolates = s.nodes, s.nodes > 2 && rng.IntN(4) == 0, rng.IntN(6) == 0
+	s.size, s.gentle, s.isolates = s.nodes, s.nodes > 2 && rng.IntN(6) == 0, rng.IntN(6) == 0
 	for i := range 1 + rng.IntN(2) {
 		s.remotes = append(s.remotes, remoteSpec{name: fmt.Sprintf("far%d", i+1)})
 	}
