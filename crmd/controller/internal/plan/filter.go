@@ -1,6 +1,9 @@
 package plan
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
@@ -16,7 +19,7 @@ type filter struct {
 	defers func(*facts, *graph.Action) bool
 }
 
-// filters are, with fenceFilter, all the ways in which a transition differs from its plan.
+// filters are, with fenceFilters, all the ways in which a transition differs from its plan.
 var filters = []filter{
 	{"the resource has reported since the plan was made", func(f *facts, a *graph.Action) bool {
 		return f.wanted.reason != "" && a.Resource != nil && f.run.changed[a.Resource.ID]
@@ -51,18 +54,30 @@ var filters = []filter{
 	}},
 }
 
-// fenceFilter is the only reason to defer a fence: the plan takes a remote node for lost, because its host has not been
-// probed since a restart of crmd or a refresh.
-var fenceFilter = filter{"the connection has not been probed", func(f *facts, a *graph.Action) bool {
-	return !f.current.probesUntil.IsZero() && f.parts.Histories.HasUnprobedConnection(a.Node)
-}}
+// fenceFilters are the only reasons to defer a fence. Both concern remote nodes.
+var fenceFilters = []filter{
+	// The plan takes the node for lost, because its host has not been probed since a restart of crmd or a refresh.
+	{"the connection has not been probed", func(f *facts, a *graph.Action) bool {
+		return !f.current.probesUntil.IsZero() && f.parts.Histories.HasUnprobedConnection(a.Node)
+	}},
+	// The scheduler counts the node as a member of this partition while its connection is active on a lost host.
+	{"there is no quorum, and the node may belong to the other partition", func(f *facts, a *graph.Action) bool {
+		c := f.parts.Cluster
+		return !c.View.Quorum.Quorate && !strings.EqualFold(c.Option("no-quorum-policy"), "ignore") &&
+			f.parts.Remotes.Has(a.Node) && !f.parts.Members.Member(a.Node).IsReady()
+	}},
+}
 
-// unorderConnectionProbes lets the probes of connections run at once; they only ask crmd. The scheduler orders that of
-// a bundle after the start of its container, which it restarts for as long as the connection seems to be stopped.
-func unorderConnectionProbes(g *graph.Graph) {
+// unorderProbes lets those probes run at once that the scheduler orders after actions that would be deferred until the
+// probes have ended. That of a bundle's connection comes after a restart of its container, which is only planned because
+// the connection seems to be stopped. Those on a remote node come after a move of its connection.
+func (m *Machine) unorderProbes(g *graph.Graph) {
 	for _, s := range g.Synapses {
-		if remote.IsConnectionAction(s.Action) && ophistory.IsProbe(s.Action) {
-			s.Inputs = nil
+		a := s.Action
+		if x := m.parts.Members.Member(a.Node); ophistory.IsProbe(a) &&
+			(remote.IsConnectionAction(a) || !m.current.probesUntil.IsZero() && x.IsReady() && x.IsRemote) {
+			s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs),
+				func(input *graph.Action) bool { return input.Task != graph.TaskFence }) // unfencing comes first
 		}
 	}
 }
@@ -109,10 +124,10 @@ func (m *Machine) applyFilters() {
 			}
 		}
 	}
-	for i, row := range append([]filter{fenceFilter}, filters...) {
+	for i, row := range slices.Concat(fenceFilters, filters) {
 		var keys []string
 		m.current.engine.Leave(func(a *graph.Action) bool {
-			defers := (a.Task == graph.TaskFence) == (i == 0) && row.defers(f, a)
+			defers := (a.Task == graph.TaskFence) == (i < len(fenceFilters)) && row.defers(f, a)
 			if defers {
 				keys = append(keys, a.Key)
 			}

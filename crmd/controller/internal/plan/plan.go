@@ -124,7 +124,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.replan("Node join: " + in.Node)
 		}
 	case Finished:
-		m.finish(in.Summary)
+		m.finish(now, in.Summary)
 	case ReportIdle:
 		m.reportIdle()
 	}

@@ -37,6 +37,12 @@ func (t *current) shutsDown(node string) bool {
 	return t.hasAction(func(a *graph.Action) bool { return a.Task == graph.TaskShutdown && a.Node == node })
 }
 
+const (
+	reasonProbed = "Resources were probed"
+	// probeRetry is the pause after a transition in which none of the awaited probes could run.
+	probeRetry = 500 * time.Millisecond
+)
+
 func (m *Machine) load(now time.Time, in Scheduled) {
 	c, t := m.parts.Cluster, &m.current
 	c.Transition++
@@ -49,7 +55,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	m.recheck = m.nextRecheck(now, in.Graph.RecheckBy)
 	m.recovery = m.recovery.update(in.Graph, in.Changes)
 	if len(probes.Nodes) > 0 {
-		t.replanAfter = "Resources were probed"
+		t.replanAfter = reasonProbed
 	}
 	if !t.probesUntil.IsZero() || t.awaitsRemotes {
 		in.Changes = nil
@@ -68,7 +74,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	for a := range m.parts.Flights.All() {
 		inFlight = append(inFlight, a.Work)
 	}
-	unorderConnectionProbes(in.Graph)
+	m.unorderProbes(in.Graph)
 	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
 	t.engine.Refused(attribute.FindFailedStarts(c.Status))
 	t.engine.Prioritize(m.recovery.includes)
@@ -166,7 +172,7 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	}
 }
 
-func (m *Machine) finish(s transition.Summary) {
+func (m *Machine) finish(now time.Time, s transition.Summary) {
 	c, t := m.parts.Cluster, &m.current
 	if len(t.graph.Synapses) > 0 {
 		m.out.Notef("transition", c.Node, "%s", s.Log(c.Transition, t.source))
@@ -186,6 +192,9 @@ func (m *Machine) finish(s transition.Summary) {
 		if s.AbortPriority > 0 && t.abortedAt.IsZero() { // by a failed action
 			m.replan(s.Reason)
 		}
+	}
+	if t.replanAfter == reasonProbed && !progressed { // at once, the same plan would come again
+		t.replanAfter, m.recheck = "", deadline.Earliest(m.recheck, now.Add(probeRetry))
 	}
 	m.replan(t.replanAfter)
 	t.engine, t.abortedAt, t.probesUntil = nil, time.Time{}, time.Time{}

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -74,7 +75,7 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 	n.host, n.fenced, n.silence = "", false, silence{}
 	n.probes.forgetSuccesses()
 	status.MarkRemote(livestatus.Absent, "disconnected")
-	switch idle := n.confirmed && len(status.ListActive()) == 0; {
+	switch idle := n.confirmed && isIdle(status); {
 	case !m.mayRunResources(n):
 	case stopped && (idle || !m.Cluster.IsFencingEnabled()):
 		if !failed {
@@ -86,8 +87,17 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 		}
 		m.forget(n)
 	default:
+		n.confirmed = false // the history does not tell what became of the operations in flight
 		m.out.Add(join.Attach{Node: n.Name})
 	}
+}
+
+// isIdle reports whether nothing runs on a node. A stop that is still pending has not stopped anything yet.
+func isIdle(status *livestatus.Node) bool {
+	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
+	return !slices.ContainsFunc(status.Resources(), func(r *livestatus.Resource) bool {
+		return r.IsActive() || r.HasOp(isPending)
+	})
 }
 
 // forget drops what only holds while a node is part of the cluster.
@@ -226,7 +236,7 @@ func (m *Machine) configure(now time.Time, list []Config) {
 	}
 	m.hasPlanned = true
 	for _, n := range m.list(func(n *node) bool { return !listed[n.Name] && n.host == "" }) {
-		if len(m.Cluster.StatusOf(n.Name).ListActive()) == 0 {
+		if isIdle(m.Cluster.StatusOf(n.Name)) {
 			m.forget(n)
 			m.Cluster.Status.Remove(m.Cluster.StatusKey(n.Name))
 			delete(m.nodes, n.Name)

@@ -186,6 +186,15 @@ func TestNewDC_KnowsOfACleanStopWithoutTheStatusSection(t *testing.T) {
 	}
 }
 
+func TestDisconnect_DuringAStopLeavesTheNodeUnconfirmed(t *testing.T) {
+	d := newConnected(far)
+	d.EditStatus("far").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id", "db")).WithOp(
+		lrm.Op{ID: "db_last_0", Key: "db_stop_0", Task: "stop", CallID: -1, Status: lrm.Pending}))
+	if d.record("n2", "stop"); len(d.ListUnconfirmed()) != 1 {
+		t.Error("its resources would be started elsewhere without a fence")
+	}
+}
+
 func TestShutdownRequest_IsDroppedWithTheHost(t *testing.T) {
 	d := newConnected(far)
 	d.EditStatus("far").SetAttribute("", "shutdown", "1")
