@@ -98,6 +98,7 @@ type Engine struct {
 	finished   bool
 
 	inFlight    []*synapse // in the order of the graph
+	jobs        []*synapse // those of inFlight that count against more than Batch; there may be thousands of others
 	deadlines   deadline.Queue[*synapse]
 	released    []*synapse // their last input has ended since the last step
 	lanes       map[laneKey]*lane

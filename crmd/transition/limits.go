@@ -101,9 +101,10 @@ type usage struct{ all, recovery *load }
 
 func (e *Engine) usage() usage {
 	u := usage{newLoad(), newLoad()}
-	for _, s := range e.inFlight {
+	for _, s := range e.jobs {
 		u.add(e, s)
 	}
+	u.all.all = len(e.inFlight)
 	return u
 }
 

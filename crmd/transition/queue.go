@@ -125,6 +125,9 @@ func (e *Engine) begin(now time.Time, s *synapse) {
 	e.setDeadline(s, now.Add(e.timeout(s.Action)))
 	at, _ := slices.BinarySearchFunc(e.inFlight, s, func(a, b *synapse) int { return cmp.Compare(a.index, b.index) })
 	e.inFlight = slices.Insert(e.inFlight, at, s)
+	if !ofDevice(s.Action) {
+		e.jobs = append(e.jobs, s)
+	}
 }
 
 // end gives an action its final state.
@@ -132,6 +135,7 @@ func (e *Engine) end(s *synapse, result state) {
 	if s.state == fired {
 		at := slices.Index(e.inFlight, s)
 		e.inFlight = slices.Delete(e.inFlight, at, at+1)
+		e.jobs = slices.DeleteFunc(e.jobs, func(x *synapse) bool { return x == s })
 	}
 	s.state = result
 	e.ended++

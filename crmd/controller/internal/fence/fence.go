@@ -112,10 +112,11 @@ type Machine struct {
 	timeouts     Timeouts
 	out          effect.List
 
-	plan     Planned
-	requests map[string]*request // by ID
-	backoffs map[string]*backoff // by target
-	serial   int
+	plannedAt time.Time
+	plan      Planned
+	requests  map[string]*request // by ID
+	backoffs  map[string]*backoff // by target
+	serial    int
 }
 
 // New returns a machine without requests.
@@ -129,6 +130,7 @@ func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Mac
 func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Planned:
+		m.plannedAt = now
 		m.takePlan(in)
 	case Begin:
 		m.begin(now, in.Action)
@@ -164,10 +166,22 @@ func (m *Machine) hasRestarted(r *request) bool {
 	return incarnation != 0 && incarnation != r.incarnation
 }
 
-// RetryAt is when a failed fence is retried, zero if none has failed.
-func (m *Machine) RetryAt() (next time.Time) {
-	for _, b := range m.backoffs {
-		next = deadline.Earliest(next, b.until)
+// RetryAt is when a failed fence is retried, zero if none has failed. A fence that was due for the last plan may be
+// ordered after one that is not, or be deferred if it is that of a remote node. Planning again at once would not help.
+func (m *Machine) RetryAt() time.Time {
+	var next, overdue time.Time
+	for target, b := range m.backoffs {
+		switch {
+		case b.until.After(m.plannedAt):
+			next = deadline.Earliest(next, b.until)
+		case m.remotes.Has(target):
+			overdue = deadline.Earliest(overdue, m.plannedAt.Add(time.Second))
+		default:
+			overdue = deadline.Earliest(overdue, b.until)
+		}
+	}
+	if next.IsZero() {
+		return overdue
 	}
 	return next
 }
