@@ -24,4 +24,19 @@ func (r *reader) applyReachability(n *model.Node) {
 		slices.Contains(r.input.Unconfirmed, n.Name) {
 		st.Unclean, st.Unseen = true, !connection.Failed
 	}
+	if st.Unclean && connection.Failed && connection.NoMigration && r.hasOwnMigration(n.Connection.ID) {
+		// The target of a move was lost, which says nothing about the node. A new connection revokes the fence.
+		st.Unseen = true
+	}
+}
+
+// hasOwnMigration reports whether Holdfast has recorded a live migration of a resource. Pacemaker's histories keep
+// Pacemaker's plans.
+func (r *reader) hasOwnMigration(resource string) bool {
+	isOwn := func(o *model.Op) bool { return o.XML.Get("crm-debug-origin") == lrm.OriginMigration }
+	return slices.ContainsFunc(r.states, func(s *nodeState) bool {
+		return slices.ContainsFunc(s.records, func(h *model.History) bool {
+			return h.ID == resource && slices.ContainsFunc(h.Ops, isOwn)
+		})
+	})
 }
