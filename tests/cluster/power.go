@@ -136,7 +136,9 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 			return
 		}
 		if call.Action == "off" && !lying || call.Action == "reboot" {
-			victim.cut(call.Action + " by " + f.n.name)
+			if victim.cut(call.Action + " by " + f.n.name); victim.remote != nil {
+				victim.cutAt = c.now() // a boot that was in progress starts again
+			}
 		}
 		if call.Action == "on" || call.Action == "reboot" {
 			cutAt := victim.cutAt

@@ -62,11 +62,21 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, r.name)
 	case r.container != "":
 		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)
-	case len(dc.view.Members) < c.size && (r.removed || c.configured(r.name+"-target-role") == "Stopped"):
-		// Its host may have been lost while it stopped the services, and no other one may connect to find out.
+	case len(dc.view.Members) < c.size && !c.mayConnect(dc, r):
+		// Its host may have been lost, and no other member may connect to find out what it runs.
 	case c.remotes.guarded || r.excusedAt.IsZero():
 		c.fail("%s has %s fenced, which a member reaches", dc.n.name, r.name)
 	}
+}
+
+// mayConnect reports whether the administrator lets any member of the DC's partition host a connection.
+func (c *Cluster) mayConnect(dc *crm, r *remoteNode) bool {
+	isAvailable := func(m api.Member) bool {
+		leaving, _ := dc.machine.Attrs("shutdown", m.Name)
+		return len(leaving) == 0 && c.configured(fmt.Sprintf("standby-%d", m.ID)) != "on"
+	}
+	return !r.removed && c.configured(r.name+"-target-role") != "Stopped" &&
+		slices.ContainsFunc(dc.view.Members, isAvailable)
 }
 
 // checkUntouched checks that the loss of a host or of a path does not stop or demote a service on a remote machine.

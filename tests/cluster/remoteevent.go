@@ -72,6 +72,11 @@ var remoteKinds = []faultKind{
 	onRemote("the host or the DC loses power at a moment", func(c *Cluster, r *remoteNode, e event) {
 		c.atMoment(e, func() { []*node{r.findHost(), c.findDC()}[e.node%2].cut("an accident") })
 	}),
+	onRemote("the target of a move loses power", func(c *Cluster, r *remoteNode, e event) {
+		c.surprise("migrate_from of the connection", func(n *node) { n.cut("an accident") })
+		c.lasts(3 * e.last)
+		r.cutPath(r.findHost(), 3*e.last)
+	}),
 	onRemote("the host's crmd is killed", func(c *Cluster, r *remoteNode, e event) { r.findHost().killCRM(e.last / 2) }),
 	onRemote("the crmds of host and DC are killed", func(c *Cluster, r *remoteNode, e event) {
 		c.findDC().killCRM(e.last / 2)

@@ -98,7 +98,8 @@ func (s *site) remoteConstraints() string {
 	for _, r := range s.resources {
 		switch {
 		case r.bundled:
-			keepOnClusterNodes("box", "never")
+			keepOnClusterNodes("box", "never") // holdfast-remote refuses to start a replica
+			b.WriteString(`<rsc_location id="k-box-guest" rsc="box" node="guest" score="-INFINITY"/>`)
 		case r.home != "" && s.exclusive:
 			for _, node := range []string{r.home, "n1", "n2", "n3"} {
 				fmt.Fprintf(&b, `<rsc_location id="h-%s-%s" rsc="%[1]s" node="%[2]s" score="%d" `+
