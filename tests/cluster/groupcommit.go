@@ -18,7 +18,8 @@ func makePatch(o controller.Propose) (content.Patch, bool) {
 	if diff == nil {
 		return content.Patch{}, false
 	}
-	return content.Patch{Base: content.Version(o.Old), Version: content.Version(o.New), Diff: diff.XML().Compact()}, true
+	return content.Patch{Base: content.Version(o.Old), Version: content.Version(o.New),
+		Diff: diff.XML().Compact()}, true
 }
 
 // proposeGroup appends all proposals to the raft log without waiting for a commit, and reports the results in order.

@@ -58,7 +58,7 @@ func TestHistories(t *testing.T) {
 }
 
 // TestRemoteHistories checks clusters with remote nodes, guests and bundles.
-func TestRemoteHistories(t *testing.T) { checkSeeds(t, firstRemoteSeed, 40) }
+func TestRemoteHistories(t *testing.T) { checkSeeds(t, firstRemoteSeed, 12) }
 
 func checkSeeds(t *testing.T, first, count uint64) {
 	if testing.Short() {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -129,6 +130,7 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	}
 	victim := c.node(call.Target)
 	lying := c.now().Before(c.supply.liesUntil)
+	var ended []*service // on a remote node, which may boot faster than a slow switch answers
 	isolates := victim.remote != nil && c.site.isolates
 	c.net.At(took/2, func() { // the switch does what it was told, also when nobody waits any more
 		if isolates {
@@ -138,6 +140,7 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 		if call.Action == "off" && !lying || call.Action == "reboot" {
 			if victim.cut(call.Action + " by " + f.n.name); victim.remote != nil {
 				victim.cutAt = c.now() // a boot that was in progress starts again
+				ended = slices.DeleteFunc(slices.Clone(c.agents.services), func(s *service) bool { return s.n != victim })
 			}
 		}
 		if call.Action == "on" || call.Action == "reboot" {
@@ -156,6 +159,9 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 		}
 		if call.Action != "on" && !victim.power {
 			c.agents.proven(victim)
+		}
+		for _, s := range ended {
+			s.proven = true
 		}
 		c.note("%s: %s of %s with the power switch: %d", f.n.name, call.Action, call.Target, r.RC)
 		answer(r)

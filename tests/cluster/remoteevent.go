@@ -77,7 +77,9 @@ var remoteKinds = []faultKind{
 		c.lasts(3 * e.last)
 		r.cutPath(r.findHost(), 3*e.last)
 	}),
-	onRemote("the host's crmd is killed", func(c *Cluster, r *remoteNode, e event) { r.findHost().killCRM(e.last / 2) }),
+	onRemote("the host's crmd is killed", func(c *Cluster, r *remoteNode, e event) {
+		r.findHost().killCRM(e.last / 2)
+	}),
 	onRemote("the crmds of host and DC are killed", func(c *Cluster, r *remoteNode, e event) {
 		c.findDC().killCRM(e.last / 2)
 		r.findHost().killCRM(e.last / 3)
@@ -121,7 +123,8 @@ var remoteKinds = []faultKind{
 	{"everything is refreshed", func(c *Cluster, _ event) { c.admin.refresh(&resource{}) }},
 	{"a cleanup", func(c *Cluster, _ event) {
 		if dc := c.leader(); dc != nil {
-			dc.ask(func(ticket int) controller.Input { return controller.Cleanup{Ticket: ticket} }, func(controller.Answer) {})
+			dc.ask(func(ticket int) controller.Input { return controller.Cleanup{Ticket: ticket} },
+				func(controller.Answer) {})
 		}
 	}},
 	{"concurrent writes", func(c *Cluster, e event) { c.admin.writeConcurrently(2 + e.with%8) }},
@@ -138,9 +141,9 @@ var sharedKinds = []kind{"power cut", "power is back", "crmd is killed", "fenced
 
 // gentleKinds must not touch the services on a remote machine, as long as they come one at a time.
 var gentleKinds = []kind{"the host loses power", "the host's crmd is killed", "the crmds of host and DC are killed",
-	"the host leaves for a while", "the path from the host breaks", "power cut", "crmd is killed", "standby for a while",
-	"holdfast-remote is killed", "a connection is refreshed", "everything is refreshed", "maintenance for a while",
-	"a remote node is in maintenance for a while", "all leave in turn"}
+	"the host leaves for a while", "the path from the host breaks", "power cut", "crmd is killed",
+	"standby for a while", "holdfast-remote is killed", "a connection is refreshed", "everything is refreshed",
+	"maintenance for a while", "a remote node is in maintenance for a while", "all leave in turn"}
 
 // gentlePause lets a fenced node come back before the next gentle fault.
 const gentlePause = 40 * time.Second
@@ -180,7 +183,8 @@ func (r *remoteNode) findHost() *node {
 
 // findDC returns a node that leads, or else the first one.
 func (c *Cluster) findDC() *node {
-	return c.nodes[max(0, slices.IndexFunc(c.nodes, func(n *node) bool { return n.crm != nil && n.crm.machine.Leads() }))]
+	leads := func(n *node) bool { return n.crm != nil && n.crm.machine.Leads() }
+	return c.nodes[max(0, slices.IndexFunc(c.nodes, leads))]
 }
 
 // crash cuts the power, which is back after a pause unless that is zero. A guest's container dies.

@@ -98,8 +98,8 @@ func (d *crm) probeRemote(o controller.ProbeRemote) {
 		func() (*crm, bool) { return via.crm, via.crm != nil },
 		func(x *crm, reply func(api.RemoteProbeResult, error)) { x.probe(o.Probe, 0, reply) },
 		func(r api.RemoteProbeResult, _ error) {
-			if d.n.c.mistake == hostOnlyProbes && d.machine.Takes(o.Probe.Node, d.n.c.node(o.Probe.Node).remote.session()) &&
-				!slices.Contains(via.hosted, d.n.c.node(o.Probe.Node).remote) {
+			if x := d.n.c.node(o.Probe.Node).remote; d.n.c.mistake == hostOnlyProbes &&
+				d.machine.Takes(x.name, x.session()) && !slices.Contains(via.hosted, x) {
 				r = api.RemoteProbeResult{Reachability: api.Silent}
 			}
 			d.step(controller.RemoteProbed{Node: o.Probe.Node, Via: o.Via, Round: o.Round, Result: r})

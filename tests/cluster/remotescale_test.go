@@ -62,7 +62,8 @@ func measureRemoteNodes(b *testing.B, count int) *Cluster {
 		}
 		b.Logf("%-9s %3.0f s: controller %6d calls, %7.1f ms (%4.0f µs a node); scheduler %2d runs, %7.1f ms", phase,
 			c.now().Sub(began).Seconds(), calls[controllerCost], spent[controllerCost].Seconds()*1e3,
-			spent[controllerCost].Seconds()*1e6/float64(count), calls[schedulerCost], spent[schedulerCost].Seconds()*1e3)
+			spent[controllerCost].Seconds()*1e6/float64(count), calls[schedulerCost],
+			spent[schedulerCost].Seconds()*1e3)
 	}
 	isSettled := func() bool { return c.unsettled() == "" }
 	c.switchOn()
@@ -75,8 +76,8 @@ func measureRemoteNodes(b *testing.B, count int) *Cluster {
 	host.cut("an accident")
 	measure("host lost", 3*time.Second, func() bool {
 		dc := c.leader()
-		return dc != nil && dc.machine.State() == "S_IDLE" &&
-			!slices.ContainsFunc(c.remotes.all, func(r *remoteNode) bool { return !dc.machine.Takes(r.name, r.session()) })
+		isAway := func(r *remoteNode) bool { return !dc.machine.Takes(r.name, r.session()) }
+		return dc != nil && dc.machine.State() == "S_IDLE" && !slices.ContainsFunc(c.remotes.all, isAway)
 	})
 	return c
 }

@@ -73,9 +73,10 @@ func (s *site) remoteResources() string {
 		if r.container == "" {
 			b.WriteString(connectionXML(r.name))
 		} else if !r.inBundle {
-			fmt.Fprintf(&b, `<primitive id="%s" class="ocf" provider="sim" type="Machine"><meta_attributes id="%[1]s-t">`+
-				`<nvpair id="%[1]s-g" name="remote-node" value="%s"/></meta_attributes><operations>`+
-				`<op id="%[1]s-m" name="monitor" interval="10s" timeout="5s"/></operations></primitive>`, r.container, r.name)
+			fmt.Fprintf(&b, `<primitive id="%s" class="ocf" provider="sim" type="Machine">`+
+				`<meta_attributes id="%[1]s-t"><nvpair id="%[1]s-g" name="remote-node" value="%s"/></meta_attributes>`+
+				`<operations><op id="%[1]s-m" name="monitor" interval="10s" timeout="5s"/></operations></primitive>`,
+				r.container, r.name)
 		}
 	}
 	if db := s.resource("db"); db.bundled {
@@ -115,9 +116,9 @@ func (s *site) remoteConstraints() string {
 // setConnectionMeta sets a meta attribute of a remote machine's connection, unless that has been removed.
 func (a *admin) setConnectionMeta(r *remoteNode, name, value string) {
 	if r.container == "" && !r.removed {
-		a.write(r.name+"-"+name, value, modify("resources", `<resources><primitive id="%s"><meta_attributes id="%[1]s-t">`+
-			`<nvpair id="%[1]s-%[2]s" name="%[2]s" value="%[3]s"/></meta_attributes></primitive></resources>`,
-			r.name, name, value))
+		a.write(r.name+"-"+name, value, modify("resources", `<resources><primitive id="%s">`+
+			`<meta_attributes id="%[1]s-t"><nvpair id="%[1]s-%[2]s" name="%[2]s" value="%[3]s"/></meta_attributes>`+
+			`</primitive></resources>`, r.name, name, value))
 	}
 }
 
