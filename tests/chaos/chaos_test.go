@@ -63,7 +63,7 @@ func number(name string, fallback int) int {
 }
 
 // Whatever happens, no service runs twice, no acknowledged change or ticket is lost, no node is fenced that was not harmed, and
-// everything runs again when the faults are over.
+// everything runs again when the faults are over. HOLDFAST_REMOTES adds remote nodes, which get half of the faults.
 func TestRandomFaults(t *testing.T) {
 	seed := number("HOLDFAST_SEED", int(time.Now().UnixNano()%1e6))
 	minutes := number("HOLDFAST_MINUTES", 0)
@@ -71,8 +71,10 @@ func TestRandomFaults(t *testing.T) {
 	t.Logf("HOLDFAST_SEED=%d", seed)
 	w := &world{random: rand.New(rand.NewPCG(uint64(seed), 0)), Trial: trial.Start(t, holdfast.Options{
 		Options: lab.Options{Nodes: 3, Links: links, StateSize: stateSize},
+		Bare:    number("HOLDFAST_REMOTES", 0),
 		Before:  "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"})} // a full /run does not fail the agent
 	w.configure()
+	w.addRemoteNodes()
 	w.whole()
 	w.settles(w.Nodes()[0], "crm_ticket -t site --grant --force")
 	faults := slices.Concat(harmful, harmless)
@@ -90,7 +92,12 @@ func TestRandomFaults(t *testing.T) {
 				t.Fatalf("%d times in a row the %s was over before %s was killed", missed, kills[0].state.name, kills[0].daemon)
 			}
 		} else {
-			for range 1 + w.random.IntN(4)/3 { // every fourth time two at once
+			together := 1 + w.random.IntN(4)/3 // every fourth time two at once
+			for range together {
+				if len(w.Bare()) > 0 && w.random.IntN(2) == 0 {
+					ends = append(ends, w.beginRemoteFault(count+len(ends), together == 1))
+					continue
+				}
 				i := w.random.IntN(len(faults))
 				f, n := faults[i], w.Nodes()[w.random.IntN(len(w.Nodes()))]
 				if i < len(harmful) {
@@ -120,7 +127,7 @@ func TestRandomFaults(t *testing.T) {
 
 // configure makes the resources. Nothing but probes is done for "spare".
 func (w *world) configure() {
-	xml := w.PowerXML()
+	xml := w.powerXML()
 	for i := range services - 2 {
 		xml += trial.JournalledXML(i+1, "1s", "20s")
 	}
@@ -144,7 +151,7 @@ func (w *world) pause(least, most time.Duration) {
 // whole waits until every node is a member, every service runs and an instance is promoted.
 func (w *world) whole() {
 	w.T.Helper()
-	for _, n := range w.Nodes() {
+	for _, n := range slices.Concat(w.Nodes(), w.Bare()) {
 		w.Must(n.PowerOn(w.Ctx))
 	}
 	w.Must(holdfast.Poll(w.Ctx, "the cluster is whole", patience, func(ctx context.Context) (bool, error) {
@@ -162,6 +169,9 @@ func (w *world) whole() {
 			if at["j"+strconv.Itoa(i+1)] == "" {
 				return false, fmt.Errorf("running: %v", at)
 			}
+		}
+		if err := w.checkRemoteNodes(ctx, at); err != nil {
+			return false, err
 		}
 		out, err := w.Nodes()[0].Exec(ctx, "crm_resource", "--locate", "-r", "p")
 		return strings.Contains(out, "Promoted"), errors.Join(fmt.Errorf("no instance is promoted: %s", out), err)
