@@ -23,7 +23,7 @@ func (e event) String() string {
 	if e.remote > 0 {
 		remote := e.remote
 		e.remote = 0
-		return fmt.Sprintf("%s, remote node %d", e, remote)
+		return e.String() + fmt.Sprintf(", remote node %d", remote)
 	}
 	return fmt.Sprintf("%2d %7.3f s: %s (n%d, r%d, %d) for %.3f s", e.number, e.at.Seconds(), e.kind, e.node+1, e.rsc+1, e.with, e.last.Seconds())
 }
