@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
-// applyReachability adds what only Holdfast's DC knows of a remote node. The connection stays off the cluster nodes that
-// cannot reach it. If another DC may have started resources there, it is fenced unless it can be connected and asked.
+// applyReachability adds what only Holdfast's DC knows of a remote node. The connection stays off the cluster nodes
+// that cannot reach it. If another DC may have started resources there, it is fenced unless it can be connected and
+// asked.
 func (r *reader) applyReachability(n *model.Node) {
 	if !n.IsRemote() || n.Connection == nil {
 		return
