@@ -27,6 +27,10 @@ func TestRemoteScenarios(t *testing.T) {
 			{kind: "the host loses power", remote: far},
 			{at: 100 * time.Millisecond, kind: "power cut", node: 1},
 			{at: 100 * time.Millisecond, kind: "a stop fails on a remote node", remote: far, last: 5 * second}},
+		"a connection is removed before a slow fence": {
+			{kind: "the power switch is slow", last: 6 * second},
+			{kind: "a remote node loses power", remote: far},
+			{kind: "a connection is removed for a while", remote: far, last: 20 * second}},
 		"two fences fail": {
 			{kind: "the power switch is broken", last: 6 * second},
 			{at: second, kind: "the host is alone with the remote node", remote: far, last: 5 * second}},

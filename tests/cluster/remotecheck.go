@@ -69,11 +69,12 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 	}
 }
 
-// mayConnect reports whether the administrator lets any member of the DC's partition host a connection.
+// mayConnect reports whether the administrator lets any member that reaches a node host its connection.
 func (c *Cluster) mayConnect(dc *crm, r *remoteNode) bool {
 	isAvailable := func(m api.Member) bool {
 		leaving, _ := dc.machine.Attrs("shutdown", m.Name)
-		return len(leaving) == 0 && c.configured(fmt.Sprintf("standby-%d", m.ID)) != "on"
+		return len(leaving) == 0 && c.configured(fmt.Sprintf("standby-%d", m.ID)) != "on" &&
+			r.hasPathFrom(c.node(m.Name))
 	}
 	return !r.removed && c.configured(r.name+"-target-role") != "Stopped" &&
 		slices.ContainsFunc(dc.view.Members, isAvailable)

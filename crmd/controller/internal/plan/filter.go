@@ -38,6 +38,10 @@ var filters = []filter{
 		stopsWithoutQuorum := !f.parts.Cluster.View.Quorum.Quorate && !livestatus.Activates(a.Task)
 		return f.current.awaitsRemotes && !ophistory.IsProbe(a) && !f.connecting[a.ID] && !stopsWithoutQuorum
 	}},
+	// A removed connection exists only in its history. Without that, the scheduler would forget what the node runs.
+	{"the remote node has not been fenced yet", func(f *facts, a *graph.Action) bool {
+		return a.Task == "delete" && remote.IsConnectionAction(a) && f.parts.Remotes.IsInDoubt(a.Resource.ID)
+	}},
 	{"it is not known yet what the node runs", func(f *facts, a *graph.Action) bool {
 		probing := func(x *inflight.Action) bool { return x.Node == a.Node && x.IsProbe() }
 		return a.Task == graph.TaskShutdown && (f.parts.Histories.Probes().Nodes[a.Node] ||

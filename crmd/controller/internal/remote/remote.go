@@ -140,6 +140,12 @@ func (m *Machine) ListUnconfirmed() []string {
 	})
 }
 
+// IsInDoubt reports whether a remote node may be running resources of which the DC cannot learn before it joins.
+func (m *Machine) IsInDoubt(name string) bool {
+	n := m.nodes[name]
+	return n != nil && m.mayRunResources(n) && (!n.confirmed || n.failure.reason != "")
+}
+
 // HasAwaited reports whether one of them, which the last plan neither fences nor ignores, has yet to join.
 func (m *Machine) HasAwaited() bool {
 	return slices.ContainsFunc(m.awaited, func(name string) bool { return m.nodes[name] != nil && !m.nodes[name].confirmed })
