@@ -118,7 +118,9 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	}
 	tell[inflight.Input](m, m.flights, inflight.Inherit{Node: node, Running: a.Running})
 	for _, ev := range a.Unsent {
-		m.routeResult(node, ev)
+		if !m.remotes.IsNew(node) {
+			m.routeResult(node, ev)
+		}
 	}
 	if sameSession {
 		tell[inflight.Input](m, m.flights, inflight.Resend{Node: node, Running: a.Running})

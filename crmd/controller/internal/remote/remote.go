@@ -140,6 +140,9 @@ func (m *Machine) ListUnconfirmed() []string {
 	})
 }
 
+// IsNew reports whether a remote node has not joined since it was stopped or fenced. Its unsent results are void.
+func (m *Machine) IsNew(name string) bool { return m.nodes[name] != nil && m.nodes[name].isNew }
+
 // IsInDoubt reports whether a remote node may be running resources of which the DC cannot learn before it joins.
 func (m *Machine) IsInDoubt(name string) bool {
 	n := m.nodes[name]
