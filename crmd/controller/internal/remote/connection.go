@@ -75,7 +75,8 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 	n.host, n.fenced, n.silence = "", false, silence{}
 	n.probes.forgetSuccesses()
 	status.MarkRemote(livestatus.Absent, "disconnected")
-	switch idle := n.confirmed && isIdle(status); {
+	// The history of a failed node may be empty only because of a refresh.
+	switch idle := n.confirmed && !failed && isIdle(status); {
 	case !m.mayRunResources(n):
 	case stopped && (idle || !m.Cluster.IsFencingEnabled()):
 		if !failed {
