@@ -54,7 +54,7 @@ replicas: ## 20,000 simulated histories of replicated services, from number FIRS
 	HOLDFAST_FIRST=$(FIRST) HOLDFAST_HISTORIES=$${HOLDFAST_HISTORIES:-20000} $(SUITE) -v replicas -timeout 2h -run TestHistories ./resource-agents/arbitration
 
 simulate: SEEDS ?= 20000
-simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on; SEED=n shows one of them, with EVENTS=1,2 only these of its faults, with INPUTS=folder what its schedulers get
+simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on (with remote nodes from 1000000000 on); SEED=n shows one of them, with EVENTS=1,2 only these of its faults, with INPUTS=folder what its schedulers get
 	SIMULATE_SEEDS=$(SEEDS) SIMULATE_FIRST=$(FIRST) SIMULATE_SEED=$(if $(filter command,$(origin SEED)),$(SEED)) SIMULATE_EVENTS=$(EVENTS) SIMULATE_INPUTS=$(abspath $(INPUTS)) $(SUITE) -v simulate -timeout 24h -run 'TestHistories$$' ./tests/cluster
 
 planted: ## mistakes that are planted in simulated clusters, and by which seed each one is found
@@ -66,8 +66,8 @@ soak: deps ## nothing grows in DAYS=24 simulated days of changes and faults, nor
 	SIMULATE_DAYS=$(DAYS) $(SUITE) -v soak -timeout 24h -run TestSoak ./tests/cluster
 	HOLDFAST_SOAK=$(MINUTES) $(SUITE) -v soak -timeout 48h -run TestSoak ./tests/chaos
 
-chaos: deps build ## 50 link cuts of two nodes with each kind of fence device, slow ones too, 50 kills -9 of daemons under load, RUNS=n; with MINUTES=60 random faults for that long while clients write, SEED=n
-	$(if $(MINUTES),HOLDFAST_MINUTES=$(MINUTES) $(if $(filter command,$(origin SEED)),HOLDFAST_SEED=$(SEED)) $(SUITE) -v chaos -race -timeout 48h ./tests/chaos,\
+chaos: deps build ## 50 link cuts of two nodes with each kind of fence device, slow ones too, 50 kills -9 of daemons under load, RUNS=n; with MINUTES=60 random faults for that long while clients write, SEED=n, REMOTES=n remote nodes
+	$(if $(MINUTES),HOLDFAST_MINUTES=$(MINUTES) HOLDFAST_REMOTES=$(REMOTES) $(if $(filter command,$(origin SEED)),HOLDFAST_SEED=$(SEED)) $(SUITE) -v chaos -race -timeout 48h ./tests/chaos,\
 	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v chaos -race -timeout 4h ./tests/failover)
 	HOLDFAST_RUNS=$(RUNS) $(SUITE) -v chaos-forecast -race -timeout 4h -run TestSingleFaults ./tests/chaos
 

@@ -128,7 +128,7 @@ var rules = []rule{
 	{"cib/metadata", []string{"cib/cibxml", "cib/value"}, "what agents say of themselves is XML and nothing else"},
 	{"cib/schema", []string{"cib/cibxml"}, "a schema looks at XML only"},
 	{"sched/graph", []string{"cib"}, "the last stage's output, without its writer's inputs"},
-	{"crmd/transition", []string{"cib", "api", "sched/graph"}, "runs a graph, does not make one"},
+	{"crmd/transition", []string{"cib", "api", "sched/graph", "internal/deadline"}, "runs a graph, does not make one"},
 	{"crmd/controller", []string{"cib", "api", "crmd", "sched/graph", "vitals", "internal/deadline"}, "decides, and is fed the scheduler's result"},
 	{"crmd/store", []string{"cib", "api", "internal"}, "replicates a configuration, whatever it says"},
 	{"resource-agents/postgres", []string{"api", "cib/cibxml", "internal", "resource-agents"}, "asks crmd a dozen times in each action, for which its commands are too slow"},
