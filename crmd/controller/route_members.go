@@ -51,6 +51,7 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 	case join.Request:
 		request := Enlist{Node: o.Node, Generation: m.role.Generation()}
 		if x := m.members.Member(o.Node); x.IsRemote {
+			tell[remote.Input](m, m.remotes, remote.Joining(o))
 			m.emit(EnlistRemote{request, x.Host, m.attributes.Store.Entry(attrs.Connected, o.Node), m.members.Names()})
 		} else {
 			m.emit(request)
@@ -117,7 +118,9 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	}
 	tell[inflight.Input](m, m.flights, inflight.Inherit{Node: node, Running: a.Running})
 	for _, ev := range a.Unsent {
-		m.routeResult(node, ev)
+		if !m.remotes.IsNew(node) {
+			m.routeResult(node, ev)
+		}
 	}
 	if sameSession {
 		tell[inflight.Input](m, m.flights, inflight.Resend{Node: node, Running: a.Running})

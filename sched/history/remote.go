@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
-// applyReachability adds what only Holdfast's DC knows of a remote node. The connection stays off the cluster nodes that
-// cannot reach it. If another DC may have started resources there, it is fenced unless it can be connected and asked.
+// applyReachability adds what only Holdfast's DC knows of a remote node. The connection stays off the cluster nodes
+// that cannot reach it. If another DC may have started resources there, it is fenced unless it can be connected and
+// asked.
 func (r *reader) applyReachability(n *model.Node) {
 	if !n.IsRemote() || n.Connection == nil {
 		return
@@ -24,4 +25,19 @@ func (r *reader) applyReachability(n *model.Node) {
 		slices.Contains(r.input.Unconfirmed, n.Name) {
 		st.Unclean, st.Unseen = true, !connection.Failed
 	}
+	if st.Unclean && connection.Failed && connection.NoMigration && r.hasOwnMigration(n.Connection.ID) {
+		// The target of a move was lost, which says nothing about the node. A new connection revokes the fence.
+		st.Unseen = true
+	}
+}
+
+// hasOwnMigration reports whether Holdfast has recorded a live migration of a resource. Pacemaker's histories keep
+// Pacemaker's plans.
+func (r *reader) hasOwnMigration(resource string) bool {
+	isOwn := func(o *model.Op) bool { return o.XML.Get("crm-debug-origin") == lrm.OriginMigration }
+	return slices.ContainsFunc(r.states, func(s *nodeState) bool {
+		return slices.ContainsFunc(s.records, func(h *model.History) bool {
+			return h.ID == resource && slices.ContainsFunc(h.Ops, isOwn)
+		})
+	})
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -97,6 +98,9 @@ func (c *Cluster) outlets() string {
 	for _, n := range c.nodes {
 		names = append(names, n.name)
 	}
+	for _, r := range c.remotes.listMachines() {
+		names = append(names, r.name)
+	}
 	return strings.Join(names, "\n")
 }
 
@@ -126,9 +130,18 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	}
 	victim := c.node(call.Target)
 	lying := c.now().Before(c.supply.liesUntil)
+	var ended []*service // on a remote node, which may boot faster than a slow switch answers
+	isolates := victim.remote != nil && c.site.isolates
 	c.net.At(took/2, func() { // the switch does what it was told, also when nobody waits any more
+		if isolates {
+			victim.remote.isolate(call.Action)
+			return
+		}
 		if call.Action == "off" && !lying || call.Action == "reboot" {
-			victim.cut(call.Action + " by " + f.n.name)
+			if victim.cut(call.Action + " by " + f.n.name); victim.remote != nil {
+				victim.cutAt = c.now() // a boot that was in progress starts again
+				ended = slices.DeleteFunc(slices.Clone(c.agents.services), func(s *service) bool { return s.n != victim })
+			}
 		}
 		if call.Action == "on" || call.Action == "reboot" {
 			cutAt := victim.cutAt
@@ -141,11 +154,14 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	})
 	f.after(took, func() {
 		r := device.Result{}
-		if call.Action == "status" && !victim.power {
+		if call.Action == "status" && (!victim.power || isolates && victim.remote.switchedOff) {
 			r.RC = 2
 		}
 		if call.Action != "on" && !victim.power {
 			c.agents.proven(victim)
+		}
+		for _, s := range ended {
+			s.proven = true
 		}
 		c.note("%s: %s of %s with the power switch: %d", f.n.name, call.Action, call.Target, r.RC)
 		answer(r)

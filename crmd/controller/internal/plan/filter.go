@@ -1,6 +1,9 @@
 package plan
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
@@ -10,13 +13,13 @@ import (
 )
 
 // A filter defers actions of a plan that was made without something that is known now, or will be soon. A later plan
-// decides again. Fences are never deferred.
+// decides again. No filter sees a fence.
 type filter struct {
 	reason string
 	defers func(*facts, *graph.Action) bool
 }
 
-// filters are all the ways in which a transition differs from its plan.
+// filters are, with fenceFilters, all the ways in which a transition differs from its plan.
 var filters = []filter{
 	{"the resource has reported since the plan was made", func(f *facts, a *graph.Action) bool {
 		return f.wanted.reason != "" && a.Resource != nil && f.run.changed[a.Resource.ID]
@@ -35,6 +38,10 @@ var filters = []filter{
 		stopsWithoutQuorum := !f.parts.Cluster.View.Quorum.Quorate && !livestatus.Activates(a.Task)
 		return f.current.awaitsRemotes && !ophistory.IsProbe(a) && !f.connecting[a.ID] && !stopsWithoutQuorum
 	}},
+	// A removed connection exists only in its history. Without that, the scheduler would forget what the node runs.
+	{"the remote node has not been fenced yet", func(f *facts, a *graph.Action) bool {
+		return a.Task == "delete" && remote.IsConnectionAction(a) && f.parts.Remotes.IsInDoubt(a.Resource.ID)
+	}},
 	{"it is not known yet what the node runs", func(f *facts, a *graph.Action) bool {
 		probing := func(x *inflight.Action) bool { return x.Node == a.Node && x.IsProbe() }
 		return a.Task == graph.TaskShutdown && (f.parts.Histories.Probes().Nodes[a.Node] ||
@@ -49,6 +56,34 @@ var filters = []filter{
 	{"it is not known yet where the resource is", func(f *facts, a *graph.Action) bool {
 		return a.Task == "start" && a.Resource != nil && f.unlocated[a.Resource.ID]
 	}},
+}
+
+// fenceFilters are the only reasons to defer a fence. Both concern remote nodes.
+var fenceFilters = []filter{
+	// The plan takes the node for lost, because its host has not been probed since a restart of crmd or a refresh.
+	{"the connection has not been probed", func(f *facts, a *graph.Action) bool {
+		return !f.current.probesUntil.IsZero() && f.parts.Histories.HasUnprobedConnection(a.Node)
+	}},
+	// The scheduler counts the node as a member of this partition while its connection is active on a lost host.
+	{"there is no quorum, and the node may belong to the other partition", func(f *facts, a *graph.Action) bool {
+		c := f.parts.Cluster
+		return !c.View.Quorum.Quorate && !strings.EqualFold(c.Option("no-quorum-policy"), "ignore") &&
+			f.parts.Remotes.Has(a.Node) && !f.parts.Members.Member(a.Node).IsReady()
+	}},
+}
+
+// unorderProbes lets those probes run at once that the scheduler orders after actions that would be deferred until the
+// probes have ended. That of a bundle's connection comes after a restart of its container, which is only planned because
+// the connection seems to be stopped. Those on a remote node come after a move of its connection.
+func (m *Machine) unorderProbes(g *graph.Graph) {
+	for _, s := range g.Synapses {
+		a := s.Action
+		if x := m.parts.Members.Member(a.Node); ophistory.IsProbe(a) &&
+			(remote.IsConnectionAction(a) || !m.current.probesUntil.IsZero() && x.IsReady() && x.IsRemote) {
+			s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs),
+				func(input *graph.Action) bool { return input.Task != graph.TaskFence }) // unfencing comes first
+		}
+	}
 }
 
 // facts are what the filters read.
@@ -93,10 +128,10 @@ func (m *Machine) applyFilters() {
 			}
 		}
 	}
-	for _, row := range filters {
+	for i, row := range slices.Concat(fenceFilters, filters) {
 		var keys []string
 		m.current.engine.Leave(func(a *graph.Action) bool {
-			defers := row.defers(f, a)
+			defers := (a.Task == graph.TaskFence) == (i < len(fenceFilters)) && row.defers(f, a)
 			if defers {
 				keys = append(keys, a.Key)
 			}

@@ -124,7 +124,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.replan("Node join: " + in.Node)
 		}
 	case Finished:
-		m.finish(in.Summary)
+		m.finish(now, in.Summary)
 	case ReportIdle:
 		m.reportIdle()
 	}
@@ -194,7 +194,7 @@ func (m *Machine) expireTimers(now time.Time) {
 		t.hasSilentMembers = false
 		m.replan("Every member has answered or failed")
 	}
-	if t.awaitsRemotes && len(m.parts.Remotes.ListAwaited()) == 0 {
+	if t.awaitsRemotes && !m.parts.Remotes.HasAwaited() {
 		t.awaitsRemotes = false
 		m.replan("Every remote node has answered or failed")
 	}

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -13,13 +14,16 @@ import (
 )
 
 // readHistory follows a change in the history of a connection.
-func (m *Machine) readHistory(in Recorded) {
+func (m *Machine) readHistory(now time.Time, in Recorded) {
 	r := m.Cluster.StatusOf(in.Node).Resource(in.Resource)
 	if x := m.Members.Member(in.Node); x != nil && !x.IsRemote {
 		m.readConnection(in.Node, r)
 	}
 	if n := m.nodes[in.Resource]; n != nil && n.host == in.Node && r == nil {
 		n.failure.recorded = false // a cleanup does not revive the node
+	}
+	if n := m.nodes[in.Resource]; n != nil && m.isWatched(n) {
+		m.schedule(now, n)
 	}
 }
 
@@ -71,7 +75,8 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 	n.host, n.fenced, n.silence = "", false, silence{}
 	n.probes.forgetSuccesses()
 	status.MarkRemote(livestatus.Absent, "disconnected")
-	switch idle := n.confirmed && len(status.ListActive()) == 0; {
+	// The history of a failed node may be empty only because of a refresh.
+	switch idle := n.confirmed && !failed && isIdle(status); {
 	case !m.mayRunResources(n):
 	case stopped && (idle || !m.Cluster.IsFencingEnabled()):
 		if !failed {
@@ -83,8 +88,17 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 		}
 		m.forget(n)
 	default:
+		n.confirmed = false // the history does not tell what became of the operations in flight
 		m.out.Add(join.Attach{Node: n.Name})
 	}
+}
+
+// isIdle reports whether nothing runs on a node. A stop that is still pending has not stopped anything yet.
+func isIdle(status *livestatus.Node) bool {
+	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
+	return !slices.ContainsFunc(status.Resources(), func(r *livestatus.Resource) bool {
+		return r.IsActive() || r.HasOp(isPending)
+	})
 }
 
 // forget drops what only holds while a node is part of the cluster.
@@ -105,11 +119,13 @@ func (m *Machine) markDown(n *node, origin string) {
 	}
 }
 
-func (m *Machine) listGuestsOn(host string) []*node {
-	status := m.Cluster.StatusOf(host)
-	return m.list(func(n *node) bool {
-		return n.Container != "" && n.Name != host && status.Resource(n.Container).IsActive()
-	})
+func (m *Machine) listGuestsOn(host string) (guests []*node) {
+	for _, r := range m.Cluster.StatusOf(host).Resources() {
+		if n := m.nodes[m.guests[r.ID()]]; n != nil && n.Name != host && r.IsActive() {
+			guests = append(guests, n)
+		}
+	}
+	return guests
 }
 
 // loseHost leaves the nodes of a lost host as they are, until their connections are started elsewhere.
@@ -126,8 +142,9 @@ func (m *Machine) takeFence(now time.Time, name string) {
 	for _, guest := range m.listGuestsOn(name) {
 		m.markDown(guest, "host_fenced")
 	}
-	m.loseHost(name)
-	if m.Has(name) || m.Cluster.StatusOf(name).IsRemote() {
+	if !m.Has(name) && !m.Cluster.StatusOf(name).IsRemote() {
+		m.loseHost(name)
+	} else {
 		n := m.ensure(name)
 		m.markDown(n, "fenced")
 		m.Cluster.EditStatus(name).SetFenceTime(now)
@@ -135,6 +152,7 @@ func (m *Machine) takeFence(now time.Time, name string) {
 		if n.host != "" && n.failure.reason == "" {
 			n.failure.reason = "it was fenced"
 		}
+		m.schedule(now, n)
 	}
 }
 
@@ -195,10 +213,18 @@ func (m *Machine) configure(now time.Time, list []Config) {
 		if n.Address != c.Address {
 			m.adoptUnreachable(now, n, status.UnreachableFrom())
 		}
-		n.Config = c
+		if n.Config != c {
+			n.Config = c
+			m.schedule(now, n)
+		}
 		switch {
 		case c.Container != "":
 			m.guests[c.Container] = c.Name
+		case status == nil && m.Attributes.WasDisconnected(c.Name):
+			// The status section was lost with the DC's crmd. Startup fencing is only for nodes of which nobody knows.
+			status = m.Cluster.EditStatus(c.Name)
+			status.MarkRemote(livestatus.Absent, "disconnected")
+			m.out.Replan("Remote node is known to be stopped: " + c.Name)
 		case added && status == nil && !m.mayRunResources(n):
 			// The cluster cannot have started anything there, so a wrong address must not get the machine fenced.
 			m.Cluster.EditStatus(c.Name).MarkRemote(livestatus.Absent, "added")
@@ -211,7 +237,7 @@ func (m *Machine) configure(now time.Time, list []Config) {
 	}
 	m.hasPlanned = true
 	for _, n := range m.list(func(n *node) bool { return !listed[n.Name] && n.host == "" }) {
-		if len(m.Cluster.StatusOf(n.Name).ListActive()) == 0 {
+		if isIdle(m.Cluster.StatusOf(n.Name)) {
 			m.forget(n)
 			m.Cluster.Status.Remove(m.Cluster.StatusKey(n.Name))
 			delete(m.nodes, n.Name)
@@ -219,7 +245,8 @@ func (m *Machine) configure(now time.Time, list []Config) {
 	}
 }
 
-// answerShutdown deals with a request to shut down that no plan is going to carry out.
+// answerShutdown deals with a request to shut down that no plan is going to carry out. A node that has lost its host
+// would be fenced instead of connected; it repeats the request through the next one.
 func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
 	if at := status.Attribute("shutdown"); at == "" || at == "0" {
 		return
@@ -228,7 +255,7 @@ func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
 	case n.Maintenance && m.Members.Member(n.Name).IsReady():
 		m.out.Notef("shutdown", n.Name, "%s is leaving, and its resources stay as they are: it is in maintenance", n.Name)
 		m.out.Add(effect.Send{Node: n.Name, Order: api.Order{Kind: api.OrderShutdown}})
-	case m.mayRunResources(n):
+	case m.mayRunResources(n) && n.host != "":
 		return
 	}
 	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "delete", Name: "shutdown", Node: n.Name}})
