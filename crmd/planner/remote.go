@@ -1,8 +1,12 @@
 package planner
 
 import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remoteaddr"
+	"github.com/holdfast-ha/holdfast/crmd/sched/graph"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
@@ -25,4 +29,16 @@ func listRemoteNodes(r *sched.Result) (list []controller.RemoteNode) {
 		list = append(list, x)
 	}
 	return list
+}
+
+// connectBeforeGuestFences lets a remote node's connection start without waiting for the fence of a guest. Pacemaker's
+// graph has a cycle there: that fence waits for a probe of the guest's container on the node that is being connected.
+func connectBeforeGuestFences(g *graph.Graph) {
+	isGuestFence := func(a *graph.Action) bool { return a.Task == graph.TaskFence && a.Kind == graph.Pseudo }
+	for _, s := range g.Synapses {
+		if a, r := s.Action, s.Action.Resource; a.Task == "start" && r != nil && a.Meta("container") == "" &&
+			lrm.IsConnectionAgent(r.Class, r.Provider, r.Type) {
+			s.Inputs = slices.DeleteFunc(s.Inputs, isGuestFence)
+		}
+	}
 }

@@ -41,6 +41,7 @@ func executable(r *sched.Result) *graph.Graph {
 	}
 	handedOver(r, g)
 	keepHistories(r, g)
+	connectBeforeGuestFences(g)
 	return g
 }
 

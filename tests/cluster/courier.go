@@ -4,23 +4,16 @@ import (
 	"errors"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/orders"
 )
 
-// courier brings a member its orders and attributes, one after the other.
+// courier carries out what crmd's own queue decides for a member.
 type courier struct {
-	parcels []parcel
-	busy    bool
-	over    bool
-	stale   bool // attributes were lost, so that all are sent again
-}
-
-type parcel struct {
-	orders  *api.Orders
-	session string
-	entries []attrs.Entry
+	queue  orders.Queue
+	over   bool
+	wakeAt time.Time
 }
 
 // meet has a courier for each member.
@@ -54,7 +47,7 @@ func (d *crm) send(o controller.Send) {
 		return
 	}
 	if o.Node != d.n.name {
-		if !d.put(o.Node, parcel{orders: &in, session: o.Session}) {
+		if !d.put(o.Node, orders.Parcel{Orders: &in, Session: o.Session}) {
 			gone("it does not accept actions")
 		}
 	} else if err := d.obey(in); err != nil {
@@ -62,88 +55,58 @@ func (d *crm) send(o controller.Send) {
 	}
 }
 
-func (d *crm) put(node string, p parcel) bool {
+func (d *crm) put(node string, p orders.Parcel) bool {
 	k := d.couriers[node]
-	if k == nil {
-		return false
+	if k != nil {
+		d.post(func() { d.deliver(node, k, orders.Put{Parcels: []orders.Parcel{p}}) })
 	}
-	k.parcels = append(k.parcels, p)
-	if !k.busy {
-		d.post(func() { d.deliver(node, k) })
-	}
-	return true
+	return k != nil
 }
 
-const (
-	orderTries = 3
-	orderPause = 50 * time.Millisecond
-	attrsPause = 300 * time.Millisecond
-)
+// orderTries is how often orders.Queue sends actions that get no answer.
+const orderTries = 3
 
-// deliver sends what waits first.
-func (d *crm) deliver(node string, k *courier) {
-	if k.busy || k.over || len(k.parcels) == 0 {
-		return
-	}
-	p := k.parcels[0]
-	k.parcels, k.busy = k.parcels[1:], true
-	next := func() { k.busy = false; d.deliver(node, k) }
-	if p.orders == nil {
-		if k.stale {
-			next()
-			return
-		}
-		d.share(node, p.entries, func(err error) {
-			if err != nil {
-				k.stale = true
-				d.after(attrsPause, func() { d.shareAgain(node, k) })
-			}
-			next()
-		})
-		return
-	}
-	for len(k.parcels) > 0 && k.parcels[0].orders != nil && k.parcels[0].session == p.session && k.parcels[0].orders.Generation == p.orders.Generation {
-		p.orders.Orders = append(p.orders.Orders, k.parcels[0].orders.Orders...)
-		k.parcels = k.parcels[1:]
-	}
-	d.order(node, k, p, 1, next)
-}
-
-// order has a node take orders. A crmd that refuses them, or does not answer, counts as gone.
-func (d *crm) order(node string, k *courier, p parcel, try int, next func()) {
-	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
-		if !o.n.c.now().Before(o.n.deaf) {
-			reply(struct{}{}, o.obey(*p.orders))
-		}
-	}, func(_ struct{}, err error) {
-		switch {
-		case k.over:
-		case err == nil:
-			next()
-		case try < orderTries && (errors.Is(err, errTimeout) || errors.Is(err, errRefused)):
-			d.after(orderPause, func() { d.order(node, k, p, try+1, next) })
-		default:
-			d.step(controller.CRMGone{Node: node, Session: p.session, Reason: err.Error()})
-			next()
-		}
-	})
-}
-
-func (d *crm) share(node string, entries []attrs.Entry, done func(error)) {
-	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
-		o.step(controller.AttrReceived{Entries: o.n.c.filterAttributes(entries)})
-		reply(struct{}{}, nil)
-	}, func(_ struct{}, err error) { done(err) })
-}
-
-// shareAgain sends all attributes until they arrive.
-func (d *crm) shareAgain(node string, k *courier) {
+func (d *crm) deliver(node string, k *courier, in orders.Input) {
 	if k.over {
 		return
 	}
-	d.share(node, d.machine.AllAttrs(), func(err error) {
-		if k.stale = err != nil; k.stale {
-			d.after(attrsPause, func() { d.shareAgain(node, k) })
+	for _, o := range k.queue.Step(d.clock(), in) {
+		switch o := o.(type) {
+		case orders.Gone:
+			d.step(controller.CRMGone{Node: node, Session: o.Session, Reason: o.Reason})
+		case orders.Call:
+			d.callMember(node, k, o)
 		}
+	}
+	if at := k.queue.Deadline(); !at.IsZero() && !at.Equal(k.wakeAt) {
+		k.wakeAt = at
+		d.after(max(at.Sub(d.clock()), 10*time.Microsecond), func() {
+			k.wakeAt = time.Time{}
+			d.deliver(node, k, orders.Wake{})
+		})
+	}
+}
+
+func (d *crm) callMember(node string, k *courier, call orders.Call) {
+	if call.AllAttributes {
+		call.Entries = d.machine.AllAttrs()
+	}
+	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
+		if call.Orders == nil {
+			o.step(controller.AttrReceived{Entries: call.Entries})
+			reply(struct{}{}, nil)
+		} else if !o.n.c.now().Before(o.n.deaf) {
+			reply(struct{}{}, o.obey(*call.Orders))
+		}
+	}, func(_ struct{}, err error) {
+		d.deliver(node, k, orders.Ended{Err: err, Refused: !errors.Is(err, errTimeout) && !errors.Is(err, errRefused)})
 	})
+}
+
+// share sends attributes to a member, past its queue.
+func (d *crm) share(node string, entries []attrs.Entry, done func(error)) {
+	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
+		o.step(controller.AttrReceived{Entries: entries})
+		reply(struct{}{}, nil)
+	}, func(_ struct{}, err error) { done(err) })
 }

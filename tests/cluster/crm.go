@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
+	"github.com/holdfast-ha/holdfast/crmd/orders"
 	"github.com/holdfast-ha/holdfast/crmd/planner"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
@@ -194,10 +195,10 @@ func (d *crm) perform(o controller.Output) {
 		d.probeRemote(o)
 	case controller.Share:
 		for _, name := range d.members() {
-			d.put(name, parcel{entries: o.Entries})
+			d.put(name, orders.Parcel{Entries: o.Entries})
 		}
 	case controller.ShareWith:
-		d.put(o.Node, parcel{entries: o.Entries})
+		d.put(o.Node, orders.Parcel{Entries: o.Entries})
 	case controller.Propose:
 		d.propose(o)
 	case controller.ProposeGroup:

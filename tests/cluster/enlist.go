@@ -7,17 +7,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 )
 
-// enlisted is a node's answer to its DC.
-type enlisted struct {
-	api.Enlisted
-	attributes []attrs.Entry
-	met        []controller.Met
-	tickets    controller.Tickets
-}
+type enlisted = controller.JoinAnswer
 
 // enlist asks a node to take orders.
 func (d *crm) enlist(o controller.Enlist) {
@@ -29,7 +22,7 @@ func (d *crm) enlist(o controller.Enlist) {
 		return
 	}
 	callCRM(d, o.Node, func(o *crm, reply func(enlisted, error)) { o.join(in, reply) }, func(a enlisted, err error) {
-		d.step(controller.EnlistResult{Node: o.Node, Answer: a.Enlisted, Attributes: a.attributes, Met: a.met, Tickets: a.tickets, Err: err})
+		d.step(a.Result(o.Node, err))
 		if err == nil {
 			d.expect(o.Node, a.Session)
 		}
@@ -75,41 +68,23 @@ func (d *crm) join(in api.Enlist, reply func(enlisted, error)) {
 // admit makes the node follow the DC.
 func (d *crm) admit(in api.Enlist, reply func(enlisted, error)) {
 	d.after(100*time.Microsecond, func() {
-		if err := d.machine.Admit(in); err != nil {
-			reply(enlisted{}, err)
-			return
-		}
-		a, err := d.enlistedBy(in)
-		d.step(controller.Wake{})
+		a, err := controller.AnswerJoin(d.machine, d.worker, in)
 		if err == nil {
+			d.obeys, a.Fresh = in.Generation, len(d.raft.disk.servers().voters) == 0
 			d.step(controller.Enticed(d.n.name, in.DC))
-		}
-		fresh := len(d.raft.disk.servers().voters) == 0
-		if err == nil {
 			d.n.c.agents.returned(d.n, in.DC) // it has told what it runs
-			a.Fresh = fresh
 			d.report()
 		}
-		reply(enlisted{a, d.machine.AttrsFor(in.DC), d.machine.Met(), d.machine.Tickets()}, err)
+		reply(a, err)
 	})
 }
 
 // reportHere gives the worker's reports to the controller when this node is the DC.
 func (d *crm) reportHere() {
-	for d.machine.Takes(d.n.name, d.session) && d.worker.DC() == d.n.name {
-		up := d.worker.Unsent()
-		if len(up.Updates) == 0 && !up.Lost {
-			return
-		}
-		if n := len(up.Updates); n > 0 {
-			d.worker.Sent(up.Updates[n-1].Seq)
-		}
-		d.n.c.agents.heard(d, d.n.name, up.Updates)
-		d.decide(controller.NodeReported{Updates: up})
-		if up.Lost {
-			return
-		}
-	}
+	controller.DeliverOwnReports(d.machine, d.worker, d.session, func(in controller.NodeReported) {
+		d.n.c.agents.heard(d, d.n.name, in.Updates.Updates)
+		d.decide(in)
+	})
 }
 
 // reportPause is the pause before a report is sent again.

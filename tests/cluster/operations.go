@@ -1,13 +1,14 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
@@ -83,10 +84,8 @@ func (d *runner) act(out []worker.Output) {
 		case worker.Forget:
 			delete(d.n.run, x.Rsc)
 		case worker.Submit:
-			o := d.submitted(x)
-			d.execute(opqueue.Submit{Op: opqueue.Op{
-				Rsc: o.Rsc, Class: o.Class, Provider: o.Provider, Type: o.Type, Task: o.Task, IntervalMs: o.Interval, TimeoutMs: o.Timeout,
-				StartDelayMs: o.Delay, Params: o.Params, Meta: o.Meta, Secrets: x.Secrets, BlockOnFail: o.Meta["on_fail"] == "block", Tag: o.Key}})
+			x.Order = d.submitted(x)
+			d.execute(opqueue.Submit{Op: x.Op()})
 		case worker.Cancel:
 			if d.execute(opqueue.Cancel{Rsc: x.Rsc, Task: x.Task, IntervalMs: x.Interval}) {
 				d.worker.NothingToCancel(x)
@@ -122,10 +121,7 @@ func (d *runner) ended(r opqueue.Result) {
 	if r.Deleted || !told {
 		return
 	}
-	d.act(d.worker.Result(worker.Result{
-		Order: api.Order{Kind: api.OrderOp, Key: r.Op.Tag, Rsc: r.Op.Rsc, Class: r.Op.Class, Provider: r.Op.Provider, Type: r.Op.Type,
-			Task: r.Op.Task, Interval: r.Op.IntervalMs, Timeout: r.Op.TimeoutMs, Params: r.Op.Params, Meta: r.Op.Meta, FeatureSet: cib.FeatureSet},
-		CallID: r.CallID, Status: r.Status, RC: r.RC, ExitReason: r.ExitReason, LastChange: r.LastRCChange, ExecMs: r.ExecMs, QueueMs: r.QueueMs, Again: !r.First}))
+	d.act(d.worker.Result(worker.NewResult(r, func() (*metadata.Agent, error) { return nil, errors.ErrUnsupported })))
 	d.owner.reportResults()
 	d.owner.arm()
 }

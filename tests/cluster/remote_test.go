@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -41,6 +42,25 @@ func TestRemoteScenarios(t *testing.T) {
 				t.Error(b)
 			}
 		})
+	}
+}
+
+// These seeds need their exact timing.
+func TestRemoteSeeds(t *testing.T) {
+	for name, c := range map[string]struct {
+		seed   uint64
+		events string
+	}{
+		"a guest is fenced while a remote node returns":         {1000030064, "4 5 7"},
+		"a node in maintenance is unknown to a new DC":          {1000040229, "7 8 9"},
+		"a failed node is refreshed before its fence":           {1000040131, "1 2 6 8 9 10"},
+		"results arrive from before a fence that only isolates": {1000030036, "1 3"},
+	} {
+		h := newHistory(c.seed)
+		h.only(strings.Fields(c.events))
+		for _, b := range h.run(nil).broken {
+			t.Errorf("%s: %s", name, b)
+		}
 	}
 }
 

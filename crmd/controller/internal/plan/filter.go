@@ -58,11 +58,15 @@ var filters = []filter{
 	}},
 }
 
-// fenceFilters are the only reasons to defer a fence. Both concern remote nodes.
+// fenceFilters are the only reasons to defer a fence. All concern remote nodes.
 var fenceFilters = []filter{
 	// The plan takes the node for lost, because its host has not been probed since a restart of crmd or a refresh.
 	{"the connection has not been probed", func(f *facts, a *graph.Action) bool {
 		return !f.current.probesUntil.IsZero() && f.parts.Histories.HasUnprobedConnection(a.Node)
+	}},
+	// Its connection cannot be started to ask it. What waits for the fence stays blocked until the maintenance ends.
+	{"the node is in maintenance, and it is not known what it runs", func(f *facts, a *graph.Action) bool {
+		return f.parts.Remotes.IsUnseenInMaintenance(a.Node)
 	}},
 	// The scheduler counts the node as a member of this partition while its connection is active on a lost host.
 	{"there is no quorum, and the node may belong to the other partition", func(f *facts, a *graph.Action) bool {

@@ -43,7 +43,13 @@ func (m *Machine) applyDeferred(committed cib.Version) {
 func (m *Machine) replaceStatus(next *cibxml.Element, replaced bool) {
 	live := m.parts.Cluster.Status
 	next = lrm.WithoutPlanInput(cmp.Or(next, status.Empty()))
-	for _, key := range m.listMemberNodes() {
+	keys := m.listMemberNodes()
+	for _, n := range live.Nodes() {
+		if n.IsRemote() && m.parts.Members.Member(n.Key().Name) != nil {
+			keys = append(keys, n.Key())
+		}
+	}
+	for _, key := range keys {
 		if n, given := live.Find(key), status.Find(next, key); n != nil && n.XML() != given &&
 			(replaced || given == nil) {
 			next = next.WithChild(given, n.XML())

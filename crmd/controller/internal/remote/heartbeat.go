@@ -91,10 +91,16 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 	p, interval, timeout := &n.probes, probeInterval, max(m.token(), connectTimeout)
 	if m.isSuspect(now, n) && n.failure.reason == "" {
 		interval, timeout = m.token()/2, m.token()/2
+		if m.isAlive(n) { // more handshakes would only add to the load that has stalled it
+			interval = max(interval, min(now.Sub(n.silence.since)/4, probeInterval))
+		}
 	}
 	needed := m.isSuspect(now, n) || n.needsRetry()
 	isFirst := m.awaitsProbe(n) && len(p.results) == 0
 	if len(p.pending) == 0 && (isFirst || (needed || m.awaitsProbe(n)) && !now.Before(p.began.Add(interval))) {
+		if n.host == "" && !m.takeProbeSlot(now, n) {
+			return
+		}
 		m.probe(now, n, timeout)
 	}
 	if next := p.began.Add(interval); m.isWatched(n) && next.After(now) {
@@ -102,6 +108,30 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 	} else if m.isWatched(n) {
 		m.schedule(now.Add(interval), n)
 	}
+}
+
+const (
+	// probeSpacing and probeBurst limit the rounds for nodes that are not connected. Hundreds of TLS handshakes at once
+	// would all time out.
+	probeSpacing = 10 * time.Millisecond
+	probeBurst   = 16
+)
+
+// takeProbeSlot reports whether a round may begin now. If not, the node has a timer for its turn.
+func (m *Machine) takeProbeSlot(now time.Time, n *node) bool {
+	if n.probes.slot.IsZero() {
+		if earliest := now.Add(-probeBurst * probeSpacing); m.lastSlot.Before(earliest) {
+			m.lastSlot = earliest
+		}
+		m.lastSlot = m.lastSlot.Add(probeSpacing)
+		n.probes.slot = m.lastSlot
+	}
+	if now.Before(n.probes.slot) {
+		m.schedule(n.probes.slot, n)
+		return false
+	}
+	n.probes.slot = time.Time{}
+	return true
 }
 
 // judge declares a connected node failed when it has been silent for a token, and no member reaches it. If its machine
@@ -112,7 +142,9 @@ func (m *Machine) judge(now time.Time, n *node) {
 	switch silent := m.isSilent(now, n); {
 	case silent && len(p.listFailures()) > 0 && p.isComplete() && !m.isAlive(n):
 		loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", m.token(), p.describe())
-	case silent && now.Sub(n.silence.since) >= m.grace:
+	case silent && p.results[n.host].Reachability == api.Reachable:
+		return // the host is too slow to restore the link, which is no fault of the node
+	case silent && now.Sub(n.silence.since) >= m.grace && p.isComplete():
 		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("no heartbeat for %s, and %s", m.grace,
 			cmp.Or(p.describe(), "its connection cannot be restored"))
 	case x != nil && !x.IsReady() && m.Members.Member(n.host).IsReady() &&

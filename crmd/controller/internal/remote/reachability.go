@@ -26,6 +26,7 @@ type probes struct {
 	round   int
 	began   time.Time
 	pending map[string]bool
+	slot    time.Time // when the next round may begin, zero if none is waiting
 	// failingSince is since when no member has reached the node.
 	failingSince time.Time
 	summary      string // of the failures, for people

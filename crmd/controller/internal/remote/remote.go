@@ -67,6 +67,7 @@ type Machine struct {
 	hasPlanned bool
 	awaited    []string
 	round      int
+	lastSlot   time.Time // see takeProbeSlot
 }
 
 // New returns a machine without nodes.
@@ -124,6 +125,12 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 
 // Has reports whether a node is a remote or guest node.
 func (m *Machine) Has(name string) bool { return m.nodes[name] != nil }
+
+// IsUnseenInMaintenance reports whether a machine is in maintenance, and the status has no record of it.
+func (m *Machine) IsUnseenInMaintenance(name string) bool {
+	n := m.nodes[name]
+	return n != nil && n.Maintenance && n.Container == "" && m.Cluster.StatusOf(name) == nil
+}
 
 // ExplainFailure says why a remote node has failed, "" if it has not.
 func (m *Machine) ExplainFailure(name string) string {
