@@ -114,6 +114,14 @@ lab) database=yes unpacked=yes ;;
 esac
 if [ "$what" = bench ]; then
 	case ${BENCH:-vrrp} in *vrrp*) need keepalived keepalived ;; esac
+	if [ "${BENCH:-}" = remote ]; then
+		for package in podman crun iptables corosync; do need $package $package; done
+		need pacemakerd pacemaker
+		need busybox busybox-static
+		need /usr/lib/podman/netavark netavark
+		# Unpacked, because the package would start its daemon.
+		[ -d .tools/remote ] || (mkdir -p .tools/remote && cd .tools/remote && apt-get download -qq pacemaker-remote && dpkg -x ./*.deb .) || rm -rf .tools/remote
+	fi
 	[ "${BENCH:-}" != cpg ] || { need gcc gcc; need /usr/sbin/corosync corosync; need /usr/include/corosync/cpg.h libcpg-dev; }
 	case ${BENCH:-} in *databases*)
 		database=yes unpacked=yes
