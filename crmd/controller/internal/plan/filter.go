@@ -77,8 +77,8 @@ var fenceFilters = []filter{
 }
 
 // unorderProbes lets those probes run at once that the scheduler orders after actions that would be deferred until the
-// probes have ended. That of a bundle's connection comes after a restart of its container, which is only planned because
-// the connection seems to be stopped. Those on a remote node come after a move of its connection.
+// probes have ended. That of a bundle's connection comes after a restart of its container, which is only planned
+// because the connection seems to be stopped. Those on a remote node come after a move of its connection.
 func (m *Machine) unorderProbes(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		a := s.Action

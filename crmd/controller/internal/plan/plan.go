@@ -50,6 +50,8 @@ type run struct {
 	reason  string
 	stale   int             // how many results in a row were outdated when they came
 	changed map[string]bool // the resources with a result since it began
+	// progressed says that one of them was not from a recurring monitor, which a plan may start again and again.
+	progressed bool
 }
 
 // Machine is the cycle's state.

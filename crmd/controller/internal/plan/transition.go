@@ -146,6 +146,7 @@ func (m *Machine) stepEngine(now time.Time, in transition.Input) {
 func (m *Machine) takeResult(now time.Time, in Result) {
 	a, ev, c := in.Action, in.Event, m.parts.Cluster
 	m.run.changed[ev.Rsc] = true
+	m.run.progressed = m.run.progressed || ev.Op.IntervalMs == 0
 	switch key, err := lrm.ParseKey(ev.Key); {
 	case a.BelongsTo(c.Transition) && m.current.engine != nil:
 		if ev.Cancelled && !in.OK {
@@ -177,7 +178,7 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 	if len(t.graph.Synapses) > 0 {
 		m.out.Notef("transition", c.Node, "%s", s.Log(c.Transition, t.source))
 	}
-	deadlocked, progressed := s.Text() == "Terminated", len(m.run.changed) > 0
+	deadlocked, progressed := s.Text() == "Terminated", m.run.progressed
 	if deadlocked {
 		m.out.Warnf("transition", c.Node, "transition %d cannot be completed: %d actions have unsatisfiable "+
 			"dependencies", c.Transition, s.Incomplete)

@@ -253,7 +253,8 @@ func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
 	}
 	switch {
 	case n.Maintenance && m.Members.Member(n.Name).IsReady():
-		m.out.Notef("shutdown", n.Name, "%s is leaving, and its resources stay as they are: it is in maintenance", n.Name)
+		m.out.Notef("shutdown", n.Name, "%s is leaving, and its resources stay as they are: it is in maintenance",
+			n.Name)
 		m.out.Add(effect.Send{Node: n.Name, Order: api.Order{Kind: api.OrderShutdown}})
 	case m.mayRunResources(n) && n.host != "":
 		return

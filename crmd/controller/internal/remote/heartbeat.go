@@ -78,7 +78,9 @@ func (m *Machine) supervise(now time.Time, n *node) {
 	if n.host != "" && n.failure.reason == "" && !n.Maintenance {
 		m.judge(now, n)
 	}
-	if f := &n.failure; n.host != "" && f.reason != "" && !f.recorded && !now.Before(f.orderedAt.Add(resendInterval)) {
+	// An unmanaged connection cannot be recovered, so its failure would only make plans that cannot be completed.
+	if f := &n.failure; n.host != "" && f.reason != "" && !f.recorded && !n.Maintenance &&
+		!now.Before(f.orderedAt.Add(resendInterval)) {
 		f.orderedAt = now
 		m.orderFailure(now, n)
 	}

@@ -1,5 +1,5 @@
-// Package remote follows the remote and guest nodes on the DC: which cluster node hosts each connection, who reaches the
-// node, and when it has failed. It writes their states in the status section.
+// Package remote follows the remote and guest nodes on the DC: which cluster node hosts each connection, who reaches
+// the node, and when it has failed. It writes their states in the status section.
 //
 // A connection is only started on a host that has just reached its node, and a node has only failed when no member
 // reaches it. A node that may be running resources is either heard from or fenced before a new DC starts anything.
@@ -158,7 +158,8 @@ func (m *Machine) IsInDoubt(name string) bool {
 
 // HasAwaited reports whether one of them, which the last plan neither fences nor ignores, has yet to join.
 func (m *Machine) HasAwaited() bool {
-	return slices.ContainsFunc(m.awaited, func(name string) bool { return m.nodes[name] != nil && !m.nodes[name].confirmed })
+	return slices.ContainsFunc(m.awaited,
+		func(name string) bool { return m.nodes[name] != nil && !m.nodes[name].confirmed })
 }
 
 // Problems says why nodes that should be connected are not.

@@ -112,9 +112,10 @@ func TestSilence_IsAFailureOnlyIfNobodyReachesTheNode(t *testing.T) {
 		fails       bool
 		unreachable []string
 	}{
-		"less than a token":       {token * 9 / 10, silent, false, nil},
-		"a token":                 {token, silent, true, nil},
-		"a broken path":           {2 * token, []api.Reachability{api.Reachable, api.Silent, api.Reachable}, false, []string{"n2"}},
+		"less than a token": {token * 9 / 10, silent, false, nil},
+		"a token":           {token, silent, true, nil},
+		"a broken path": {2 * token, []api.Reachability{api.Reachable, api.Silent, api.Reachable}, false,
+			[]string{"n2"}},
 		"a daemon that restarts":  {fixture.Grace - token, refused, false, nil},
 		"a daemon that stays off": {fixture.Grace, refused, true, nil},
 	} {

@@ -79,13 +79,11 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Joined:
 		delete(m.requested, in.Node)
 	case Wake:
-		if m.role.IsActing() {
-			m.next = time.Time{}
+		if m.next = (time.Time{}); m.role.IsActing() {
 			if m.recover(now); m.IsRebootstrapping(now) {
 				m.next = m.rebootstrap
 			}
 		} else if m.c.Raft.Leader == m.c.Node {
-			m.next = time.Time{}
 			m.reconcile(now)
 		}
 	}
