@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remoteaddr"
-	"github.com/holdfast-ha/holdfast/crmd/sched/graph"
 	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/graph"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 

@@ -93,7 +93,7 @@ func (d *crm) callMember(node string, k *courier, call orders.Call) {
 	}
 	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
 		if call.Orders == nil {
-			o.step(controller.AttrReceived{Entries: call.Entries})
+			o.step(controller.AttrReceived{Entries: o.n.c.filterAttributes(call.Entries)})
 			reply(struct{}{}, nil)
 		} else if !o.n.c.now().Before(o.n.deaf) {
 			reply(struct{}{}, o.obey(*call.Orders))
@@ -106,7 +106,7 @@ func (d *crm) callMember(node string, k *courier, call orders.Call) {
 // share sends attributes to a member, past its queue.
 func (d *crm) share(node string, entries []attrs.Entry, done func(error)) {
 	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
-		o.step(controller.AttrReceived{Entries: entries})
+		o.step(controller.AttrReceived{Entries: o.n.c.filterAttributes(entries)})
 		reply(struct{}{}, nil)
 	}, func(_ struct{}, err error) { done(err) })
 }
