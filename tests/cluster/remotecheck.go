@@ -13,6 +13,8 @@ const (
 	sampleInterval = 100 * time.Millisecond
 	// excuseTime is how long after its last fault a remote node may be fenced although the DC has been idle since.
 	excuseTime = 3 * time.Second
+	// detectionLimit is how long an idle DC may count a remote machine without power as online.
+	detectionLimit = 3 * token
 	// maxPlans is how often the schedulers may run within planWindow.
 	maxPlans, planWindow = 150, 10 * time.Second
 )
@@ -40,6 +42,7 @@ func (c *Cluster) sampleReachability() {
 		})
 		isIdle := dc.machine.State() == "S_IDLE"
 		for _, r := range c.remotes.all {
+			c.checkDetection(dc, r, isIdle && len(members) == c.size)
 			switch {
 			case !slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable }):
 				r.excuseFence()
@@ -48,6 +51,18 @@ func (c *Cluster) sampleReachability() {
 				r.excusedAt = time.Time{}
 			}
 		}
+	}
+}
+
+// checkDetection checks that an undisturbed cluster notices in time that a remote machine has lost power.
+func (c *Cluster) checkDetection(dc *crm, r *remoteNode, isUndisturbed bool) {
+	if dc.machine.Takes(r.name, r.session()) {
+		r.lastSession = r.session()
+	}
+	if !isUndisturbed || r.power || r.container != "" || !c.isManaged(r) || !dc.machine.Takes(r.name, r.lastSession) {
+		r.unnoticed = 0
+	} else if r.unnoticed += sampleInterval; r.unnoticed > detectionLimit {
+		c.fail("%s has not noticed within %s that %s has no power", dc.n.name, detectionLimit, r.name)
 	}
 }
 

@@ -33,6 +33,10 @@ type remoteNode struct {
 	isolated, switchedOff bool
 	// excusedAt is when there last was a reason to fence it, zero if the cluster has got over that.
 	excusedAt time.Time
+	// lastSession is the last session of its daemon that a DC has accepted.
+	lastSession string
+	// unnoticed is how long an idle DC has counted it as online although it has no power.
+	unnoticed time.Duration
 }
 
 func (c *Cluster) addRemoteNodes() {
