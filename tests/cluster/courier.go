@@ -38,12 +38,13 @@ func (d *crm) send(o controller.Send) {
 	if _, again := d.n.c.ordered[o.Order.Key]; !again {
 		d.n.c.ordered[o.Order.Key] = d.n.c.now()
 	}
+	d.ordering(o) // before a mistake turns it into another start, whose loss would hide that mistake
 	o = d.handed(o)
 	in := o.Orders(d.n.name)
 	gone := func(why string) {
 		d.post(func() { d.step(controller.CRMGone{Node: o.Node, Session: o.Session, Reason: why}) })
 	}
-	if d.ordering(o); d.delayed(o, in) {
+	if d.delayed(o, in) {
 		return
 	}
 	if o.Node != d.n.name {

@@ -8,8 +8,8 @@ import (
 
 // moments are parts of the history's lines. What goes wrong right after one of them is what few tests think of.
 var moments = []string{
-	" joined: ", " dc: ", " fence-done: ", " op-start: ", " shutdown: ", " crm-restarted: ", " starts the log anew", " leads the log", " discards its log",
-	" moves from ", " is acknowledged by ", " leaves", " boots",
+	" joined: ", " dc: ", " fence-done: ", " op-start: ", " shutdown: ", " crm-restarted: ", " starts the log anew",
+	" leads the log", " replaces its log", " moves from ", " is acknowledged by ", " leaves", " boots",
 }
 
 // trap waits for a moment.

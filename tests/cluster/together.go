@@ -49,7 +49,7 @@ func (c *Cluster) relieve(index int) {
 	n.cut("an accident")
 	n.full = true
 	c.net.At(4*time.Second, func() { c.admin.mark() })
-	c.surprise(" joined: "+n.name+" takes orders", func(dc *node) {
+	c.surprise(" joined: "+n.name+" now follows the DC", func(dc *node) {
 		c.net.At(time.Second, func() {
 			dc.cut("an accident")
 			c.net.At(time.Second, func() { n.full = false })
