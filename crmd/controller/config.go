@@ -36,7 +36,7 @@ type Times struct {
 	AbortWait time.Duration
 	// Stagger is the time between the candidacies of several survivors; the one with the lowest id begins.
 	Stagger time.Duration
-	// Listen is how long a node that has just come waits for a message from a leader before it stands for election.
+	// Listen is how long a new node or a former leader waits for a message from a leader before it campaigns.
 	Listen time.Duration
 	// Patience is how long a raft majority may take to elect a leader. After that an acting DC leads it.
 	Patience time.Duration

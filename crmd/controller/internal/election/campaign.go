@@ -41,7 +41,7 @@ func (m *Machine) runCampaign(now time.Time) time.Time {
 		// Backoff: the rounds begin after 0, 1, 3, 7, 15, 31, 47, ... turns of all nodes.
 		rounds := 1<<min(c.attempts, 4) - 1 + 16*max(0, c.attempts-4)
 		wait := time.Duration(rank+rounds*len(voters)) * m.timeouts.Stagger
-		if !c.follows && !m.leads {
+		if !c.follows && !m.IsActing() { // also the former leader, whose successor may be collecting votes
 			wait += m.timeouts.Listen
 		}
 		return c.leaderless.Add(wait)

@@ -14,7 +14,7 @@ import (
 // Timeouts are the election's waits.
 type Timeouts struct {
 	Stagger  time.Duration // between the campaigns of two survivors
-	Listen   time.Duration // for a message from a leader, before a new node campaigns
+	Listen   time.Duration // for a message from a leader, before a new node or the former leader campaigns
 	Leader   time.Duration // for raft to elect a leader, before an acting DC takes over
 	Position time.Duration // for the other members' raft log positions
 }

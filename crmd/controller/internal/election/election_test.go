@@ -49,3 +49,15 @@ func TestFenced_NodeResignsAlthoughItLeadsRaft(t *testing.T) {
 		t.Errorf("got %v", out)
 	}
 }
+
+// After a leadership transfer the voters have no leader for a moment, and would grant a pre-vote.
+func TestCampaign_FormerLeaderWaitsForItsSuccessor(t *testing.T) {
+	c := fixture.NewLed()
+	c.Raft.Leader = ""
+	for _, after := range []time.Duration{0, time.Second} {
+		out := c.Role.Step(fixture.Now.Add(after), election.Wake{})
+		if campaigns := len(effect.Of[election.Campaign](out)) > 0; campaigns != (after > 0) {
+			t.Errorf("campaigns after %s: %v", after, campaigns)
+		}
+	}
+}
