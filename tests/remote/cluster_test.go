@@ -3,6 +3,7 @@ package remote
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -168,8 +169,14 @@ func (w *world) proveMonitored() {
 func (w *world) awaitTimeline(since time.Time, text string) {
 	w.T.Helper()
 	w.Until("the timeline has "+text, func(ctx context.Context) (bool, error) {
-		events, err := holdfast.Timeline(ctx, w.member(), since)
-		return slices.ContainsFunc(events, func(e api.TimelineEvent) bool { return strings.Contains(e.Text, text) }),
-			err
+		var errs []error
+		for _, n := range w.Nodes() { // only the DC has the event, and the DC may have changed
+			events, err := holdfast.Timeline(ctx, n, since)
+			if slices.ContainsFunc(events, func(e api.TimelineEvent) bool { return strings.Contains(e.Text, text) }) {
+				return true, nil
+			}
+			errs = append(errs, err)
+		}
+		return false, errors.Join(errs...)
 	})
 }
