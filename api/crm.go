@@ -258,7 +258,7 @@ type Unconfirmed struct {
 type TokenRequest struct {
 	TTL int64 `json:"ttl"` // ms
 	// Remote makes a token that gets that remote node its certificate, and is good for nothing else.
-	Remote string `json:"remote,omitempty"`
+	Remote string `json:"remote,omitempty" older:"refuse"`
 }
 
 // Token lets a machine join the cluster until it expires. Secret is only in the answer that makes it.

@@ -46,6 +46,9 @@ func TestRequests_AreUnderstoodByTheFirstVersion(t *testing.T) {
 				name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 				switch {
 				case name == "-" || !f.IsExported() || f.Tag.Get("older") == "omit":
+				case f.Tag.Get("older") == "refuse" && strings.HasSuffix(f.Tag.Get("json"), ",omitempty"):
+					// Only a new feature sets it, and dropping it would be unsafe: a remote node's token
+					// would become that of a cluster node.
 				case name != "" && !slices.Contains(known[x.String()], name):
 					t.Errorf("%s.%s is %q, which the first version refuses: if it can do without, give the field the tag older:\"omit\"", x, f.Name, name)
 				default:
