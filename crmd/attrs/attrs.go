@@ -39,6 +39,8 @@ type Entry struct {
 	Private bool   `json:"private,omitempty"`
 	// Settled is set when a node repeats what it had before: who has forgotten that node does not dampen it again.
 	Settled bool `json:"settled,omitempty"`
+	// Incarnation is the one of Node to which the value belongs. It is 0 for a node that is not a member.
+	Incarnation api.Incarnation `json:"incarnation,omitempty" older:"omit"`
 }
 
 // Output is what the owner of the machine has to do.
@@ -77,6 +79,8 @@ type Attrs struct {
 	byName  map[string]*attribute
 	writer  bool
 	own     uint64 // rises with each change of an attribute of this node
+
+	incarnations map[string]api.Incarnation // of the members
 }
 
 // New makes the machine of a node.
@@ -183,7 +187,7 @@ func (a *Attrs) change(now time.Time, at *attribute, name, node string, u api.At
 	// ahead of them.
 	a.counter = max(a.counter+1, uint64(max(0, now.UnixMilli())))
 	e := Entry{Name: name, Node: node, Value: value, Deleted: deleted, Version: Version{a.counter, a.local},
-		Set: at.set, Dampen: at.dampen.Milliseconds(), Private: at.private}
+		Set: at.set, Dampen: at.dampen.Milliseconds(), Private: at.private, Incarnation: a.incarnations[node]}
 	a.store(now, at, e)
 	return &e
 }

@@ -94,13 +94,14 @@ type Machine struct {
 	incarnations *incarnation.Machine
 	members      *join.Machine
 	inherited    map[string]inherited // by node
+	departures   map[string]departure // by node
 	out          effect.List
 }
 
 // New returns a machine without attributes.
 func New(c *cluster.State, incarnations *incarnation.Machine, members *join.Machine) *Machine {
 	return &Machine{Store: attrs.New(c.Node), c: c, incarnations: incarnations, members: members,
-		inherited: make(map[string]inherited)}
+		inherited: make(map[string]inherited), departures: make(map[string]departure)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -119,11 +120,12 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Set:
 		m.set(now, in.Update)
 	case Received:
-		m.publish(m.Store.Merge(now, in.Entries))
+		m.publish(m.Store.Merge(now, m.holdLateEntries(in.Entries)))
 	case Writer:
 		m.publish(m.Store.SetWriter(now, in.Leads))
 	case ViewChanged:
 		m.forgetDeparted(in)
+		m.trackIncarnations(now)
 		m.noteRestarts(in.Old)
 		m.endInherited(now)
 		m.greetNewMembers(in.Old)

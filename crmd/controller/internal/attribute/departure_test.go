@@ -1,0 +1,104 @@
+package attribute
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
+)
+
+// node is a member that watches n3 come and go.
+type node struct {
+	*Machine
+	cluster *fixture.Cluster
+}
+
+func newNode(name string) node {
+	c := fixture.New()
+	c.Node = name
+	return node{New(c.State, c.Incarnations, c.Members), c}
+}
+
+func (n node) changeView(change func(*api.View)) {
+	old := n.cluster.View
+	old.Members = slices.Clone(old.Members)
+	change(&n.cluster.View)
+	n.Step(fixture.Now, ViewChanged{Old: old})
+}
+
+func (n node) takeFirstView() { n.Step(fixture.Now, ViewChanged{}) }
+func (n node) loseN3()        { n.changeView(func(*api.View) { n.cluster.LoseLast() }) }
+
+func (n node) admitN3(i api.Incarnation) {
+	n.changeView(func(v *api.View) {
+		v.Members, v.Departed = append(v.Members[:2], api.Member{ID: 3, Name: "n3", Incarnation: i}), nil
+	})
+}
+
+// requestShutdown sets the attribute of n3, and returns the broadcast.
+func (n node) requestShutdown() []attrs.Entry {
+	update := api.AttrUpdate{Op: "update", Name: "shutdown", Node: "n3", Value: "1"}
+	return n.Step(fixture.Now, Request{Update: update})[0].(Share).Entries
+}
+
+func (n node) receive(entries []attrs.Entry) { n.Step(fixture.Now, Received{entries}) }
+
+func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		run  func(n1, n2, n3 node)
+		kept bool
+	}{
+		{"while the node is down", func(n1, _, n3 node) {
+			n1.loseN3()
+			n1.receive(n3.requestShutdown())
+			n1.admitN3(2)
+		}, false},
+		{"from a third node after the restart", func(n1, n2, _ node) {
+			n1.loseN3()
+			n1.admitN3(2)
+			n1.receive(n2.requestShutdown())
+		}, false},
+		{"before the first view", func(n1, n2, _ node) {
+			n1.receive(n2.requestShutdown())
+			n1.cluster.LoseLast()
+			n1.takeFirstView()
+			n1.admitN3(2)
+		}, false},
+		{"before the view that ends a partition", func(n1, _, n3 node) {
+			n1.loseN3()
+			n1.receive(n3.requestShutdown())
+			n1.admitN3(1)
+		}, true},
+		{"from the next incarnation before its view", func(n1, _, n3 node) {
+			n1.loseN3()
+			n3.admitN3(2)
+			n1.receive(n3.requestShutdown())
+			n1.admitN3(2)
+		}, true},
+		{"resent by a crmd that has outlasted its corosyncd", func(n1, _, n3 node) {
+			n3.requestShutdown()
+			n1.loseN3()
+			n1.admitN3(2)
+			n3.admitN3(2)
+			n1.receive(n3.Store.Own())
+		}, true},
+		{"set for an offline node", func(n1, n2, _ node) {
+			n1.loseN3()
+			n2.loseN3()
+			n1.receive(n2.requestShutdown())
+		}, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n1, n2, n3 := newNode("n1"), newNode("n2"), newNode("n3")
+			n2.takeFirstView()
+			n3.takeFirstView()
+			c.run(n1, n2, n3)
+			if _, kept := n1.Store.Get("shutdown", "n3"); kept != c.kept {
+				t.Errorf("n1 has the attribute: %v, want %v", kept, c.kept)
+			}
+		})
+	}
+}
