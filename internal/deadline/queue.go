@@ -35,3 +35,20 @@ func (q *Queue[T]) First(isValid func(at time.Time, value T) bool) (at time.Time
 	}
 	return at, value
 }
+
+// Remove deletes the first value with that deadline that matches. It is for timers that are reset so often that
+// invalid entries would pile up.
+func (q *Queue[T]) Remove(at time.Time, matches func(T) bool) {
+	i, _ := slices.BinarySearchFunc(q.entries, at, func(e entry[T], at time.Time) int { return e.at.Compare(at) })
+	for ; i < len(q.entries) && q.entries[i].at.Equal(at); i++ {
+		switch {
+		case !matches(q.entries[i].value):
+			continue
+		case i == 0:
+			q.entries[0], q.entries = entry[T]{}, q.entries[1:]
+		default:
+			q.entries = slices.Delete(q.entries, i, i+1)
+		}
+		return
+	}
+}

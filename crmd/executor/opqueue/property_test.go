@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
 // TestQueue_NeverTwoRunsAndEveryAnswer makes random requests in a random order. A resource never runs two operations at the
@@ -42,6 +43,7 @@ func TestQueue_NeverTwoRunsAndEveryAnswer(t *testing.T) {
 					}
 				}
 			}
+			checkTimers(t, &q, now)
 		}
 		finish := func() {
 			for run := range running {
@@ -53,7 +55,7 @@ func TestQueue_NeverTwoRunsAndEveryAnswer(t *testing.T) {
 		rsc := rapid.SampledFrom([]string{"a", "b"})
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			now = now.Add(time.Duration(rapid.IntRange(0, 800).Draw(t, "ms")) * time.Millisecond)
-			switch rapid.IntRange(0, 8).Draw(t, "what") {
+			switch rapid.IntRange(0, 10).Draw(t, "what") {
 			case 0, 1, 2:
 				task := rapid.SampledFrom([]string{"start", "stop", "notify"}).Draw(t, "task")
 				step(Submit{op(rsc.Draw(t, "rsc"), task, 0)})
@@ -67,12 +69,17 @@ func TestQueue_NeverTwoRunsAndEveryAnswer(t *testing.T) {
 				step(Unregister{rsc.Draw(t, "rsc")})
 			case 6:
 				step(Wake{})
+			case 7:
+				name := rsc.Draw(t, "rsc")
+				events := []Input{Trigger{name}, Hold{name, "stuck"}, Release{name}, Freeze{true}, Freeze{false}}
+				step(rapid.SampledFrom(events).Draw(t, "event"))
 			default:
 				finish()
 			}
 		}
 		for _, name := range []string{"a", "b"} {
 			step(Unregister{name})
+			step(Release{name})
 		}
 		for len(running) > 0 {
 			finish()
@@ -86,4 +93,18 @@ func TestQueue_NeverTwoRunsAndEveryAnswer(t *testing.T) {
 			t.Errorf("%d operations, %d resources, deadline %v remain", q.held, len(q.rscs), q.Deadline())
 		}
 	})
+}
+
+// checkTimers compares the queue's deadline with a scan of all resources. A step leaves nothing overdue.
+func checkTimers(t *rapid.T, q *Queue, now time.Time) {
+	if q.frozen {
+		return
+	}
+	var want time.Time
+	for _, r := range q.rscs {
+		want = deadline.Earliest(want, r.findDeadline())
+	}
+	if got := q.Deadline(); !got.Equal(want) || !got.IsZero() && !got.After(now) {
+		t.Fatalf("at %v the deadline is %v, want %v", now, got, want)
+	}
 }

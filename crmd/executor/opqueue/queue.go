@@ -2,11 +2,12 @@ package opqueue
 
 import (
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
 // Input is an event: Submit, Cancel, Unregister, Finished, Hold, Release, Freeze, Trigger or Wake.
@@ -80,7 +81,10 @@ const Limit = 20000
 
 // Queue contains the operations of all resources of the node.
 type Queue struct {
-	rscs    []*resource // sorted by name
+	rscs    map[string]*resource // by name
+	running map[int]*resource    // by the number of the active run
+	timers  deadline.Queue[*resource]
+	changed []*resource // by the input of the present step
 	calls   int         // the last call id; the first one is 1
 	runs    int
 	held    int // number of operations in all resources
@@ -97,6 +101,7 @@ type resource struct {
 	hold    string       // why no operation may start
 	// heldSince is when the hold began. From then on, the timeout of waiting operations counts.
 	heldSince time.Time
+	wakeAt    time.Time // its entry in Queue.timers, zero for none
 }
 
 type operation struct {
@@ -147,40 +152,14 @@ func (q *Queue) Step(now time.Time, in Input) []Output {
 	return q.outputs
 }
 
-// Deadline is when Wake has to be called next; the zero time means never.
-func (q *Queue) Deadline() time.Time {
-	var first time.Time
-	if q.frozen {
-		return first
-	}
-	at := func(t time.Time) {
-		if first.IsZero() || t.Before(first) {
-			first = t
-		}
-	}
-	for _, r := range q.rscs {
-		for _, o := range r.waiting {
-			at(o.notBefore)
-		}
-		switch {
-		case len(r.queue) == 0 || r.active != nil:
-		case r.hold != "":
-			at(r.expires(r.queue[0]))
-		default:
-			at(r.queue[0].notBefore)
-		}
-	}
-	return first
-}
-
 // Pending lists every operation by resource and call id.
 func (q *Queue) Pending() []Pending {
 	var all []Pending
 	add := func(o *operation, s State, since time.Time) {
 		all = append(all, Pending{Op: o.op, CallID: o.callID, State: s, Since: since.Unix()})
 	}
-	for _, r := range q.rscs {
-		at := len(all)
+	for _, name := range slices.Sorted(maps.Keys(q.rscs)) {
+		r, at := q.rscs[name], len(all)
 		if r.active != nil {
 			add(r.active, Running, r.active.began)
 		}
@@ -195,24 +174,33 @@ func (q *Queue) Pending() []Pending {
 	return all
 }
 
+// resource returns a resource for a change, so the present step advances it.
 func (q *Queue) resource(name string) *resource {
-	at, found := slices.BinarySearchFunc(q.rscs, name, func(r *resource, n string) int { return strings.Compare(r.name, n) })
-	if !found {
-		q.rscs = slices.Insert(q.rscs, at, &resource{name: name})
+	if q.rscs == nil {
+		q.rscs, q.running = make(map[string]*resource), make(map[int]*resource)
 	}
-	return q.rscs[at]
+	r := q.rscs[name]
+	if r == nil {
+		r = &resource{name: name}
+		q.rscs[name] = r
+	}
+	q.changed = append(q.changed, r)
+	return r
 }
 
 func (q *Queue) emit(o Output) { q.outputs = append(q.outputs, o) }
 
 // advance starts what may start now, and forgets resources that have no operations left.
 func (q *Queue) advance(now time.Time) {
-	q.rscs = slices.DeleteFunc(q.rscs, func(r *resource) bool {
+	for _, r := range q.takeDue(now) {
 		q.wake(now, r)
 		for r.active == nil && len(r.queue) > 0 && q.next(now, r) {
 		}
-		return r.active == nil && r.hold == "" && len(r.queue) == 0 && len(r.waiting) == 0
-	})
+		q.setTimer(r, r.findDeadline())
+		if r.active == nil && r.hold == "" && len(r.queue) == 0 && len(r.waiting) == 0 {
+			delete(q.rscs, r.name)
+		}
+	}
 }
 
 // wake queues the recurring operations whose interval is over.
@@ -249,6 +237,7 @@ func (q *Queue) next(now time.Time, r *resource) bool {
 	r.queue = r.queue[1:]
 	r.active = o
 	q.runs++
+	q.running[q.runs] = r
 	o.run, o.began, o.ran = q.runs, now, true
 	q.emit(Begin{Run: o.run, Op: o.op})
 	return true

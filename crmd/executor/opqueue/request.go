@@ -108,11 +108,12 @@ func (q *Queue) drop(now time.Time, r *resource, match func(*operation) bool) (f
 
 // finished takes the end of a run.
 func (q *Queue) finished(now time.Time, f Finished) {
-	at := slices.IndexFunc(q.rscs, func(r *resource) bool { return r.active != nil && r.active.run == f.Run })
-	if at < 0 {
+	r := q.running[f.Run]
+	if r == nil {
 		return
 	}
-	r := q.rscs[at]
+	delete(q.running, f.Run)
+	q.changed = append(q.changed, r)
 	o := r.active
 	r.active = nil
 	if f.Stuck != "" {

@@ -2,7 +2,6 @@ package opqueue
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -23,13 +22,10 @@ func (q *Queue) HasMonitor(rsc string) bool { return q.findMonitor(rsc) != nil }
 // findMonitor returns the recurring monitor with the shortest interval, or nil. Only one is triggered, so that a
 // failure counts once. A monitor that has not begun yet is left out, so that its start-delay holds.
 func (q *Queue) findMonitor(rsc string) *operation {
-	at, found := slices.BinarySearchFunc(q.rscs, rsc, func(r *resource, name string) int {
-		return strings.Compare(r.name, name)
-	})
-	if !found {
+	r := q.rscs[rsc]
+	if r == nil {
 		return nil
 	}
-	r := q.rscs[at]
 	var best *operation
 	for _, o := range slices.Concat([]*operation{r.active}, r.queue, r.waiting) {
 		if o == nil || !o.ran || o.cancelled || !o.op.IsRecurringMonitor() {
@@ -44,10 +40,10 @@ func (q *Queue) findMonitor(rsc string) *operation {
 
 // trigger ends the monitor's interval. A monitor that is running may have checked before the event, so it runs again.
 func (q *Queue) trigger(now time.Time, rsc string) {
-	o := q.findMonitor(rsc)
+	r, o := q.resource(rsc), q.findMonitor(rsc)
 	switch {
 	case o == nil:
-	case o == q.resource(rsc).active:
+	case o == r.active:
 		o.triggered = true
 	case now.Before(o.notBefore):
 		o.notBefore = now
