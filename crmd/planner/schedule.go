@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -149,11 +150,21 @@ func bannedBy(r *sched.Result) func(resource, node string) bool {
 // managedBy tells whether the cluster acts on a resource that is active on a node. It does not on one that it does not
 // know there.
 func managedBy(r *sched.Result) func(resource, node string) bool {
-	return func(resource, node string) bool {
+	primitives := sync.OnceValue(func() map[string][]*model.Resource {
+		byName := make(map[string][]*model.Resource)
 		for _, x := range r.Model.All {
+			if x.Kind == model.Primitive {
+				byName[x.ID] = append(byName[x.ID], x)
+				byName[x.HistoryName] = append(byName[x.HistoryName], x)
+			}
+		}
+		return byName
+	})
+	return func(resource, node string) bool {
+		for _, x := range primitives()[resource] {
 			st := r.Assignment.S.Rsc(x)
 			here := func(n *model.Node) bool { return n.Name == node }
-			if x.Kind == model.Primitive && (x.ID == resource || x.HistoryName == resource) && slices.ContainsFunc(st.Running, here) {
+			if slices.ContainsFunc(st.Running, here) {
 				return st.Managed
 			}
 		}

@@ -32,19 +32,20 @@ func (s *Supervisor) Report(ctx context.Context) ([]api.Supervision, error) {
 	s.mu.Lock()
 	active := s.active
 	s.mu.Unlock()
+	primitives, sampled := indexPrimitives(doc), make(map[string][]api.ProcessVitals)
+	if v := s.cfg.Last(); v != nil {
+		for _, p := range v.Processes {
+			sampled[p.Resource] = append(sampled[p.Resource], p)
+		}
+	}
 	for _, r := range active {
 		c := settings.Of(r.ID)
 		x := api.Supervision{Resource: r.ID, Processes: []api.ProcessVitals{}, OnHang: string(c.OnHang), Monitored: facts[r.ID].monitored,
 			Spared: s.spared(&verdict, facts[r.ID])}
-		if v := s.cfg.Last(); v != nil {
-			for _, p := range v.Processes {
-				if p.Resource == r.ID {
-					x.Processes = append(x.Processes, p)
-				}
-			}
-		}
-		t := supervise.Timeouts{Demote: timeoutOf(doc, r.ID, "demote"), Stop: timeoutOf(doc, r.ID, "stop"), Start: timeoutOf(doc, r.ID, "start"),
-			Promote: timeoutOf(doc, r.ID, "promote"), Promoted: facts[r.ID].promoted, Fencing: fencing(doc)}
+		x.Processes = append(x.Processes, sampled[r.ID]...)
+		p := primitives[r.ID]
+		t := supervise.Timeouts{Demote: timeoutOf(p, "demote"), Stop: timeoutOf(p, "stop"), Start: timeoutOf(p, "start"),
+			Promote: timeoutOf(p, "promote"), Promoted: facts[r.ID].promoted, Fencing: fencing(doc)}
 		t.Noticed, t.How = noticed(limits, c)
 		for _, b := range c.Budget(t) {
 			x.Budget = append(x.Budget, api.BudgetStage{Name: b.Name, Max: b.Max.Milliseconds()})
@@ -80,19 +81,25 @@ func fencing(doc *cibxml.Element) bool {
 	return err != nil || on // as the scheduler takes it
 }
 
-// timeoutOf is the configured timeout of an operation, the scheduler's default where there is none.
-func timeoutOf(doc *cibxml.Element, rsc, task string) time.Duration {
-	timeout := 20 * time.Second
+// indexPrimitives returns the configured primitives by id.
+func indexPrimitives(doc *cibxml.Element) map[string]*cibxml.Element {
+	byID := make(map[string]*cibxml.Element)
 	doc.Child("configuration").Child("resources").Walk(func(e *cibxml.Element) bool {
-		if !e.IsTag("primitive") || e.ID() != rsc {
-			return true
+		if e.IsTag("primitive") {
+			byID[e.ID()] = e
 		}
-		for op := range e.Child("operations").Tags("op") {
-			if ms, err := value.Duration(op.Get("timeout")); err == nil && op.Get("name") == task && ms > 0 {
-				timeout = time.Duration(ms) * time.Millisecond
-			}
-		}
-		return false
+		return true
 	})
+	return byID
+}
+
+// timeoutOf is the configured timeout of an operation, the scheduler's default where there is none.
+func timeoutOf(primitive *cibxml.Element, task string) time.Duration {
+	timeout := 20 * time.Second
+	for op := range primitive.Child("operations").Tags("op") {
+		if ms, err := value.Duration(op.Get("timeout")); err == nil && op.Get("name") == task && ms > 0 {
+			timeout = time.Duration(ms) * time.Millisecond
+		}
+	}
 	return timeout
 }

@@ -50,8 +50,8 @@ func (w *Worker) Unheeded(rsc string) bool {
 
 // monitor is the order of the resource's recurring monitor with the shortest interval.
 func (w *Worker) monitor(rsc string) (best api.Order, ok bool) {
-	for _, o := range w.recurring {
-		if o.Rsc == rsc && o.Task == "monitor" && (!ok || o.Interval < best.Interval) {
+	for _, o := range w.recurring[rsc] {
+		if o.Task == "monitor" && (!ok || o.Interval < best.Interval) {
 			best, ok = o, true
 		}
 	}

@@ -65,7 +65,7 @@ func (w *Worker) Result(r Result) []Output {
 		return w.deleteAfter(o.Rsc, true)
 	}
 	asked, waits := w.running[o.Key]
-	if !waits && !(r.Again && w.recurring[opKey].Key == o.Key) {
+	if !waits && !(r.Again && w.recurring[o.Rsc][opKey].Key == o.Key) {
 		return nil // the resource was deleted meanwhile, or the recurring operation was replaced
 	}
 	if r.CallID < 0 {

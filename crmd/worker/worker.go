@@ -82,8 +82,8 @@ type Worker struct {
 	hist    *history.History
 	// running are the submitted orders whose operation has not given its first result.
 	running map[string]api.Order
-	// recurring are the orders whose recurring operation is active, by operation key.
-	recurring map[string]api.Order
+	// recurring are the orders whose recurring operation is active, by resource and operation key.
+	recurring map[string]map[string]api.Order
 	// cancels are the keys of cancel orders that wait for the executor, by operation key.
 	cancels map[string]string
 	// limits bound the time for operations that end a resource whose processes hang, in ms, by resource.
@@ -121,7 +121,8 @@ type Worker struct {
 // New makes the worker of a node. session identifies this run of crmd.
 func New(node, session string, cores int) *Worker {
 	return &Worker{node: node, session: session, cores: cores, hist: history.New(node), mode: "negligible",
-		running: make(map[string]api.Order), recurring: make(map[string]api.Order), cancels: make(map[string]string), limits: make(map[string]int64),
+		running: make(map[string]api.Order), recurring: make(map[string]map[string]api.Order),
+		cancels: make(map[string]string), limits: make(map[string]int64),
 		runs: make(map[string]*run), probes: make(map[string]Result), refusals: make(map[string]*refusal), ordered: make(map[string]map[string]string),
 		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(map[subject]api.Order), seen: make(map[string]bool),
 		expects: make(map[string]bool), calls: make(map[string]int)}
@@ -249,7 +250,10 @@ func (w *Worker) op(o api.Order) []Output {
 	o = submit.Order
 	w.running[o.Key] = o
 	if o.Interval > 0 {
-		w.recurring[lrm.OpKey(o.Rsc, o.Task, o.Interval)] = o
+		if w.recurring[o.Rsc] == nil {
+			w.recurring[o.Rsc] = make(map[string]api.Order)
+		}
+		w.recurring[o.Rsc][lrm.OpKey(o.Rsc, o.Task, o.Interval)] = o
 	} else if o.Task != "monitor" && o.Task != "notify" {
 		w.endRecurring(o.Rsc) // the executor ends them before it runs the operation
 	}
@@ -263,13 +267,7 @@ func (w *Worker) op(o api.Order) []Output {
 	return append(out, submit)
 }
 
-func (w *Worker) endRecurring(rsc string) {
-	for key := range w.recurring {
-		if r, _, _, err := lrm.ParseOpKey(key); err == nil && r == rsc {
-			delete(w.recurring, key)
-		}
-	}
-}
+func (w *Worker) endRecurring(rsc string) { delete(w.recurring, rsc) }
 
 // forget drops the operations in flight for a resource. Their results will not count.
 func (w *Worker) forget(rsc string) {
@@ -293,7 +291,7 @@ func (w *Worker) takenBack(o api.Order) {
 
 func (w *Worker) cancel(o api.Order) []Output {
 	key := lrm.OpKey(o.Rsc, o.Task, o.Interval)
-	if _, active := w.recurring[key]; !active {
+	if _, active := w.recurring[o.Rsc][key]; !active {
 		w.cancelled(key, o.Key, o)
 		return nil
 	}
@@ -304,7 +302,7 @@ func (w *Worker) cancel(o api.Order) []Output {
 // cancelled confirms the end of a recurring operation.
 func (w *Worker) cancelled(opKey, orderKey string, o api.Order) {
 	w.hist.EndRecurring(o.Rsc, o.Task, o.Interval)
-	delete(w.recurring, opKey)
+	delete(w.recurring[o.Rsc], opKey)
 	w.report(o.Rsc, &api.OpEvent{Key: orderKey, Rsc: o.Rsc, Cancelled: true,
 		Op: lrm.Op{Key: opKey, Task: o.Task, IntervalMs: o.Interval, Status: lrm.Cancelled, CallID: -1}})
 }
