@@ -136,6 +136,7 @@ func TestRemoteNode_ChangesOnlyItsOwnAttributes(t *testing.T) {
 	for _, command := range []string{
 		"attrd_updater -N n1 -n terminate -U true",
 		"attrd_updater -n '#connected' -D",
+		"attrd_updater -n shutdown -B 0 -d 1h",
 		"crm_attribute -N n1 -n standby -v on",
 		"crm_attribute -t crm_config -n stonith-enabled -v false",
 		"crm_resource -r j1 --meta -p target-role -v Stopped",

@@ -37,8 +37,25 @@ func (s Scope) maySet(node, name string) bool {
 	return s.Host != "" && node == s.Host && !hostControls.MatchString(name)
 }
 
+// delaysControl reports whether an update dampens an attribute that the cluster acts on, or makes it private. Both
+// settings apply to that attribute of every node, so they could keep a shutdown, a fail count or a promotion score of
+// a cluster node from the scheduler. The health agents need their dampening.
+func delaysControl(u api.AttrUpdate) bool {
+	isControl := hostControls.MatchString(u.Name) || strings.HasPrefix(u.Name, "master-")
+	return isControl && (u.Private || u.Dampen > 0 && !strings.HasPrefix(u.Name, "#health"))
+}
+
 // LimitUpdate returns the updates of single attributes that a request stands for. list returns those of a node.
 func (s Scope) LimitUpdate(u api.AttrUpdate, list func(node string) []api.AttrValue) ([]api.AttrUpdate, error) {
+	updates, err := s.expandUpdate(u, list)
+	if at := slices.IndexFunc(updates, delaysControl); at >= 0 {
+		return nil, &exitcode.Error{Code: api.CodePermission, Message: "Permission denied: the remote node " + s.Node +
+			" cannot delay the attribute " + updates[at].Name + " or make it private, because that affects every node"}
+	}
+	return updates, err
+}
+
+func (s Scope) expandUpdate(u api.AttrUpdate, list func(node string) []api.AttrValue) ([]api.AttrUpdate, error) {
 	if u.Op == "refresh" {
 		return nil, nil // the DC writes every change by itself
 	}

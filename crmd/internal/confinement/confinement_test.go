@@ -88,6 +88,11 @@ func TestLimitUpdate_GivesAReplicaOnlyTheHarmlessAttributesOfItsHost(t *testing.
 		{replica, api.AttrUpdate{Node: "n2", Pattern: ".*"}, nil},
 		{replica, api.AttrUpdate{Node: "*", Name: "master-db"}, nil},
 		{Scope{Node: "r1"}, api.AttrUpdate{Node: "n1", Name: "master-db"}, nil},
+		{replica, api.AttrUpdate{Node: "b-0", Name: "shutdown", Private: true}, nil},
+		{replica, api.AttrUpdate{Node: "b-0", Name: "fail-count-db#start_0", Dampen: 5000}, nil},
+		{replica, api.AttrUpdate{Node: "b-0", Pattern: "^master", Dampen: 5000}, nil},
+		{replica, api.AttrUpdate{Node: "b-0", Name: "pingd", Dampen: 5000}, []string{"pingd"}},
+		{replica, api.AttrUpdate{Node: "b-0", Name: "#health-cpu", Dampen: 5000}, []string{"#health-cpu"}},
 	} {
 		updates, err := c.scope.LimitUpdate(c.update, list)
 		var names []string
