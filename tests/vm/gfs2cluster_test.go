@@ -63,7 +63,7 @@ const installPackages = `cp -ax "$2/." "$1"
 mkdir -p "$1/dev"
 printf '#!/bin/sh\nexit 101\n' >"$1/usr/sbin/policy-rc.d"
 chmod +x "$1/usr/sbin/policy-rc.d"
-cp "$3"/holdfast*_amd64.deb "$4"/*.deb "$1/root/"
+cp "$3"/holdfast_*_amd64.deb "$3"/holdfast-commands_*_amd64.deb "$4"/*.deb "$1/root/"
 unshare --mount --net --pid --fork --mount-proc="$1/proc" chroot "$1" sh -ec 'dpkg -i /root/*.deb
 systemctl disable dlm lvmlockd lvmlocks
 sed -i "s/# use_lvmlockd = 0/use_lvmlockd = 1/" /etc/lvm/lvm.conf'
