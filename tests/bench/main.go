@@ -216,7 +216,8 @@ func choose(names []string) ([]scenario, error) {
 					known = append(known, s.name)
 				}
 			}
-			return nil, fmt.Errorf("there is no measurement %q; there are %s, vrrp, scheduler, first-start, and stress, databases, growth and scale each for itself", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("invalid measurement %q: use %s, vrrp, scheduler or first-start; stress, "+
+				"databases, growth, scale, cpg, remote and remote-fleet must each run alone", name, strings.Join(known, ", "))
 		}
 		chosen = append(chosen, found...)
 	}
