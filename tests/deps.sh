@@ -67,6 +67,7 @@ fi
 if [ "$what" = all ]; then
 	need /usr/sbin/corosync corosync
 	need /usr/include/corosync/cpg.h libcpg-dev
+	need /usr/include/corosync/quorum.h libquorum-dev
 	need /usr/sbin/pacemakerd pacemaker
 	need /usr/sbin/crm_mon pacemaker-cli-utils
 	need /usr/sbin/corosync-qdevice corosync-qdevice

@@ -22,15 +22,18 @@ func TestMain(m *testing.M) { holdfast.Main(m.Run) }
 // commands of the same names.
 func startCluster(t *testing.T) *holdfast.Cluster {
 	t.Helper()
-	if _, err := os.Stat("/usr/include/corosync/cpg.h"); err != nil {
-		t.Skip("libcpg-dev is not installed")
+	for _, library := range []string{"cpg", "quorum"} {
+		if _, err := os.Stat("/usr/include/corosync/" + library + ".h"); err != nil {
+			t.Skipf("lib%s-dev is not installed", library)
+		}
 	}
 	software, err := holdfast.Software()
 	if err != nil {
 		t.Fatal(err)
 	}
 	member := filepath.Join(t.TempDir(), "member")
-	if out, err := exec.Command("gcc", "-O2", "-o", member, "testdata/member.c", "-lcpg").CombinedOutput(); err != nil {
+	compile := exec.Command("gcc", "-O2", "-o", member, "testdata/member.c", "-lcpg", "-lquorum")
+	if out, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("cannot compile the client: %v: %s", err, out)
 	}
 	software.File("/usr/sbin/member", member)
@@ -94,7 +97,8 @@ func expect(t *testing.T, n *lab.Node, command string, texts ...string) (out str
 // startMember removes the events of an earlier client first, so that they cannot satisfy a check.
 func startMember(t *testing.T, n *lab.Node, size, count int) {
 	t.Helper()
-	const script = "rm -f /run/events; setsid member %d %d >/run/events 2>&1 </dev/null & echo $! >/run/member"
+	const script = "rm -f /run/events; setsid member %d %d >/run/events 2>/run/verdicts </dev/null & " +
+		"echo $! >/run/member"
 	expect(t, n, fmt.Sprintf(script, size, count))
 }
 
@@ -183,6 +187,7 @@ func TestDebianClients(t *testing.T) {
 	}
 	expect(t, n2, "grep -v message /run/events", "members 1 -3:3 ring of 1")
 	expect(t, n2, "quorumtool -s", "Quorate: No")
+	expect(t, n2, "cat /run/verdicts", "quorate 1 with 2 quorate 0 with 1")
 	if err := n3.Thaw(); err != nil {
 		t.Fatal(err)
 	}

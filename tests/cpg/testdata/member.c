@@ -1,5 +1,7 @@
 /* member BYTES COUNT: joins the group "lab" and prints its events. Once the group has three members, it multicasts COUNT
- * numbered messages, one at a time. It exits with 2 when a call fails, and with 3 for a damaged message. */
+ * numbered messages, one at a time. It exits with 2 when a call fails, and with 3 for a damaged message.
+ * Like dlm_controld, it reads its quorum connection first. It prints those events to stderr, and exits with 4 if one
+ * reports the loss of a node before the group has. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,9 +9,11 @@
 #include <sys/uio.h>
 #include <unistd.h>
 #include <corosync/cpg.h>
+#include <corosync/quorum.h>
 
 static unsigned self, started, in_flight;
 static size_t size;
+static uint64_t last_ring;
 
 static void check(cs_error_t e)
 {
@@ -46,13 +50,27 @@ static void change(cpg_handle_t h, const struct cpg_name *g, const struct cpg_ad
 static void ring(cpg_handle_t h, struct cpg_ring_id id, uint32_t n, const uint32_t *nodes)
 {
 	printf("ring of %u: %u.%llx\n", n, id.nodeid, (unsigned long long)id.seq);
+	last_ring = id.seq;
+}
+
+static void verdict(quorum_handle_t h, uint32_t quorate, uint64_t ring, uint32_t n, uint32_t *nodes)
+{
+	static uint32_t before;
+	if (started && n < before && ring > last_ring) {
+		printf("a quorum event has overtaken the group change\n");
+		exit(4);
+	}
+	fprintf(stderr, "quorate %u with %u\n", quorate, before = n);
 }
 
 int main(int argc, char **argv)
 {
 	cpg_model_v1_data_t model = {CPG_MODEL_V1, deliver, change, ring, 0};
 	struct cpg_name group = {3, "lab"};
-	struct pollfd fd = {.events = POLLIN};
+	struct pollfd fds[2] = {{.events = POLLIN}, {.events = POLLIN}};
+	quorum_callbacks_t callbacks = {verdict};
+	quorum_handle_t q;
+	uint32_t type;
 	cpg_handle_t h;
 	unsigned count = atoi(argv[2]);
 	unsigned char *data = malloc(size = atoi(argv[1]));
@@ -60,7 +78,10 @@ int main(int argc, char **argv)
 	setlinebuf(stdout);
 	check(cpg_model_initialize(&h, CPG_MODEL_V1, (cpg_model_data_t *)&model, NULL));
 	check(cpg_local_get(h, &self));
-	check(cpg_fd_get(h, &fd.fd));
+	check(cpg_fd_get(h, &fds[1].fd));
+	check(quorum_initialize(&q, &callbacks, &type));
+	check(quorum_fd_get(q, &fds[0].fd));
+	check(quorum_trackstart(q, CS_TRACK_CHANGES));
 	check(cpg_join(h, &group));
 	for (unsigned number = 1;;) {
 		if (started && !in_flight && number <= count) {
@@ -75,7 +96,11 @@ int main(int argc, char **argv)
 				number++, in_flight = 1;
 			}
 		}
-		if (poll(&fd, 1, 10) > 0)
+		if (poll(fds, 2, 10) <= 0)
+			continue;
+		if (fds[0].revents)
+			check(quorum_dispatch(q, CS_DISPATCH_ALL));
+		if (fds[1].revents)
 			check(cpg_dispatch(h, CS_DISPATCH_ALL));
 	}
 }

@@ -39,7 +39,8 @@ type Conn struct {
 	events       *ring
 	backlog      [][]byte
 	backlogBytes int
-	unannounced  int // events in the ring whose byte is not on the socket yet
+	hold         func() bool // see HoldEvents
+	unannounced  int         // events in the ring whose byte is not on the socket yet
 	ended        bool
 	failure      error
 }
@@ -109,7 +110,7 @@ func (c *Conn) Notify(head, body []byte) {
 		return
 	}
 	err := errFull
-	if len(c.backlog) == 0 {
+	if len(c.backlog) == 0 && c.hold == nil {
 		err = c.events.write(head, body)
 	}
 	switch {
@@ -158,7 +159,10 @@ func (c *Conn) pumpEvents(done <-chan struct{}) {
 func (c *Conn) takeEvents() (count int, backlogged bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for len(c.backlog) > 0 {
+	if c.hold != nil && c.hold() {
+		c.hold = nil
+	}
+	for len(c.backlog) > 0 && c.hold == nil {
 		if err := c.events.write(c.backlog[0], nil); err != nil {
 			if !errors.Is(err, errFull) {
 				c.end(err)

@@ -47,7 +47,8 @@ var (
 // validates whatever it reads. A ring is not safe for concurrent use.
 type ring struct {
 	header, data []byte
-	position     int // in bytes: where the server reads or writes next
+	position     int   // in bytes: where the server reads or writes next
+	total        int64 // the bytes that position has advanced by
 }
 
 // dataSize is the size that the client computes for itself.
@@ -121,7 +122,12 @@ func (r *ring) semaphore() *atomic.Uint64 {
 
 func (r *ring) wrap(offset int) int { return offset % len(r.data) }
 
-func (r *ring) advance(length int) { r.position = r.wrap(r.position + chunkHeader + (length+3)&^3) }
+func chunkSize(length int) int { return chunkHeader + (length+3)&^3 }
+
+func (r *ring) advance(length int) {
+	r.position = r.wrap(r.position + chunkSize(length))
+	r.total += int64(chunkSize(length))
+}
 
 // write appends one message, which consists of head and body.
 func (r *ring) write(head, body []byte) (err error) {

@@ -1,6 +1,9 @@
 package service
 
 import (
+	"slices"
+	"time"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/corosyncd/internal/vsync"
 )
@@ -75,10 +78,35 @@ func (s *Session) untrackQuorum(message) message {
 // announceQuorum sends the verdict to all subscribers. After a ring change, the node list comes first.
 func (s *Server) announceQuorum(change *vsync.RingChange) {
 	for _, c := range s.sessions {
-		if c.tracker.subscribed {
-			c.notifyTracker(change)
+		if !c.tracker.subscribed {
+			continue
+		}
+		if change != nil && len(change.Left) > 0 {
+			c.holdBehindGroupEvents()
+		}
+		c.notifyTracker(change)
+	}
+}
+
+// maxQuorumDelay bounds holdBehindGroupEvents, because a client may wait for the verdict without reading its groups.
+const maxQuorumDelay = 5 * time.Second
+
+// holdBehindGroupEvents delays the next quorum events until the same process has read its groups' events.
+//
+// dlm_controld closes the kernel's connection to a lost node on the quorum event, and stops a lockspace on the group
+// change. The kernel loses a lock request that comes in between, and the file system then hangs forever.
+func (s *Session) holdBehindGroupEvents() {
+	var unread []func() bool
+	for _, c := range s.sessions {
+		if c.member.listens && c.conn.PID() == s.conn.PID() {
+			unread = append(unread, c.conn.MarkEvents())
 		}
 	}
+	deadline := time.Now().Add(maxQuorumDelay)
+	s.conn.HoldEvents(func() bool {
+		unread = slices.DeleteFunc(unread, func(areRead func() bool) bool { return areRead() })
+		return len(unread) == 0 || !time.Now().Before(deadline)
+	})
 }
 
 func (s *Session) notifyTracker(change *vsync.RingChange) {

@@ -16,6 +16,9 @@ import (
 type Conn interface {
 	Respond(response []byte)
 	Notify(head, body []byte)
+	PID() int32
+	MarkEvents() (areRead func() bool)
+	HoldEvents(isReleased func() bool)
 	PauseMulticasts(paused bool)
 	Close(reason error)
 }

@@ -10,7 +10,16 @@ import (
 )
 
 // recorder is a client's connection, and a corosyncd whose node ids have a gap.
-type recorder struct{ responses []message }
+type recorder struct {
+	responses  []message
+	pid        int32
+	isReleased func() bool
+}
+
+func (r *recorder) PID() int32                        { return r.pid }
+func (*recorder) MarkEvents() func() bool             { return func() bool { return false } }
+func (r *recorder) HoldEvents(isReleased func() bool) { r.isReleased = isReleased }
+func (r *recorder) isHeld() bool                      { return r.isReleased != nil && !r.isReleased() }
 
 func (r *recorder) Respond(response []byte) { r.responses = append(r.responses, response) }
 func (*recorder) Notify(_, _ []byte)        {}
