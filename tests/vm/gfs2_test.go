@@ -104,9 +104,22 @@ func (c *gfs2Cluster) awaitStarted(name, clone string) {
 		return err
 	})
 	// A start that is in flight counts as started.
-	if status = c.run(name, "crm_resource --wait", "crm_mon -1r"); strings.Contains(status, "Failed") {
+	status = c.run(name, "crm_resource --wait", "crm_mon -1r")
+	unexpected := status
+	if c.raceLoser != "" {
+		unexpected = removeInterruptedFence(status, c.raceLoser)
+	}
+	if strings.Contains(unexpected, "Failed") {
 		c.t.Errorf("an action has failed:\n%s", status)
 	}
+}
+
+// removeInterruptedFence removes crm_mon's last section if it lists nothing but the attempt of a fence race's loser.
+// That node lost power with its attempt pending, which Pacemaker also reports as a failure.
+func removeInterruptedFence(status, loser string) string {
+	section := regexp.MustCompile(`Failed Fencing Actions:\n +\* reboot of ` + peerOf(loser) + ` for \S+@` + loser +
+		` last failed \(Initiated by earlier fencer process.*\s*$`)
+	return section.ReplaceAllString(status, "")
 }
 
 var currentDC = regexp.MustCompile(`Current DC: (s\d)`)
@@ -139,6 +152,9 @@ func (c *gfs2Cluster) expectFence(fault func(), candidates ...string) {
 	victim, survivor := f.target, peerOf(f.target)
 	if !slices.Contains(candidates, victim) {
 		c.t.Fatalf("%s was fenced, want one of %v", victim, candidates)
+	}
+	if len(candidates) > 1 {
+		c.raceLoser = victim
 	}
 	if f.replays != replays[survivor] {
 		c.t.Errorf("%s had %d journal replays before the fault, and %d at the fence", survivor, replays[survivor],
@@ -198,6 +214,7 @@ func (c *gfs2Cluster) expectNoFence(operation func()) {
 func (c *gfs2Cluster) restartNode(name string) {
 	c.run(name, "hcs cluster stop --limit 7m", "! findmnt "+gfs2Mount, "! pidof dlm_controld lvmlockd cpgd")
 	c.awaitProgress(c.current[peerOf(name)])
+	c.verifyFiles(peerOf(name), c.current[name])
 	c.run(name, "hcs cluster start --limit 7m")
 	c.awaitRejoin(name)
 }

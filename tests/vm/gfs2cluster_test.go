@@ -38,6 +38,8 @@ type gfs2Cluster struct {
 	// writers are all that were started, and current is the last one of each node.
 	writers []writer
 	current map[string]writer
+	// raceLoser is the node that was fenced when both tried to fence each other.
+	raceLoser string
 
 	mu     sync.Mutex
 	nodes  map[string]*machine.Machine

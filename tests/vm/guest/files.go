@@ -29,9 +29,14 @@ func createFiles(args []string) error {
 	if len(args) != 2 {
 		return errors.New("create DIRECTORY WRITER")
 	}
+	// The working directory keeps the mount busy, so the agent kills the writer before it unmounts. With absolute paths
+	// the writer could outlive the mount and write to the local disk below the mount point.
+	if err := os.Chdir(args[0]); err != nil {
+		return err
+	}
 	for n := 1; ; n++ {
 		name := fmt.Sprintf("%s-%d", args[1], n)
-		if err := createFile(args[0], name); err != nil {
+		if err := createFile(name); err != nil {
 			return err
 		}
 		fmt.Printf("synced %s.\n", name)
@@ -41,8 +46,8 @@ func createFiles(args []string) error {
 
 // createFile holds an fcntl lock on the index, which dlm_controld grants through a process group. The index is not
 // opened with O_APPEND: if two machines held the lock, they would overwrite each other's lines.
-func createFile(dir, name string) error {
-	index, err := os.OpenFile(filepath.Join(dir, indexName), os.O_CREATE|os.O_WRONLY, 0o644)
+func createFile(name string) error {
+	index, err := os.OpenFile(indexName, os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
@@ -57,7 +62,7 @@ func createFile(dir, name string) error {
 	if err != nil {
 		return err
 	}
-	file, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	file, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
