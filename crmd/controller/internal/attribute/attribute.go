@@ -122,6 +122,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Received:
 		m.publish(m.Store.Merge(now, m.holdLateEntries(in.Entries)))
 	case Writer:
+		if in.Leads {
+			m.dropStaleStatus()
+		}
 		m.publish(m.Store.SetWriter(now, in.Leads))
 	case ViewChanged:
 		m.forgetDeparted(in)

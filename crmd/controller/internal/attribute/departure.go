@@ -57,3 +57,16 @@ func (m *Machine) holdLateEntries(entries []attrs.Entry) []attrs.Entry {
 	}
 	return current
 }
+
+// dropStaleStatus deletes the attributes of departed incarnations from the status that a new DC inherits. Its mirror
+// may be older than a node's restart, but its own copy of the attributes is not.
+func (m *Machine) dropStaleStatus() {
+	for node := range m.departures {
+		n := m.c.StatusOf(node)
+		for name := range n.Attributes() {
+			if _, isCurrent := m.Store.Get(name, node); !isCurrent {
+				n.UnsetAttribute(name)
+			}
+		}
+	}
+}

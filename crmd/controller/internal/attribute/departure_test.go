@@ -1,6 +1,7 @@
 package attribute
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
@@ -100,5 +101,22 @@ func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
 				t.Errorf("n1 has the attribute: %v, want %v", kept, c.kept)
 			}
 		})
+	}
+}
+
+func TestNewDC_DropsMirroredAttributesOfAnEarlierIncarnation(t *testing.T) {
+	n1 := newNode("n1")
+	n1.takeFirstView()
+	n1.loseN3()
+	n1.admitN3(2)
+	n1.Step(fixture.Now, Request{Update: api.AttrUpdate{Op: "update", Name: "pingd", Node: "n3", Value: "1"}})
+	for _, name := range []string{"n2", "n3"} { // a mirror from before the restart
+		n1.cluster.EditStatus(name).SetAttribute("", "shutdown", "1")
+	}
+	n1.Step(fixture.Now, Writer{Leads: true})
+	for name, want := range map[string]map[string]string{"n2": {"shutdown": "1"}, "n3": {"pingd": "1"}} {
+		if got := n1.cluster.StatusOf(name).Attributes(); !maps.Equal(got, want) {
+			t.Errorf("%s has the attributes %v, want %v", name, got, want)
+		}
 	}
 }
