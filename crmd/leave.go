@@ -63,13 +63,20 @@ func (d *departure) inOrder() {
 		// The next DC does not know which notifications are owed for what has just been done.
 		_, _ = d.snaps.await(ctx, lastTransition, func(s *snapshot) bool { return !s.leads || s.status.State == "S_IDLE" })
 		// It has to know that this node leaves in order.
-		_, _ = d.snaps.await(ctx, time.Second, func(s *snapshot) bool { return !s.leads || d.mirrors.All(s.doc.Child("status")) })
+		_, _ = d.snaps.await(ctx, time.Second, func(s *snapshot) bool { return !s.leads || d.isMirrored(s) })
 		d.raft.handOver(ctx)
 		d.goodbye(ctx)
 		ctx, cancel := context.WithTimeout(ctx, lastAlerts)
 		defer cancel()
 		d.agents.Finish(ctx)
 		d.end()
+	})
+}
+
+// isMirrored reports whether every other member has the DC's status. Right after an election, some have not subscribed.
+func (d *departure) isMirrored(s *snapshot) bool {
+	return !slices.ContainsFunc(s.status.View.Members, func(m api.Member) bool {
+		return m.Name != s.dc && !d.mirrors.HasSent(m.Name, s.doc.Child("status"))
 	})
 }
 

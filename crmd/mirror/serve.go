@@ -156,3 +156,11 @@ func (s *Server) All(status *cibxml.Element) bool {
 	}
 	return true
 }
+
+// HasSent reports whether a node is subscribed, and was sent this status section.
+func (s *Server) HasSent(node string, status *cibxml.Element) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sent, isSubscribed := s.sent[node]
+	return isSubscribed && sent == status
+}

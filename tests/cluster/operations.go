@@ -135,7 +135,12 @@ func (d *crm) leave() {
 // part ends the daemons once the other nodes know, as a DC's followers do from its status, that this is in order.
 func (d *crm) part(give time.Time) {
 	status := d.machine.Document().Child("status")
-	if d.machine.Leads() && d.n.c.now().Before(give) && slices.ContainsFunc(d.followers, func(m *mirror) bool { return m.busy || m.status != status }) {
+	isBehind := func(member string) bool {
+		return member != d.n.name && !slices.ContainsFunc(d.followers, func(m *mirror) bool {
+			return m.follower.n.name == member && !m.busy && m.status == status
+		})
+	}
+	if d.machine.Leads() && d.n.c.now().Before(give) && slices.ContainsFunc(d.members(), isBehind) {
 		d.after(5*time.Millisecond, func() { d.part(give) })
 		return
 	}
