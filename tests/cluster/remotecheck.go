@@ -32,6 +32,11 @@ func (r *remoteNode) excuseFence() { r.excusedAt = r.c.now() }
 // sampleReachability notes which remote nodes no member of a quorate partition reaches.
 func (c *Cluster) sampleReachability() {
 	c.net.At(sampleInterval, c.sampleReachability)
+	if !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.power }) {
+		for _, r := range c.remotes.all {
+			r.unseen = true
+		}
+	}
 	for _, n := range c.nodes {
 		dc := n.crm
 		if dc == nil || !dc.machine.Leads() || dc.view == nil || !dc.view.Quorum.Quorate {
@@ -57,7 +62,7 @@ func (c *Cluster) sampleReachability() {
 // checkDetection checks that an undisturbed cluster notices in time that a remote machine has lost power.
 func (c *Cluster) checkDetection(dc *crm, r *remoteNode, isUndisturbed bool) {
 	if dc.machine.Takes(r.name, r.session()) {
-		r.lastSession = r.session()
+		r.lastSession, r.unseen = r.session(), false
 	}
 	if !isUndisturbed || r.power || r.container != "" || !c.isManaged(r) || !dc.machine.Takes(r.name, r.lastSession) {
 		r.unnoticed = 0
@@ -79,6 +84,8 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)
 	case len(dc.view.Members) < c.size && !c.mayConnect(dc, r):
 		// Its host may have been lost, and no other member may connect to find out what it runs.
+	case r.unseen && !c.mayConnect(dc, r):
+		// Startup fencing, as in Pacemaker: no member knows what it runs, and none may connect to find out.
 	case c.remotes.guarded || r.excusedAt.IsZero():
 		c.fail("%s has %s fenced, which a member reaches", dc.n.name, r.name)
 	}
@@ -91,7 +98,7 @@ func (c *Cluster) mayConnect(dc *crm, r *remoteNode) bool {
 		return len(leaving) == 0 && c.configured(fmt.Sprintf("standby-%d", m.ID)) != "on" &&
 			r.hasPathFrom(c.node(m.Name))
 	}
-	return !r.removed && c.configured(r.name+"-target-role") != "Stopped" &&
+	return c.configured(r.name) == "remote" && c.configured(r.name+"-target-role") != "Stopped" &&
 		slices.ContainsFunc(dc.view.Members, isAvailable)
 }
 

@@ -27,6 +27,7 @@ type remoteNode struct {
 	daemon    *remoted
 	halted    bool // its daemon was shut down, and nothing restarts it
 	removed   bool // its connection is not in the configuration
+	unseen    bool // all cluster nodes were off at once, and it has not joined since
 	// cutUntil is until when the path from each cluster node is broken.
 	cutUntil map[*node]time.Time
 	// isolated is set from a fence that leaves the machine running until it joins again. Its services harm nothing.
