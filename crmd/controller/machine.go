@@ -75,7 +75,7 @@ func New(cfg Config) *Machine {
 	m.migrations = migration.New(c, m.incarnations, m.members, m.flights)
 	m.notifications = notification.New(c, m.members)
 	m.remotes = remote.New(remote.Parts{Cluster: c, Role: m.role, Members: m.members, Flights: m.flights,
-		Attributes: m.attributes.Store}, t.CRMGrace)
+		Histories: m.histories, Attributes: m.attributes.Store}, t.CRMGrace)
 	m.fences = fence.New(c, m.role, m.incarnations, m.members, m.flights, m.remotes,
 		fence.Timeouts{MaxBackoff: t.FenceRetry, RaceMargin: t.TieMargin})
 	m.limits = &joblimit.Policy{Cluster: c, Members: m.members, All: cfg.Throttle.All, Nodes: cfg.Throttle.Nodes}

@@ -51,12 +51,22 @@ func TestKnownSeeds(t *testing.T) {
 		seed   uint64
 		events string
 	}{
-		"a guest is fenced while a remote node returns":         {1000030064, "4 5 7"},
-		"a node in maintenance is unknown to a new DC":          {1000040229, "7 8 9"},
-		"a node in maintenance is fenced from outside":          {1000100552, "0 1 3 4"},
-		"the DC loses raft while it adds a voter":               {2443, "0 1 3"},
-		"a failed node is refreshed before its fence":           {1000040131, "1 2 6 8 9 10"},
-		"results arrive from before a fence that only isolates": {1000030036, "1 3"},
+		"a guest is fenced while a remote node returns":          {1000030064, "4 5 7"},
+		"a node in maintenance is unknown to a new DC":           {1000040229, "7 8 9"},
+		"a node in maintenance is fenced from outside":           {1000100552, "0 1 3 4"},
+		"the DC loses raft while it adds a voter":                {2443, "0 1 3"},
+		"a failed node is refreshed before its fence":            {1000040131, "1 2 6 8 9 10"},
+		"results arrive from before a fence that only isolates":  {1000030036, "1 3"},
+		"a new DC's mirror predates a restart":                   {4564, "3 4 5 6"},
+		"a DC leaves right after its election":                   {4564, "0 1 2 3 4 5 6 7"},
+		"a guest is refreshed while it shuts down":               {1000004495, "1 2 5"},
+		"a connection ends between a refresh and its probes":     {1000004893, "1 3 4"},
+		"maintenance begins while an unknown node is fenced":     {1000000920, "1 2 5 6 10 11"},
+		"a pending member blocks an unknown node's connection":   {1000002944, "0 2 3 4 5 6 7 9"},
+		"the host restarts crmd while its connection is removed": {1000004514, "0 1"},
+		"the host restarts crmd after a fence from outside":      {1000001300, "2 5 6 8"},
+		"the host's path breaks during a stop":                   {1000001476, "8 9 10 12"},
+		"a member joins between two rounds of probes":            {1000000619, "0 1 2"},
 	} {
 		h := newHistory(c.seed)
 		h.only(strings.Fields(c.events))

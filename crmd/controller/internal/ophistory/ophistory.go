@@ -100,6 +100,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.showRemoved()
 	case Planned:
 		m.probes = m.findProbes(now, in.Graph)
+		m.restoreOverlooked(now, in.Graph)
 	}
 	return m.out.Take()
 }

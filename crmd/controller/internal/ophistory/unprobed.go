@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
@@ -117,6 +118,9 @@ func (m *Machine) showRemoved() {
 			if m.c.StatusOf(node).Resource(id) == nil && !configured.has(id) {
 				m.c.EditStatus(node).SetResource(u.resources[id])
 				m.out.Notef("removed", id, "%s was started on %s, but is no longer in the configuration", id, node)
+				if u.resources[id].IsConnection() { // its node has to join, so that its resources can be stopped
+					m.out.Add(Recorded{Node: node, NodeUpdate: api.NodeUpdate{Rsc: id}})
+				}
 			}
 		}
 	}

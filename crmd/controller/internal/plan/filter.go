@@ -38,6 +38,10 @@ var filters = []filter{
 		stopsWithoutQuorum := !f.parts.Cluster.View.Quorum.Quorate && !livestatus.Activates(a.Task)
 		return f.current.awaitsRemotes && !ophistory.IsProbe(a) && !f.connecting[a.ID] && !stopsWithoutQuorum
 	}},
+	// The scheduler revokes the fence of a node once it has chosen a host, even if the connection's start is blocked.
+	{"a remote node can be neither connected nor fenced", func(f *facts, a *graph.Action) bool {
+		return f.parts.Remotes.HasUnresolved() && livestatus.Activates(a.Task) && !f.connecting[a.ID]
+	}},
 	// A removed connection exists only in its history. Without that, the scheduler would forget what the node runs.
 	{"the remote node has not been fenced yet", func(f *facts, a *graph.Action) bool {
 		return a.Task == "delete" && remote.IsConnectionAction(a) && f.parts.Remotes.IsInDoubt(a.Resource.ID)
@@ -90,6 +94,18 @@ func (m *Machine) unorderProbes(g *graph.Graph) {
 	}
 }
 
+// unorderEscapes lets a connection leave a host that cannot reach its node, without waiting for the operations on that
+// node. They cannot end before it has moved.
+func (m *Machine) unorderEscapes(g *graph.Graph) {
+	for _, s := range g.Synapses {
+		if a := s.Action; a.Task == "migrate_to" && remote.IsConnectionAction(a) &&
+			slices.Contains(m.parts.Cluster.StatusOf(a.Resource.ID).UnreachableFrom(), a.Node) {
+			s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs),
+				func(input *graph.Action) bool { return input.Kind == graph.Resource && input.Node == a.Resource.ID })
+		}
+	}
+}
+
 // facts are what the filters read.
 type facts struct {
 	*Machine
@@ -118,7 +134,7 @@ func findConnecting(g *graph.Graph) map[int]bool {
 
 func (m *Machine) applyFilters() {
 	f := &facts{Machine: m, unlocated: make(map[string]bool)}
-	if m.current.awaitsRemotes {
+	if m.current.awaitsRemotes || m.parts.Remotes.HasUnresolved() {
 		f.connecting = findConnecting(m.current.graph)
 	}
 	for a := range m.parts.Flights.All() {

@@ -75,6 +75,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 		inFlight = append(inFlight, a.Work)
 	}
 	m.unorderProbes(in.Graph)
+	m.unorderEscapes(in.Graph)
 	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
 	t.engine.Refused(attribute.FindFailedStarts(c.Status))
 	t.engine.Prioritize(m.recovery.includes)

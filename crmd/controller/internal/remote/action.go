@@ -99,7 +99,7 @@ func (m *Machine) takePlan(g *graph.Graph) {
 		n.delayed = nil
 	}
 	m.delaying = make(map[string]*node)
-	m.awaited = m.ListUnconfirmed()
+	m.awaited, m.unresolved = m.ListUnconfirmed(), false
 	if len(m.awaited) == 0 {
 		return
 	}
@@ -111,8 +111,22 @@ func (m *Machine) takePlan(g *graph.Graph) {
 			started[n.Name] = true
 		}
 	}
+	m.unresolved = m.Cluster.IsFencingEnabled() && slices.ContainsFunc(m.awaited,
+		func(name string) bool { return !fenced[name] && !started[name] && m.isUnknown(m.nodes[name]) })
 	m.awaited = slices.DeleteFunc(m.awaited, func(name string) bool {
 		n := m.nodes[name]
 		return n == nil || fenced[name] || n.failure.recorded || !started[name] && (n.host == "" || n.Maintenance)
 	})
+}
+
+// isUnknown reports whether the DC cannot tell what an unconfirmed machine runs. Nothing is started on one in
+// maintenance, so any history of it will do.
+func (m *Machine) isUnknown(n *node) bool {
+	switch {
+	case n == nil || n.Container != "":
+		return false
+	case n.Maintenance:
+		return len(m.Cluster.StatusOf(n.Name).Resources()) == 0
+	}
+	return n.host == ""
 }

@@ -27,6 +27,16 @@ func (m *Machine) readHistory(now time.Time, in Recorded) {
 	}
 }
 
+// readHost follows the join of a cluster node. If its crmd has restarted, it has to record its failures again.
+func (m *Machine) readHost(now time.Time, host string) {
+	for _, r := range m.Cluster.StatusOf(host).Resources() {
+		m.readConnection(host, r)
+	}
+	for _, n := range m.list(func(n *node) bool { return n.host == host && n.failure.recorded }) {
+		m.readHistory(now, Recorded{Node: host, Resource: n.Name})
+	}
+}
+
 func (m *Machine) isActiveAnywhere(resource string) bool {
 	for _, n := range m.Cluster.Status.Nodes() {
 		if n.Resource(resource).IsActive() {
@@ -76,7 +86,7 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 	n.probes.forgetSuccesses()
 	status.MarkRemote(livestatus.Absent, "disconnected")
 	// The history of a failed node may be empty only because of a refresh.
-	switch idle := n.confirmed && !failed && isIdle(status); {
+	switch idle := n.confirmed && !failed && m.isIdle(n); {
 	case !m.mayRunResources(n):
 	case stopped && (idle || !m.Cluster.IsFencingEnabled()):
 		if !failed {
@@ -93,10 +103,14 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 	}
 }
 
-// isIdle reports whether nothing runs on a node. A stop that is still pending has not stopped anything yet.
-func isIdle(status *livestatus.Node) bool {
+// isIdle reports whether nothing runs on a node. A stop that is still pending has not stopped anything yet, and
+// neither has a refresh.
+func (m *Machine) isIdle(n *node) bool {
+	if m.Histories.HasUnprobed(n.Name) {
+		return false
+	}
 	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
-	return !slices.ContainsFunc(status.Resources(), func(r *livestatus.Resource) bool {
+	return !slices.ContainsFunc(m.Cluster.StatusOf(n.Name).Resources(), func(r *livestatus.Resource) bool {
 		return r.IsActive() || r.HasOp(isPending)
 	})
 }
@@ -237,7 +251,7 @@ func (m *Machine) configure(now time.Time, list []Config) {
 	}
 	m.hasPlanned = true
 	for _, n := range m.list(func(n *node) bool { return !listed[n.Name] && n.host == "" }) {
-		if isIdle(m.Cluster.StatusOf(n.Name)) {
+		if m.isIdle(n) {
 			m.forget(n)
 			m.Cluster.Status.Remove(m.Cluster.StatusKey(n.Name))
 			delete(m.nodes, n.Name)

@@ -142,7 +142,7 @@ func (m *Machine) judge(now time.Time, n *node) {
 	x, p := m.Members.Member(n.Name), &n.probes
 	loss := incident.Lost{Node: n.Name, Resources: m.Cluster.StatusOf(n.Name).ListActive()}
 	switch silent := m.isSilent(now, n); {
-	case silent && len(p.listFailures()) > 0 && p.isComplete() && !m.isAlive(n):
+	case silent && len(p.listFailures()) > 0 && m.hasEveryMemberProbed(n) && !m.isAlive(n):
 		loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", m.token(), p.describe())
 	case silent && p.results[n.host].Reachability == api.Reachable:
 		return // the host is too slow to restore the link, which is no fault of the node

@@ -52,6 +52,15 @@ func (p *probes) isComplete() bool {
 	return true
 }
 
+// hasEveryMemberProbed also counts the members that have joined since the last round began.
+func (m *Machine) hasEveryMemberProbed(n *node) bool {
+	p := &n.probes
+	return p.isComplete() && !slices.ContainsFunc(m.Members.Names(), func(host string) bool {
+		x := m.Members.Member(host)
+		return x.IsReady() && p.results[host].Reachability == "" && (p.pending[host] || x.Since().After(p.began))
+	})
+}
+
 func (p *probes) forgetSuccesses() {
 	maps.DeleteFunc(p.results, func(_ string, r result) bool { return r.Reachability == api.Reachable })
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
@@ -26,6 +27,7 @@ type Parts struct {
 	Role       *election.Machine
 	Members    *join.Machine
 	Flights    *inflight.Machine
+	Histories  *ophistory.Machine
 	Attributes *attrs.Attrs
 }
 
@@ -66,6 +68,7 @@ type Machine struct {
 	timers     deadline.Queue[*node]
 	hasPlanned bool
 	awaited    []string
+	unresolved bool // see HasUnresolved
 	round      int
 	lastSlot   time.Time // see takeProbeSlot
 }
@@ -88,9 +91,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			n.confirmed = false
 		}
 	case HostJoined:
-		for _, r := range m.Cluster.StatusOf(in.Node).Resources() {
-			m.readConnection(in.Node, r)
-		}
+		m.readHost(now, in.Node)
 	case HostLost:
 		if m.Members.Member(in.Node) == nil && !m.Has(in.Node) {
 			m.loseHost(in.Node)
@@ -161,6 +162,9 @@ func (m *Machine) HasAwaited() bool {
 	return slices.ContainsFunc(m.awaited,
 		func(name string) bool { return m.nodes[name] != nil && !m.nodes[name].confirmed })
 }
+
+// HasUnresolved reports whether the last plan neither connects nor fences a machine that may be running anything.
+func (m *Machine) HasUnresolved() bool { return m.unresolved }
 
 // Problems says why nodes that should be connected are not.
 func (m *Machine) Problems() (problems map[string]string) {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
@@ -35,8 +36,10 @@ var far = remote.Config{Name: "far", Address: "far:3121"}
 func newDC() *dc {
 	c := fixture.NewLed()
 	c.View.Token = token.Milliseconds()
+	flights := inflight.New(c.State, c.Members)
 	return &dc{Cluster: c, now: fixture.Now, Machine: remote.New(remote.Parts{Cluster: c.State, Role: c.Role,
-		Members: c.Members, Flights: inflight.New(c.State, c.Members), Attributes: attrs.New("n1")}, fixture.Grace)}
+		Members: c.Members, Flights: flights, Histories: ophistory.New(c.State, c.Members, flights),
+		Attributes: attrs.New("n1")}, fixture.Grace)}
 }
 
 // newConnected returns a DC that a node has joined through n2.
