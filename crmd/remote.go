@@ -34,8 +34,7 @@ type remoteNodes struct {
 	snaps      *snapshots
 	tasks      *tasks
 	client     func(node string) *ipc.Client
-	// queues are the actions for each remote node that has a call in progress. The loop owns them.
-	queues map[string][]controller.SendRemote
+	queues     orders.RelayQueues // owned by the loop
 }
 
 // relayed is a request of the DC for a remote node.
@@ -125,6 +124,7 @@ func relay[T, Out any](ctx context.Context, r *remoteNodes, from string, in rela
 
 // enlist has a remote node join. Only the loop calls it, like send and probe.
 func (r *remoteNodes) enlist(o controller.EnlistRemote) {
+	r.queues.Drop(o.Node)
 	r.tasks.spawn(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
@@ -167,33 +167,22 @@ func (r *remoteNodes) announce(ctx context.Context, o controller.EnlistRemote) e
 
 // send delivers the actions for a node in order, with one call at a time.
 func (r *remoteNodes) send(o controller.SendRemote) {
-	queue, busy := r.queues[o.Node]
-	if r.queues[o.Node] = append(queue, o); !busy {
-		r.sendNext(o.Node)
-	}
+	r.deliver(r.queues.Put(orders.RelayCall{Node: o.Node, Host: o.Host, Session: o.Session, Orders: o.Orders(r.node)}))
 }
 
-func (r *remoteNodes) sendNext(node string) {
-	queue := r.queues[node]
-	if len(queue) == 0 {
-		delete(r.queues, node)
+func (r *remoteNodes) deliver(c *orders.RelayCall) {
+	if c == nil {
 		return
 	}
-	first, batch := queue[0], queue[0].Orders(r.node)
-	for queue = queue[1:]; len(queue) > 0 && queue[0].Host == first.Host && queue[0].Session == first.Session &&
-		queue[0].Generation == first.Generation; queue = queue[1:] {
-		batch.Orders = append(batch.Orders, queue[0].Orders(r.node).Orders...)
-	}
-	r.queues[node] = queue
 	r.tasks.spawn(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		_, err := routeRemoteActions.call(ctx, r, first.Host, relayed[api.Orders]{node, r.node, batch})
+		_, err := routeRemoteActions.call(ctx, r, c.Host, relayed[api.Orders]{c.Node, r.node, c.Orders})
 		_ = r.control.calls.Post(func(now time.Time) { // fails only when the daemon ends
-			if err != nil { // the DC resends what is in flight when the node has joined again
-				r.control.step(now, controller.CRMGone{Node: node, Session: first.Session, Reason: err.Error()})
+			if err != nil && r.queues.IsCurrent(c) { // the DC resends what is in flight when the node has joined again
+				r.control.step(now, controller.CRMGone{Node: c.Node, Session: c.Session, Reason: err.Error()})
 			}
-			r.sendNext(node)
+			r.deliver(r.queues.End(c))
 		})
 	})
 }
@@ -254,7 +243,7 @@ func (r *remoteNodes) forwardUpdates(ctx context.Context, node string, in api.Re
 func (d *Daemon) wireRemoteNodes() {
 	r := &d.remotes
 	*r = remoteNodes{node: d.node, control: &d.control, reports: &d.reports, snaps: &d.snaps, tasks: &d.tasks,
-		client: d.peers.RelayClient, queues: make(map[string][]controller.SendRemote)}
+		client: d.peers.RelayClient}
 	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode}
 	r.host = remotehost.New(remotehost.Config{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "remote"),
 		Identity: d.identity.Identity, Sign: d.signRemoteNode, Resolve: d.resolveClusterNode,

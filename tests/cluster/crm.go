@@ -26,8 +26,8 @@ type crm struct {
 	machine *controller.Machine
 	raft    *raft
 	host    connectionHost
-	// remoteQueues are the actions for each remote node that has a call in progress.
-	remoteQueues map[string][]controller.SendRemote
+
+	remoteQueues orders.RelayQueues
 	savedAttrs   uint64 // their revision
 
 	received *api.View // from corosyncd
@@ -53,8 +53,7 @@ type crm struct {
 
 func startCRM(n *node) *crm {
 	c := n.c
-	d := &crm{couriers: make(map[string]*courier), tickets: make(map[int]func(controller.Answer)),
-		remoteQueues: make(map[string][]controller.SendRemote)}
+	d := &crm{couriers: make(map[string]*courier), tickets: make(map[int]func(controller.Answer))}
 	d.runner = newRunner(n.process(), d)
 	d.machine = controller.New(controller.Config{Node: n.name, ID: n.id, UUID: c.name(), Version: version.Number, FeatureSet: cib.FeatureSet,
 		Throttle: controller.ThrottleChanged{All: throttle.Default()}, Times: controller.DefaultTimes(), MaxGroup: maxGroup})

@@ -14,7 +14,8 @@ import (
 // remoted is one run of holdfast-remote.
 type remoted struct {
 	runner
-	links []*link // the one in use is last
+	links  []*link // oldest first
+	joined *link   // by which it has last joined a DC
 	// isExpected says that the connection has not been stopped, so that a lost link is going to be replaced.
 	isExpected bool
 	draining   bool
@@ -73,7 +74,7 @@ func (d *remoted) leave() {
 }
 
 func (d *remoted) use(l *link) {
-	d.links = append(slices.DeleteFunc(d.links, func(x *link) bool { return x == l }), l)
+	d.links = append(slices.DeleteFunc(d.links, func(x *link) bool { return x.host.n == l.host.n }), l)
 	d.isExpected = true
 	d.reportResults()
 }
@@ -88,11 +89,17 @@ func (d *remoted) current() *link {
 	if len(d.links) == 0 {
 		return nil
 	}
+	if slices.Contains(d.links, d.joined) {
+		return d.joined
+	}
 	return d.links[len(d.links)-1]
 }
 
 func (d *remoted) disconnect(l *link) {
-	d.links = d.links[slices.Index(d.links, l)+1:]
+	ended := slices.Clone(d.links[:slices.Index(d.links, l)+1])
+	d.links = slices.DeleteFunc(d.links, func(x *link) bool {
+		return x == l || x != d.joined && slices.Contains(ended, x)
+	})
 	if d.isExpected = len(d.links) > 0; d.draining && !d.isExpected {
 		d.leave()
 	}
@@ -105,11 +112,15 @@ func (d *remoted) join(l *link, in api.Enlist) (api.Enlisted, error) {
 		d.n.c.agents.returned(d.n, in.DC)
 		d.n.remote.isolated = false
 	}
+	d.joined = l
 	d.use(l)
 	return answer, err
 }
 
-func (d *remoted) obey(in api.Orders) error {
+func (d *remoted) obey(l *link, in api.Orders) error {
+	if d.joined == nil || d.joined.host.n != l.host.n || !slices.Contains(d.links, l) {
+		return errors.New("the node has not joined through this link")
+	}
 	out, err := d.worker.Orders(in)
 	d.act(out)
 	d.reportResults()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/orders"
 )
 
 // relay has the host of a connection pass a request of the DC on, if it follows that DC.
@@ -24,6 +25,7 @@ func relay[T any](d *crm, host, node string, serve func(*link) (T, error), done 
 }
 
 func (d *crm) enlistRemote(o controller.EnlistRemote) {
+	d.remoteQueues.Drop(o.Node)
 	done := func(a api.Enlisted, err error) { d.step(controller.EnlistResult{Node: o.Node, Answer: a, Err: err}) }
 	d.announce(o, func(err error) {
 		if err != nil {
@@ -62,30 +64,20 @@ func (d *crm) sendRemote(o controller.SendRemote) {
 	if _, again := d.n.c.ordered[o.Order.Key]; !again {
 		d.n.c.ordered[o.Order.Key] = d.n.c.now()
 	}
-	queue, busy := d.remoteQueues[o.Node]
-	if d.remoteQueues[o.Node] = append(queue, o); !busy {
-		d.sendNextRemote(o.Node)
-	}
+	d.deliverRemote(d.remoteQueues.Put(
+		orders.RelayCall{Node: o.Node, Host: o.Host, Session: o.Session, Orders: o.Orders(d.n.name)}))
 }
 
-func (d *crm) sendNextRemote(node string) {
-	queue := d.remoteQueues[node]
-	if len(queue) == 0 {
-		delete(d.remoteQueues, node)
+func (d *crm) deliverRemote(c *orders.RelayCall) {
+	if c == nil {
 		return
 	}
-	first, batch := queue[0], queue[0].Orders(d.n.name)
-	for queue = queue[1:]; len(queue) > 0 && queue[0].Host == first.Host && queue[0].Session == first.Session &&
-		queue[0].Generation == first.Generation; queue = queue[1:] {
-		batch.Orders = append(batch.Orders, queue[0].Orders(d.n.name).Orders...)
-	}
-	d.remoteQueues[node] = queue
-	relay(d, first.Host, node, func(l *link) (struct{}, error) { return struct{}{}, l.daemon.obey(batch) },
+	relay(d, c.Host, c.Node, func(l *link) (struct{}, error) { return struct{}{}, l.daemon.obey(l, c.Orders) },
 		func(_ struct{}, err error) {
-			if err != nil {
-				d.step(controller.CRMGone{Node: node, Session: first.Session, Reason: err.Error()})
+			if err != nil && d.remoteQueues.IsCurrent(c) {
+				d.step(controller.CRMGone{Node: c.Node, Session: c.Session, Reason: err.Error()})
 			}
-			d.sendNextRemote(node)
+			d.deliverRemote(d.remoteQueues.End(c))
 		})
 }
 

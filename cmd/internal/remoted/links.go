@@ -54,6 +54,17 @@ func (l *links) prefer(link *remotelink.Link) {
 	})
 }
 
+var errReplacedLink = errors.New("cannot accept actions on this link: the node has not joined through it")
+
+// acceptsActions reports whether a link is the one of the last join, or its host's replacement for it. When a broken
+// path heals, TCP still delivers what was sent on an earlier link, such as a start from before a fence.
+func (l *links) acceptsActions(link *remotelink.Link) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.joined != nil && l.joined.Peer.Subject.CommonName == link.Peer.Subject.CommonName &&
+		slices.Contains(l.open, link)
+}
+
 func (l *links) remove(link *remotelink.Link) {
 	l.update(func() { l.open = slices.DeleteFunc(l.open, func(x *remotelink.Link) bool { return x == link }) })
 }
@@ -152,6 +163,9 @@ func (d *Daemon) serveLink(ctx context.Context, link *remotelink.Link) {
 	})
 	handle(mux, "POST "+remotelink.PathActions, func(ctx context.Context, in api.Orders) (struct{}, error) {
 		err, stopping := loop.Ask(ctx, d.calls, func() error {
+			if !d.links.acceptsActions(link) {
+				return errReplacedLink
+			}
 			outputs, err := d.worker.Orders(in)
 			d.perform(outputs)
 			return err
