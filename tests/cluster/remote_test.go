@@ -67,6 +67,11 @@ func TestKnownSeeds(t *testing.T) {
 		"the host restarts crmd after a fence from outside":      {1000001300, "2 5 6 8"},
 		"the host's path breaks during a stop":                   {1000001476, "8 9 10 12"},
 		"a member joins between two rounds of probes":            {1000000619, "0 1 2"},
+		"a node rejoins while it is being fenced":                {1000001130, "1 3 4 7 8 9 11"},
+		"a fence is reported when a partition heals":             {1000006648, "0 1 2"},
+		"a start from before a fence arrives on the old link":    {1000008493, "0 1 2"},
+		"a guest restarts while its container is being probed":   {1000007742, "2 3 4 5"},
+		"an unprobed connection is removed and added again":      {1000006495, "0 1 4 5 8 15"},
 	} {
 		h := newHistory(c.seed)
 		h.only(strings.Fields(c.events))

@@ -97,13 +97,24 @@ func (m *Machine) backOff(now time.Time, r *request, result api.FenceResult) {
 func (m *Machine) observe(now time.Time, ev api.FenceEvent) {
 	own := strings.HasPrefix(ev.ID, m.c.UUID+"-")
 	isBack := m.c.Member(ev.Target) != nil && m.c.View.At > ev.Result.Done
-	if x := m.members.Member(ev.Target); x.IsReady() && x.IsRemote {
-		// Without incarnations, only the time tells. If the node is down after all, its heartbeat shows that.
-		isBack = now.Sub(x.Since()) < durationOf(ev.Result)+time.Second
+	if m.remotes.Has(ev.Target) || m.c.StatusOf(ev.Target).IsRemote() {
+		isBack = m.mayHaveReconnected(now, ev)
 	}
 	if m.role.Leads() && !own && !isBack && ev.State == api.FenceDone && hasSucceeded(ev.Result) && ev.Action != "on" {
 		m.inherit(ev)
 	}
+}
+
+// mayHaveReconnected reports whether a remote node may have joined a DC since its fence began. Without incarnations,
+// only the time tells, and the event may arrive long afterwards, when a partition heals. If the node is down after
+// all, its heartbeat shows that.
+func (m *Machine) mayHaveReconnected(now time.Time, ev api.FenceEvent) bool {
+	x, done := m.members.Member(ev.Target), time.UnixMilli(ev.Result.Done)
+	if x == nil || !x.HasJoined {
+		return done.Before(m.role.Since())
+	}
+	// The second comparison does not depend on the clock of the node that has fenced.
+	return done.Before(x.JoinedAt) || now.Sub(x.JoinedAt) < durationOf(ev.Result)+time.Second
 }
 
 func (m *Machine) inherit(ev api.FenceEvent) {

@@ -42,6 +42,7 @@ type Member struct {
 	Session string
 	// HasJoined is set once the member has joined this DC.
 	HasJoined bool
+	JoinedAt  time.Time // of the last join
 	// LostLog says that the member votes but has no raft log, so that its vote must not count.
 	LostLog bool
 	// Problem says why it is not ready.

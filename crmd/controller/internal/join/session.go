@@ -55,7 +55,7 @@ func (m *Machine) takeAnswer(in Answered) {
 func (m *Machine) markJoined(now time.Time, in Joined) {
 	x, a := m.Member(in.Node), in.Answer
 	x.phase, x.since, x.Problem, x.suspect, x.inherited = ready, now, "", false, false
-	x.HasJoined, x.Session, x.sequence = true, a.Session, a.Seq
+	x.HasJoined, x.JoinedAt, x.Session, x.sequence = true, now, a.Session, a.Seq
 	x.Mode, x.Cores, x.Jobs = throttle.ParseMode(a.Mode), a.Cores, a.Jobs
 	x.LostLog = a.Fresh && m.c.IsVoter(in.Node)
 }

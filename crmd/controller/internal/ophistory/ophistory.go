@@ -100,7 +100,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.showRemoved()
 	case Planned:
 		m.probes = m.findProbes(now, in.Graph)
-		m.restoreOverlooked(now, in.Graph)
+		m.guardOverlooked(now, in.Graph)
 	}
 	return m.out.Take()
 }
@@ -109,6 +109,7 @@ func (m *Machine) replaceHistory(node string, a *api.Enlisted) {
 	delete(m.unprobed, node)
 	for _, r := range m.parse(node, a.Unseen) {
 		m.addUnprobed(node, r)
+		m.unprobed[node].rolesUnknown = true
 	}
 	resources, before := m.parse(node, a.History), m.c.Status.Revision()
 	n := m.c.EditStatus(node)

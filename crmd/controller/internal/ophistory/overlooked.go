@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
@@ -15,27 +17,52 @@ func (m *Machine) HasUnprobed(node string) bool {
 	return u != nil && len(u.resources) > 0 && m.members.Member(node) != nil
 }
 
-// restoreOverlooked puts the unprobed resources of remote nodes back into the status if a plan does not probe them.
-// The scheduler probes no node that is disconnected or about to be, and would start those resources elsewhere.
-func (m *Machine) restoreOverlooked(now time.Time, g *graph.Graph) {
+// guardOverlooked deals with the unprobed resources of remote nodes that a plan does not probe, and would start
+// elsewhere. The scheduler probes a guest only after its container, and no node that is disconnected or about to be.
+func (m *Machine) guardOverlooked(now time.Time, g *graph.Graph) {
 	nodes := slices.DeleteFunc(slices.Sorted(maps.Keys(m.unprobed)),
 		func(node string) bool { return !m.HasUnprobed(node) || !m.members.Member(node).IsRemote })
-	if len(nodes) == 0 || !m.probes.Until.IsZero() { // a guest is only probed after its container
+	if len(nodes) == 0 || !m.probes.Until.IsZero() {
 		return
 	}
-	probed := m.listProbed(g)
-	for _, node := range nodes {
-		resources := m.unprobed[node].resources
-		for _, id := range slices.Sorted(maps.Keys(resources)) {
-			if probed[placement{node, id}] || m.c.StatusOf(node).Resource(id) != nil {
-				continue
-			}
-			m.c.EditStatus(node).SetResource(withoutRecurring(resources[id]))
-			m.out.Notef("remote", node, "cannot probe %s on %s: assuming that it is still running", id, node)
-			m.out.Replan("Resources cannot be probed on " + node)
-			m.probes.Until = now.Add(probeTimeout) // this plan has taken it for stopped
+	probed, stopped := m.listProbed(g), make(map[string]bool)
+	for _, s := range g.Synapses {
+		if a := s.Action; a.Task == "stop" && a.Resource != nil {
+			stopped[a.Resource.ID] = true
 		}
 	}
+	isProbing, configured := m.flights.Has((*inflight.Action).IsProbe), newCatalogue(m.c.Config)
+	for _, node := range nodes {
+		for _, id := range slices.Sorted(maps.Keys(m.unprobed[node].resources)) {
+			if probed[placement{node, id}] {
+				continue
+			}
+			if len(probed) > 0 {
+				m.probes.Nodes[node], m.probes.Postponed[id] = true, true
+			}
+			switch isReady := m.members.Member(node).IsReady(); {
+			case m.c.StatusOf(node).Resource(id) != nil:
+			case isReady && isProbing:
+				m.probes.KeepConnected[node] = true
+			case !isReady || stopped[node]:
+				m.assumeRunning(now, node, id, configured)
+			}
+		}
+	}
+}
+
+// assumeRunning restores the history of a resource, so that the next plan stops it or fences its node.
+func (m *Machine) assumeRunning(now time.Time, node, id string, configured *catalogue) {
+	u := m.unprobed[node]
+	r := withoutRecurring(u.resources[id])
+	if op := r.Last(); op != nil && u.rolesUnknown && configured.isPromotable(id) {
+		op.Key, op.Task = lrm.OpKey(id, "promote", 0), "promote"
+		r = r.WithOp(*op)
+	}
+	m.c.EditStatus(node).SetResource(r)
+	m.out.Notef("remote", node, "cannot probe %s on %s: assuming that it is still running", id, node)
+	m.out.Replan("Resources cannot be probed on " + node)
+	m.probes.Until = now.Add(probeTimeout) // this plan has taken it for stopped
 }
 
 type placement struct{ node, resource string }

@@ -22,6 +22,8 @@ import (
 type unprobed struct {
 	resources map[string]*livestatus.Resource
 	since     time.Time // when a plan first probed one of them
+	// rolesUnknown is set after a restart of the daemon, which remembers starts but no promotions.
+	rolesUnknown bool
 }
 
 func (m *Machine) addUnprobed(node string, r *livestatus.Resource) {
@@ -60,6 +62,8 @@ const probeTimeout = 5 * time.Second
 type Probes struct {
 	// Nodes are those on which it probes unprobed resources. None may shut down before it has answered.
 	Nodes map[string]bool
+	// Postponed are resources on remote nodes that only a later plan can probe, and KeepConnected those nodes.
+	Postponed, KeepConnected map[string]bool
 	// Until is how long it may only probe, zero if it may do everything.
 	Until time.Time
 }
@@ -68,7 +72,7 @@ type Probes struct {
 func (m *Machine) Probes() Probes { return m.probes }
 
 func (m *Machine) findProbes(now time.Time, g *graph.Graph) Probes {
-	p := Probes{Nodes: make(map[string]bool)}
+	p := Probes{Nodes: make(map[string]bool), Postponed: make(map[string]bool), KeepConnected: make(map[string]bool)}
 	note := func(node, resource string) {
 		u := m.unprobed[node]
 		if u == nil || u.resources[resource] == nil || m.members.Member(node) == nil {
@@ -115,7 +119,10 @@ func (m *Machine) showRemoved() {
 			if configured == nil {
 				configured = newCatalogue(m.c.Config)
 			}
-			if m.c.StatusOf(node).Resource(id) == nil && !configured.has(id) {
+			switch shown := m.c.StatusOf(node).Resource(id); {
+			case shown == u.resources[id] && configured.has(id): // it was added again, and can be probed
+				m.c.EditStatus(node).DeleteResource(id)
+			case shown == nil && !configured.has(id):
 				m.c.EditStatus(node).SetResource(u.resources[id])
 				m.out.Notef("removed", id, "%s was started on %s, but is no longer in the configuration", id, node)
 				if u.resources[id].IsConnection() { // its node has to join, so that its resources can be stopped
@@ -183,6 +190,13 @@ func (c *catalogue) has(historyName string) bool {
 	}
 	n, err := strconv.Atoi(number)
 	return err == nil && n < instances
+}
+
+// isPromotable reports whether a resource belongs to a promotable clone.
+func (c *catalogue) isPromotable(historyName string) bool {
+	top := c.tops[livestatus.TrimInstance(historyName)]
+	return top != nil &&
+		(top.Name == "master" || top.Name == "clone" && value.IsTrue(cib.CloneMeta(c.config, top)["promotable"]))
 }
 
 // isGloballyUnique reports whether a clone's instances differ. Only OCF agents and fence agents can tell theirs apart.

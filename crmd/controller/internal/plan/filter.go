@@ -42,6 +42,16 @@ var filters = []filter{
 	{"a remote node can be neither connected nor fenced", func(f *facts, a *graph.Action) bool {
 		return f.parts.Remotes.HasUnresolved() && livestatus.Activates(a.Task) && !f.connecting[a.ID]
 	}},
+	// The confirmation deletes the node's history, and with it whatever was started meanwhile.
+	{"the remote node is being fenced", func(f *facts, a *graph.Action) bool {
+		return livestatus.Activates(a.Task) && f.parts.Remotes.Has(a.Node) && f.parts.Flights.IsFencing(a.Node)
+	}},
+	{"the resource may be on a remote node that cannot be probed yet", func(f *facts, a *graph.Action) bool {
+		return livestatus.Activates(a.Task) && a.Resource != nil && f.parts.Histories.Probes().Postponed[a.Resource.ID]
+	}},
+	{"the remote node has yet to be probed", func(f *facts, a *graph.Action) bool {
+		return a.Task == "stop" && a.Resource != nil && f.parts.Histories.Probes().KeepConnected[a.Resource.ID]
+	}},
 	// A removed connection exists only in its history. Without that, the scheduler would forget what the node runs.
 	{"the remote node has not been fenced yet", func(f *facts, a *graph.Action) bool {
 		return a.Task == "delete" && remote.IsConnectionAction(a) && f.parts.Remotes.IsInDoubt(a.Resource.ID)
