@@ -152,18 +152,6 @@ var kinds = []faultKind{
 	{"its clock is set", func(c *Cluster, e event) { c.nodes[e.node].setClock(time.Duration(e.with-50) * time.Minute) }},
 }
 
-// splitVote ends one history in splitVoteEvery. The controller staggers its campaigns, so other faults rarely make two
-// candidates share a raft term. It is not among kinds, whose number decides what each known seed does.
-var splitVote = faultKind{"all followers campaign at once", func(c *Cluster, _ event) {
-	for _, n := range c.nodes {
-		if d := n.crm; d != nil {
-			d.do(func() { d.raft.acceptTransfer() })
-		}
-	}
-}}
-
-const splitVoteEvery = 9
-
 // events makes the faults of a history.
 func events(rng *rand.Rand, s *site) []event {
 	var out []event

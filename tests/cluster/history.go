@@ -24,10 +24,8 @@ func newHistory(seed uint64) history {
 	s, rng := h.site()
 	if h.events = events(rng, &s); seed >= firstRemoteSeed {
 		h.events = makeRemoteEvents(rng, &s)
-	} else if !s.harmless && seed%splitVoteEvery == 0 {
-		last := h.events[len(h.events)-1]
-		h.events = append(h.events, event{number: last.number + 1, at: last.at + last.last, kind: splitVote.kind})
 	}
+	h.events = appendRareFault(h.events, seed, &s)
 	return h
 }
 

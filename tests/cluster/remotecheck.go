@@ -48,6 +48,7 @@ func (c *Cluster) sampleReachability() {
 		isIdle := dc.machine.State() == "S_IDLE"
 		for _, r := range c.remotes.all {
 			c.checkDetection(dc, r, isIdle && len(members) == c.size)
+			c.checkRecovery(dc, r, isIdle && len(members) == len(dc.view.Members))
 			switch {
 			case !slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable }):
 				r.excuseFence()
@@ -68,6 +69,19 @@ func (c *Cluster) checkDetection(dc *crm, r *remoteNode, isUndisturbed bool) {
 		r.unnoticed = 0
 	} else if r.unnoticed += sampleInterval; r.unnoticed > detectionLimit {
 		c.fail("%s has not noticed within %s that %s has no power", dc.n.name, detectionLimit, r.name)
+	}
+}
+
+// checkRecovery checks that a DC is not idle while a machine that has resources is neither connected nor fenced.
+// Deferring all starts would be safe, but it is an outage.
+func (c *Cluster) checkRecovery(dc *crm, r *remoteNode, isUndisturbed bool) {
+	isBusy := slices.ContainsFunc(c.agents.services, func(s *service) bool { return s.n == r.node && !s.proven })
+	isHosted := slices.ContainsFunc(c.nodes, func(n *node) bool { return n.power && slices.Contains(n.hosted, r) })
+	if !isUndisturbed || isHosted || !isBusy || r.container != "" || !c.isManaged(r) ||
+		len(dc.machine.FenceFailures()) > 0 {
+		r.abandoned = 0
+	} else if r.abandoned += sampleInterval; r.abandoned > detectionLimit {
+		c.fail("%s is idle, and has neither connected nor fenced %s", dc.n.name, r.name)
 	}
 }
 

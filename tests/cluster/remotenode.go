@@ -38,6 +38,8 @@ type remoteNode struct {
 	lastSession string
 	// unnoticed is how long an idle DC has counted it as online although it has no power.
 	unnoticed time.Duration
+	// abandoned is how long an idle DC has neither connected nor fenced it.
+	abandoned time.Duration
 }
 
 func (c *Cluster) addRemoteNodes() {
