@@ -163,6 +163,8 @@ type Orders struct {
 	DC         string     `json:"dc"`
 	Generation Generation `json:"generation"`
 	Orders     []Order    `json:"orders"`
+	// Session, if set, is the only run of the daemon that may carry them out.
+	Session string `json:"session,omitempty" older:"omit"`
 }
 
 // Updates are reports of one node to its DC, oldest first.

@@ -169,6 +169,9 @@ func (w *Worker) Orders(in api.Orders) ([]Output, error) {
 	if in.DC != w.dc || in.Generation != w.gen {
 		return nil, fmt.Errorf("%s follows the DC %s, not %s: it must join that DC first", w.node, w.dc, in.DC)
 	}
+	if in.Session != "" && in.Session != w.session {
+		return nil, fmt.Errorf("cannot accept the actions: %s has restarted since they were sent", w.node)
+	}
 	var out []Output
 	for _, o := range in.Orders {
 		if o.Key == "" || !w.known(o.Key) {

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
@@ -118,6 +119,9 @@ func (m *Machine) isIdle(n *node) bool {
 // forget drops what only holds while a node is part of the cluster.
 func (m *Machine) forget(n *node) {
 	n.confirmed = true
+	if slices.ContainsFunc(m.Flights.List(n.Name, ""), (*inflight.Action).IsProbe) { // starts may be waiting for it
+		m.out.Replan("Node left: " + n.Name)
+	}
 	m.out.Add(join.Detach{Node: n.Name}, attribute.End{Node: n.Name})
 }
 
@@ -243,6 +247,9 @@ func (m *Machine) configure(now time.Time, list []Config) {
 			// The cluster cannot have started anything there, so a wrong address must not get the machine fenced.
 			m.Cluster.EditStatus(c.Name).MarkRemote(livestatus.Absent, "added")
 			m.out.Replan("Remote node added: " + c.Name)
+		}
+		if m.Members.Member(c.Name).IsReady() && !m.mayRunResources(n) {
+			m.markConnected(n) // a former DC has deleted the mark
 		}
 		if status != nil {
 			status.SetMaintenance(c.Maintenance)
