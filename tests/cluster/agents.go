@@ -306,12 +306,13 @@ func (a *agents) kill(d *runner, run int) {
 
 // killed ends the agents of a crmd that has ended.
 func (a *agents) killed(n *node) {
-	a.runs = slices.DeleteFunc(a.runs, func(r *agentRun) bool {
+	before := slices.Clone(a.runs) // an interrupted container ends the runs of its guest
+	a.runs = slices.DeleteFunc(a.runs, func(r *agentRun) bool { return r.d.n == n })
+	for _, r := range before {
 		if r.d.n == n {
 			a.interrupted(r)
 		}
-		return r.d.n == n
-	})
+	}
 }
 
 // lost is the end of everything on a machine without power.
