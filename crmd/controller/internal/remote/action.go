@@ -62,7 +62,7 @@ func (m *Machine) dispatchConnections(now time.Time, n *node) {
 	})
 }
 
-func (m *Machine) awaitsProbe(n *node) bool {
+func (n *node) awaitsProbe() bool {
 	return slices.ContainsFunc(n.delayed, func(b Begin) bool { return b.Action.Node != n.Name })
 }
 

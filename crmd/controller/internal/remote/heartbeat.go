@@ -93,13 +93,13 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 	p, interval, timeout := &n.probes, probeInterval, max(m.token(), connectTimeout)
 	if m.isSuspect(now, n) && n.failure.reason == "" {
 		interval, timeout = m.token()/2, m.token()/2
-		if m.isAlive(n) { // more handshakes would only add to the load that has stalled it
+		if n.isAlive() { // more handshakes would only add to the load that has stalled it
 			interval = max(interval, min(now.Sub(n.silence.since)/4, probeInterval))
 		}
 	}
 	needed := m.isSuspect(now, n) || n.needsRetry()
-	isFirst := m.awaitsProbe(n) && len(p.results) == 0
-	if len(p.pending) == 0 && (isFirst || (needed || m.awaitsProbe(n)) && !now.Before(p.began.Add(interval))) {
+	isFirst := n.awaitsProbe() && len(p.results) == 0
+	if len(p.pending) == 0 && (isFirst || (needed || n.awaitsProbe()) && !now.Before(p.began.Add(interval))) {
 		if n.host == "" && !m.takeProbeSlot(now, n) {
 			return
 		}
@@ -142,7 +142,7 @@ func (m *Machine) judge(now time.Time, n *node) {
 	x, p := m.Members.Member(n.Name), &n.probes
 	loss := incident.Lost{Node: n.Name, Resources: m.Cluster.StatusOf(n.Name).ListActive()}
 	switch silent := m.isSilent(now, n); {
-	case silent && len(p.listFailures()) > 0 && m.hasEveryMemberProbed(n) && !m.isAlive(n):
+	case silent && len(p.listFailures()) > 0 && p.coversAll(m.Members) && !n.isAlive():
 		loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", m.token(), p.describe())
 	case silent && p.results[n.host].Reachability == api.Reachable:
 		return // the host is too slow to restore the link, which is no fault of the node

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 )
 
@@ -52,11 +53,10 @@ func (p *probes) isComplete() bool {
 	return true
 }
 
-// hasEveryMemberProbed also counts the members that have joined since the last round began.
-func (m *Machine) hasEveryMemberProbed(n *node) bool {
-	p := &n.probes
-	return p.isComplete() && !slices.ContainsFunc(m.Members.Names(), func(host string) bool {
-		x := m.Members.Member(host)
+// coversAll is like isComplete, but also counts the members that have joined since the last round began.
+func (p *probes) coversAll(members *join.Machine) bool {
+	return p.isComplete() && !slices.ContainsFunc(members.Names(), func(host string) bool {
+		x := members.Member(host)
 		return x.IsReady() && p.results[host].Reachability == "" && (p.pending[host] || x.Since().After(p.began))
 	})
 }
@@ -186,12 +186,12 @@ func (m *Machine) mayStillAnswer(now time.Time, n *node) bool {
 	if m.Cluster.StatusOf(n.Name) == nil {
 		return now.Before(m.Role.Since().Add(m.Cluster.BootTimeout()))
 	}
-	return n.failure.reason == "" && m.mayRunResources(n) && m.isAlive(n) &&
+	return n.failure.reason == "" && m.mayRunResources(n) && n.isAlive() &&
 		len(m.Cluster.StatusOf(n.Name).UnreachableFrom()) == 0 && now.Before(n.probes.failingSince.Add(m.grace))
 }
 
 // isAlive reports whether the node's kernel has answered a probe. A bundle's closed port proves nothing, because the
 // container ends with its daemon.
-func (m *Machine) isAlive(n *node) bool {
+func (n *node) isAlive() bool {
 	return len(n.probes.find(api.Reachable, api.Stalled)) > 0 || !n.InBundle && len(n.probes.find(api.Refused)) > 0
 }
