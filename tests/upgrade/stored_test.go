@@ -48,7 +48,7 @@ func (w *world) kept(n *lab.Node) map[string]string {
 // events are the identities of what a node remembers.
 func (w *world) events(n *lab.Node) (list []string) {
 	w.T.Helper()
-	for _, command := range []string{"hcs incidents --json", "hcs stonith history --json"} {
+	for _, command := range []string{"hcs incidents --since 87600h --json", "hcs stonith history --json"} {
 		var all []struct {
 			ID     string
 			Target string
