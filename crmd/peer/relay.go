@@ -46,6 +46,9 @@ func (p *Peer) RelayClient(node string) *ipc.Client {
 				return plainConn{conn}, nil
 			}}
 		transport.Protocols, transport.HTTP2 = newRelaySettings()
+		// Until the server's SETTINGS frame arrives, net/http assumes a limit of 100 streams and would open
+		// another connection for the calls above it.
+		transport.HTTP2.StrictMaxConcurrentRequests = true
 		p.clients[key] = ipc.NewClientOn("the daemon on "+node, transport)
 	}
 	return p.clients[key]
