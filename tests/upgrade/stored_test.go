@@ -5,9 +5,12 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
@@ -48,7 +51,7 @@ func (w *world) kept(n *lab.Node) map[string]string {
 // events are the identities of what a node remembers.
 func (w *world) events(n *lab.Node) (list []string) {
 	w.T.Helper()
-	for _, command := range []string{"hcs incidents --since 87600h --json", "hcs stonith history --json"} {
+	for _, command := range []string{"hcs incidents --json", "hcs stonith history --json"} {
 		var all []struct {
 			ID     string
 			Target string
@@ -201,5 +204,31 @@ func TestTestdata_OpensWhole(t *testing.T) {
 		w.Must(n.WriteFile("/run/stored", raw, 0o600))
 		w.sh(n, "tar -C / -xzf /run/stored")
 	}
+	w.advanceIncidents(time.Now())
 	w.opens(was)
+}
+
+// timestamp matches a JSON value that is a Unix time in milliseconds.
+var timestamp = regexp.MustCompile(`":\d{13}\b`)
+
+// advanceIncidents shifts the times in the stored incidents so that the oldest is an hour before now. crmd would
+// otherwise delete them once testdata is older than the retention period. Only digits change, so the format stays.
+func (w *world) advanceIncidents(now time.Time) {
+	w.T.Helper()
+	const list = "ls /var/lib/holdfast/crmd/incidents/*.json"
+	const layout = "20060102-150405" // the prefix of an incident's file name
+	oldest, err := time.Parse(layout, filepath.Base(strings.Fields(w.sh(w.Node("n1"), list))[0])[:len(layout)])
+	w.Must(err)
+	shift := now.Add(-time.Hour).Sub(oldest).Milliseconds()
+	for _, n := range w.Nodes() {
+		for file := range strings.FieldsSeq(w.sh(n, list)) {
+			raw, err := n.ReadFile(file)
+			w.Must(err)
+			w.Must(n.WriteFile(file, timestamp.ReplaceAllFunc(raw, func(match []byte) []byte {
+				at, err := strconv.ParseInt(string(match[len(`":`):]), 10, 64)
+				w.Must(err)
+				return strconv.AppendInt([]byte(`":`), at+shift, 10)
+			}), 0o640))
+		}
+	}
 }
