@@ -9,6 +9,10 @@ import (
 // plantedSeeds is within how many seeds a mistake has to be found.
 const plantedSeeds = 500
 
+// searchStart is the seed that last found a rare mistake. The search starts there and wraps around, so an outdated
+// entry only costs time.
+var searchStart = map[mistake]uint64{presentStop: 13, droppedConnections: 167}
+
 // TestPlanted plants mistakes and looks for them. `make planted` looks for all of them, and shows what is seen of each.
 func TestPlanted(t *testing.T) {
 	some := []mistake{earlyProof, presentStop, lostFailure, skippedPreVote, needlessElection, droppedConnections}
@@ -17,7 +21,8 @@ func TestPlanted(t *testing.T) {
 	}
 	for _, m := range some {
 		t.Run(string(m), func(t *testing.T) {
-			for seed := range uint64(plantedSeeds) {
+			for i := range uint64(plantedSeeds) {
+				seed := (searchStart[m] + i) % plantedSeeds
 				if slices.Contains(remoteMistakes, m) {
 					seed += firstRemoteSeed
 				}
