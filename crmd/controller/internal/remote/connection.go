@@ -182,7 +182,14 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		in.Action != nil && !m.isActiveAnywhere(in.Event.Rsc) {
 		m.markDown(guest, "container_stopped")
 	}
-	if n == nil || in.OK || !in.Event.Recorded || livestatus.IsProbe(op) || n.host == "" || in.Node != n.host {
+	if n == nil || !in.Event.Recorded || n.host == "" || in.Node != n.host {
+		return
+	}
+	if livestatus.IsProbe(op) && n.failure.recorded {
+		n.failure.recorded = false // the result of a probe can replace the failure in the history
+		m.schedule(now, n)
+	}
+	if in.OK || livestatus.IsProbe(op) {
 		return
 	}
 	if n.failure.reason == "" {

@@ -133,6 +133,21 @@ func TestSilence_IsAFailureOnlyIfNobodyReachesTheNode(t *testing.T) {
 	}
 }
 
+func TestFailure_IsRecordedAgainAfterAProbeReplacesIt(t *testing.T) {
+	d := newConnected(far)
+	d.step(remote.Fenced{Node: "far"})
+	for _, op := range []lrm.Op{{Task: "asyncmon", RC: 1}, {Task: "monitor", RC: lrm.RCOK}} {
+		result := remote.Result{Node: "n2"}
+		result.Event.Rsc, result.Event.Op, result.Event.Recorded = "far", op, true
+		d.outputs = nil
+		d.step(result)
+		d.wait(2 * time.Second)
+		if ordered := has[effect.Send](d); ordered != livestatus.IsProbe(op) {
+			t.Errorf("after %s, the host is told to record the failure: %v", op.Task, ordered)
+		}
+	}
+}
+
 func TestGuest_HasNoProblemOnceItAnswersAgain(t *testing.T) {
 	d := newConnected(remote.Config{Name: "far", Container: "vm"})
 	if d.staySilent(2*token, api.Stalled, api.Stalled, api.Stalled); len(d.Problems()) != 1 {
