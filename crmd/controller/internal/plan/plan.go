@@ -91,6 +91,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.causes.add(in)
 		}
 	case Advance:
+		m.endDeferrals(now)
 		m.advance(now)
 	case Wake:
 		m.expireTimers(now)
@@ -179,16 +180,11 @@ func (m *Machine) replan(reason string) {
 	}
 }
 
-func (m *Machine) expireTimers(now time.Time) {
+// endDeferrals asks for a new plan when what the transition has deferred actions for is over. It has to come before
+// advance, which aborts the transition: nothing would wake the machine for that later.
+func (m *Machine) endDeferrals(now time.Time) {
 	t := &m.current
-	expired := func(at time.Time) bool { return !at.IsZero() && !now.Before(at) }
-	if t.engine == nil && expired(m.recheck) {
-		m.recheck = time.Time{}
-		m.replan("Recheck timer expired")
-		m.causes.add(Trigger{Code: api.CauseTimer,
-			Text: "a timer has expired: a failure-timeout, a date rule or the recheck interval"})
-	}
-	if expired(t.probesUntil) {
+	if !t.probesUntil.IsZero() && !now.Before(t.probesUntil) {
 		t.probesUntil = time.Time{}
 		m.replan("Resources are not probed yet")
 	}
@@ -199,6 +195,17 @@ func (m *Machine) expireTimers(now time.Time) {
 	if t.awaitsRemotes && !m.parts.Remotes.HasAwaited() {
 		t.awaitsRemotes = false
 		m.replan("Every remote node has answered or failed")
+	}
+}
+
+func (m *Machine) expireTimers(now time.Time) {
+	t := &m.current
+	expired := func(at time.Time) bool { return !at.IsZero() && !now.Before(at) }
+	if t.engine == nil && expired(m.recheck) {
+		m.recheck = time.Time{}
+		m.replan("Recheck timer expired")
+		m.causes.add(Trigger{Code: api.CauseTimer,
+			Text: "a timer has expired: a failure-timeout, a date rule or the recheck interval"})
 	}
 	if t.engine == nil && !m.run.busy && expired(m.parts.Fences.RetryAt()) {
 		m.replan("Fencing failed")
