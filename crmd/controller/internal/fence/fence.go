@@ -167,17 +167,14 @@ func (m *Machine) hasRestarted(r *request) bool {
 }
 
 // RetryAt is when a failed fence is retried, zero if none has failed. A fence that was due for the last plan may be
-// ordered after one that is not, or be deferred if it is that of a remote node. Planning again at once would not help.
+// deferred, or be ordered after one that is deferred or not due. Planning again at once would not help.
 func (m *Machine) RetryAt() time.Time {
 	var next, overdue time.Time
-	for target, b := range m.backoffs {
-		switch {
-		case b.until.After(m.plannedAt):
+	for _, b := range m.backoffs {
+		if b.until.After(m.plannedAt) {
 			next = deadline.Earliest(next, b.until)
-		case m.remotes.Has(target):
-			overdue = deadline.Earliest(overdue, m.plannedAt.Add(time.Second))
-		default:
-			overdue = deadline.Earliest(overdue, b.until)
+		} else {
+			overdue = m.plannedAt.Add(time.Second)
 		}
 	}
 	if next.IsZero() {
