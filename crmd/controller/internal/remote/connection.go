@@ -32,6 +32,11 @@ func (m *Machine) readHistory(now time.Time, in Recorded) {
 func (m *Machine) readHost(now time.Time, host string) {
 	for _, r := range m.Cluster.StatusOf(host).Resources() {
 		m.readConnection(host, r)
+		// A former DC has begun a move. Plans send the node's actions through the source until that has stopped.
+		if n := m.nodes[r.ID()]; n != nil && n.host == "" && r.IsConnection() && m.mayRunResources(n) &&
+			r.LastResult().Task == "migrate_to" {
+			m.connect(n, host)
+		}
 	}
 	for _, n := range m.list(func(n *node) bool { return n.host == host && n.failure.recorded }) {
 		m.readHistory(now, Recorded{Node: host, Resource: n.Name})
