@@ -75,6 +75,10 @@ func TestKnownSeeds(t *testing.T) {
 		"a start from before a fence arrives on the old link":    {1000008493, "0 1 2"},
 		"a guest restarts while its container is being probed":   {1000007742, "2 3 4 5"},
 		"an unprobed connection is removed and added again":      {1000006495, "0 1 4 5 8 15"},
+		"a promoted instance's probe hangs after a refresh":      {1000206768, "0 3 6"},
+		"a stop is pending on a node in maintenance":             {1000207043, "0 2 3 4"},
+		"the DC is lost as the target of a move":                 {1000205681, "0 1 2"},
+		"a failed fence is ordered after a deferred one":         {1000206109, "4 5 6 8"},
 	} {
 		h := newHistory(c.seed)
 		h.only(strings.Fields(c.events))

@@ -27,6 +27,9 @@ func (n *Node) SetFenceTime(at time.Time) {
 	n.setProperty(lrm.AttrFenced, strconv.FormatInt(at.Unix(), 10))
 }
 
+// IsInMaintenance reports whether a remote node is in maintenance.
+func (n *Node) IsInMaintenance() bool { return n != nil && n.source.Get(lrm.AttrMaintenance) == "1" }
+
 // SetMaintenance records whether a remote node is in maintenance.
 func (n *Node) SetMaintenance(on bool) {
 	if on {

@@ -62,6 +62,8 @@ const probeTimeout = 5 * time.Second
 type Probes struct {
 	// Nodes are those on which it probes unprobed resources. None may shut down before it has answered.
 	Nodes map[string]bool
+	// Resources are the unprobed resources that it probes. Any of them may be promoted already.
+	Resources map[string]bool
 	// Postponed are resources on remote nodes that only a later plan can probe, and KeepConnected those nodes.
 	Postponed, KeepConnected map[string]bool
 	// Until is how long it may only probe, zero if it may do everything.
@@ -72,12 +74,14 @@ type Probes struct {
 func (m *Machine) Probes() Probes { return m.probes }
 
 func (m *Machine) findProbes(now time.Time, g *graph.Graph) Probes {
-	p := Probes{Nodes: make(map[string]bool), Postponed: make(map[string]bool), KeepConnected: make(map[string]bool)}
+	p := Probes{Nodes: make(map[string]bool), Resources: make(map[string]bool), Postponed: make(map[string]bool),
+		KeepConnected: make(map[string]bool)}
 	note := func(node, resource string) {
 		u := m.unprobed[node]
 		if u == nil || u.resources[resource] == nil || m.members.Member(node) == nil {
 			return
 		}
+		p.Resources[livestatus.TrimInstance(resource)] = true
 		if p.Nodes[node] = true; u.since.IsZero() {
 			u.since = now
 		}

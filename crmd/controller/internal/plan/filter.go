@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
@@ -26,6 +27,11 @@ var filters = []filter{
 	}},
 	{"resources that may be running have not been probed", func(f *facts, a *graph.Action) bool {
 		return !f.current.probesUntil.IsZero() && !ophistory.IsProbe(a)
+	}},
+	// The scheduler orders only starts after probes, and the wait above has a timeout.
+	{"an instance that has not been probed may be promoted", func(f *facts, a *graph.Action) bool {
+		return a.Task == "promote" && a.Resource != nil &&
+			f.parts.Histories.Probes().Resources[livestatus.TrimInstance(a.Resource.ID)]
 	}},
 	{"a member has not said what it runs", func(f *facts, a *graph.Action) bool {
 		// A resource is not stopped for a start that cannot follow, but without quorum it stops in any case.
@@ -68,7 +74,7 @@ var filters = []filter{
 		return a.Task == "stop" && a.Resource != nil && f.parts.Migrations.IsUnresolved(a.Node, a.Resource.ID)
 	}},
 	{"it is not known yet where the resource is", func(f *facts, a *graph.Action) bool {
-		return a.Task == "start" && a.Resource != nil && f.unlocated[a.Resource.ID]
+		return (a.Task == "start" || a.Task == "promote") && a.Resource != nil && f.unlocated[a.Resource.ID]
 	}},
 }
 
@@ -120,7 +126,7 @@ func (m *Machine) unorderEscapes(g *graph.Graph) {
 type facts struct {
 	*Machine
 	// unlocated are the resources with a probe or a migration in flight that the transition does not wait for, or with
-	// a stop after which they have to be probed.
+	// a stop after which they have to be probed. See also addUnfinished.
 	unlocated map[string]bool
 	// connecting are the actions of connections, and those that the start of one waits for.
 	connecting map[int]bool
@@ -142,8 +148,26 @@ func findConnecting(g *graph.Graph) map[int]bool {
 	return found
 }
 
+// addUnfinished marks the resources whose stop or demotion a former DC has left pending on a remote node in
+// maintenance. The scheduler takes those for done, and neither connects nor fences the node.
+func (f *facts) addUnfinished() {
+	isUnfinished := func(op lrm.Op) bool {
+		return op.Status == lrm.Pending && (op.Task == "stop" || op.Task == "demote")
+	}
+	for _, name := range f.parts.Remotes.ListUnconfirmed() {
+		if n := f.parts.Cluster.StatusOf(name); n.IsInMaintenance() {
+			for _, r := range n.Resources() {
+				if r.HasOp(isUnfinished) {
+					f.unlocated[r.ID()] = true
+				}
+			}
+		}
+	}
+}
+
 func (m *Machine) applyFilters() {
 	f := &facts{Machine: m, unlocated: make(map[string]bool)}
+	f.addUnfinished()
 	if m.current.awaitsRemotes || m.parts.Remotes.HasUnresolved() {
 		f.connecting = findConnecting(m.current.graph)
 	}
