@@ -147,7 +147,7 @@ func (n nodeRoutes) transfer(r *http.Request) (any, error) {
 	_, err := runOnDC(n.dc, r, nil, func(ctx context.Context) (noReply, error) {
 		ctx, cancel := context.WithTimeout(ctx, recoverTimeout)
 		defer cancel()
-		return noReply{}, n.raft.store.Transfer(ctx, node)
+		return noReply{}, transferLeadership(ctx, n.raft.store, n.dc.node, node)
 	})
 	return nil, err
 }
