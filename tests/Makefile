@@ -17,6 +17,13 @@ RUNS     ?= 50
 lab: deps ## only the tests with real clusters
 	$(SUITE) lab -race ./tests/lab/... ./tests/demo ./tests/bench
 
+.PHONY: matrix
+matrix: ## the fault matrix on real daemons: CELLS='two/unclean/*', PEER=1 on Pacemaker, LIST=1, NODES=n at once, RECORD=prune|add
+	@tests/deps.sh $(if $(PEER),all,lab)
+	@$(RELEASE) $(GO) test -c -o bin/lab/matrix.test ./tests/matrix
+	@cd tests/matrix && exec ../../bin/lab/matrix.test -test.run '^TestCells$$' -cells '$(or $(CELLS),standard)' \
+		-record '$(RECORD)' $(if $(PEER),-peer) $(if $(LIST),-names) $(if $(NODES),-nodes $(NODES))
+
 fuzz: ## every fuzz target for FUZZTIME
 	@for pkg in $$(grep -rl '^func Fuzz' --include='*_test.go' . | xargs -n1 dirname | sort -u); do \
 	  for f in $$(grep -ho '^func Fuzz[A-Za-z0-9_]*' $$pkg/*_test.go | sed 's/func //'); do \

@@ -59,6 +59,7 @@ var pure = []string{
 	"sbd/sbdconf",
 	"sbd/sbdformat",
 	"sched",
+	"tests/matrix/judge",
 	"tests/peers/simfuzz/gen",
 	"vitals/detect",
 	"vitals/proctext",

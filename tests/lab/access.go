@@ -79,7 +79,7 @@ func (n *Node) Path(path string) (string, error) {
 func (n *Node) ReadFile(path string) ([]byte, error) {
 	at, err := n.Path(path)
 	if err != nil {
-		at = n.atRest(path)
+		at = n.AtRest(path)
 	}
 	raw, err := os.ReadFile(at)
 	if err != nil {
@@ -92,7 +92,7 @@ func (n *Node) ReadFile(path string) ([]byte, error) {
 func (n *Node) WriteFile(path string, data []byte, mode fs.FileMode) error {
 	at, err := n.Path(path)
 	if err != nil {
-		at = n.atRest(path)
+		at = n.AtRest(path)
 	}
 	if err := os.MkdirAll(filepath.Dir(at), 0o755); err != nil {
 		return fmt.Errorf("on %s: %w", n.Name, err)
@@ -103,9 +103,9 @@ func (n *Node) WriteFile(path string, data []byte, mode fs.FileMode) error {
 	return nil
 }
 
-// atRest returns where a file is while the node is off.
-func (n *Node) atRest(path string) string {
-	for _, b := range n.machine.Binds {
+// AtRest returns where a file is while the node is off.
+func (n *Node) AtRest(path string) string {
+	for _, b := range slices.Backward(n.machine.Binds) { // a later mount hides an earlier one
 		if rel, ok := strings.CutPrefix(path, b.To+"/"); ok {
 			return filepath.Join(b.From, rel)
 		}

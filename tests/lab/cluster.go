@@ -170,6 +170,9 @@ func (c *Cluster) hosts() string {
 // shared returns a path in the directory that the nodes see as /run/lab.
 func (c *Cluster) shared(name string) string { return filepath.Join(c.dir, "shared", name) }
 
+// SharedDir is the directory that the nodes see as /run/lab.
+func (c *Cluster) SharedDir() string { return c.shared("") }
+
 // Close switches all nodes off and removes everything. It may be called more than once.
 func (c *Cluster) Close() error {
 	var errs []error

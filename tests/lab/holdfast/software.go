@@ -15,8 +15,8 @@ import (
 const buildDir = "bin/lab/programs"
 
 // Main is lab.Main for a package that runs Holdfast. It compiles the daemons and commands first.
-func Main(work func() int) {
-	lab.Main(work, func() error { return room.Build(buildDir, "./cmd/...") })
+func Main(work func() int, prepare ...func() error) {
+	lab.Main(work, append(prepare, func() error { return room.Build(buildDir, "./cmd/...") })...)
 }
 
 // Software is Holdfast under the paths that `make install` gives it.

@@ -1,0 +1,115 @@
+package matrix
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// cell is one combination of the three tables.
+type cell struct {
+	cluster cluster
+	state   state
+	event   event
+}
+
+func (c cell) String() string {
+	return c.cluster.name + "/" + c.state.name + "/" + c.event.family + c.event.variant
+}
+
+// sample is what make test-all runs. No verdict in it depends on a race or on the speed of the machine.
+var sample = []string{
+	"two/unclean/restart-crmd-dc",
+	"two/slow-stop/restart-crmd-other",
+	"three/unclean-hung/remove",
+}
+
+// peerSampleSize is the size of the standard selection on Pacemaker.
+const peerSampleSize = 30
+
+func (c cell) isApplicable(peer bool) bool {
+	running := c.cluster.nodes
+	if c.state.down != nil {
+		running -= c.state.down(running)
+	}
+	switch {
+	case running < 2 && c.event.has(onOther|needsPair):
+		return false
+	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
+		return false
+	}
+	return !peer || !c.cluster.qdevice && !c.event.has(holdfastOnly)
+}
+
+// listCells returns the applicable cells, ordered by the hash of their names. That order mixes the rows, and a new
+// row does not change it for the others.
+func listCells(peer bool) []cell {
+	var all []cell
+	for _, cl := range clusters {
+		for _, s := range states {
+			for _, e := range events {
+				if c := (cell{cl, s, e}); c.isApplicable(peer) {
+					all = append(all, c)
+				}
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b cell) int {
+		x, y := sha256.Sum256([]byte(a.String())), sha256.Sum256([]byte(b.String()))
+		return bytes.Compare(x[:], y[:])
+	})
+	return all
+}
+
+// coverageClass names the group of cells of which the standard selection needs one.
+func (c cell) coverageClass() string {
+	switch {
+	case c.cluster.large:
+		return c.cluster.name + " " + c.state.name
+	case c.state.name == "healthy":
+		return c.String()
+	}
+	return c.state.name + " " + c.event.family
+}
+
+// listStandardNames returns the sample and the first cell of each coverage class.
+func listStandardNames(peer bool) []string {
+	var names []string
+	covered := map[string]bool{}
+	for _, c := range listCells(false) {
+		if (!covered[c.coverageClass()] || slices.Contains(sample, c.String())) && c.isApplicable(peer) {
+			names = append(names, c.String())
+		}
+		covered[c.coverageClass()] = true
+	}
+	if peer {
+		return names[:peerSampleSize]
+	}
+	return names
+}
+
+// selectCells returns the cells that match one of the space-separated patterns: "standard", "sample" or a glob.
+func selectCells(patterns string, peer bool) ([]cell, error) {
+	all := listCells(peer)
+	sets := map[string][]string{"standard": listStandardNames(peer), "sample": sample}
+	selected := map[string]bool{}
+	for _, pattern := range strings.Fields(patterns) {
+		found := false
+		for _, c := range all {
+			// A malformed glob matches nothing.
+			if ok, _ := path.Match(pattern, c.String()); ok || slices.Contains(sets[pattern], c.String()) {
+				selected[c.String()], found = true, true
+			}
+		}
+		if !found {
+			return nil, fmt.Errorf("invalid pattern %q: no cell matches; LIST=1 CELLS='*/*/*' lists them", pattern)
+		}
+	}
+	if len(selected) == 0 {
+		return nil, fmt.Errorf("invalid pattern %q: use CLUSTER/STATE/EVENT", patterns)
+	}
+	return slices.DeleteFunc(all, func(c cell) bool { return !selected[c.String()] }), nil
+}

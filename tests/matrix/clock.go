@@ -1,0 +1,77 @@
+package matrix
+
+import (
+	"bytes"
+	"debug/elf"
+	"debug/gosym"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+)
+
+// wallEpoch is the number of seconds from 1885 to 1970, which time.Now adds to the kernel's wall clock.
+const wallEpoch = 2682288000
+
+// shiftClock steps the wall clock of a node's running daemons. All nodes share the machine's clock, time namespaces do
+// not cover it, and Go ignores LD_PRELOAD. So the constant in time.Now is changed in the daemons' memory.
+func (r *rig) shiftClock(n *lab.Node, offset time.Duration) {
+	for _, d := range []daemon{corosyncd, fenced, crmd} {
+		var pid int
+		r.await(string(d)+" runs", func() bool { pid = findProcess(n, string(d)); return pid != 0 })
+		if err := patchEpoch(pid, offset); err != nil {
+			r.must(fmt.Errorf("cannot shift the clock of %s on %s: %w", d, n.Name, err))
+		}
+	}
+	r.logf("shifted the clock of %s by %v", n.Name, offset)
+}
+
+func patchEpoch(pid int, offset time.Duration) error {
+	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", pid))
+	if err != nil {
+		return err
+	}
+	defer program.Close()
+	address, err := locateEpoch(program)
+	if err != nil {
+		return err
+	}
+	memory, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", pid), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = memory.WriteAt(binary.LittleEndian.AppendUint32(nil, uint32(wallEpoch+offset/time.Second)), address)
+	return errors.Join(err, memory.Close())
+}
+
+// locateEpoch returns the address of wallEpoch in the code of time.Now.
+func locateEpoch(program *elf.File) (int64, error) {
+	text, lines := program.Section(".text"), program.Section(".gopclntab")
+	if program.Machine != elf.EM_X86_64 || program.Type != elf.ET_EXEC || text == nil || lines == nil {
+		return 0, errors.New("only static Go programs for amd64 are supported")
+	}
+	raw, err := lines.Data()
+	if err != nil {
+		return 0, err
+	}
+	table, err := gosym.NewTable(nil, gosym.NewLineTable(raw, text.Addr))
+	if err != nil {
+		return 0, err
+	}
+	now := table.LookupFunc("time.Now")
+	if now == nil {
+		return 0, errors.New("the program lacks time.Now")
+	}
+	code := make([]byte, now.End-now.Entry)
+	if _, err := text.ReadAt(code, int64(now.Entry-text.Addr)); err != nil {
+		return 0, err
+	}
+	constant := binary.LittleEndian.AppendUint32(nil, wallEpoch)
+	if bytes.Count(code, constant) != 1 {
+		return 0, errors.New("this version of Go compiles time.Now differently: update locateEpoch")
+	}
+	return int64(now.Entry) + int64(bytes.Index(code, constant)), nil
+}

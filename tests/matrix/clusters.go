@@ -1,0 +1,19 @@
+// Package matrix runs the shipped daemons through the product of three tables: cluster, state and event.
+package matrix
+
+// cluster is a row of the first table.
+type cluster struct {
+	name    string
+	nodes   int
+	qdevice bool
+	// large clusters get a smaller share of the standard selection.
+	large bool
+}
+
+var clusters = []cluster{
+	{name: "two", nodes: 2},
+	{name: "qdevice", nodes: 2, qdevice: true},
+	{name: "three", nodes: 3},
+	{name: "five", nodes: 5, large: true},
+	{name: "eight", nodes: 8, large: true},
+}

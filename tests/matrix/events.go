@@ -1,0 +1,217 @@
+package matrix
+
+import (
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+)
+
+// event is a row of the third table. Its name is the family followed by the variant.
+type event struct {
+	family, variant string
+	// inject returns when the fault is over. Its node is the DC, or with onOther another node that runs the daemons.
+	inject action
+	traits trait
+}
+
+type action func(*rig, *lab.Node)
+
+// trait is a set of requirements of an event.
+type trait uint
+
+const (
+	onOther      trait = 1 << iota // acts on a node that is not the DC
+	needsPair                      // needs two nodes that run the daemons
+	holdfastOnly                   // has no counterpart in the lab's Pacemaker
+	slowBMCs                       // fencing goes through slow Redfish BMCs on the cluster network
+	snapshots                      // needs a snapshot of each state disk
+)
+
+func (e event) has(t trait) bool { return e.traits&t != 0 }
+
+const (
+	blip   = 500 * time.Millisecond
+	short  = 3 * time.Second
+	long   = 15 * time.Second
+	token  = time.Second // the default; a shorter interruption justifies no fence
+	offFor = 8 * time.Second
+)
+
+var events = append(expandTargets([]event{
+	{"kill-crmd", "", killDaemon(crmd), 0},
+	{"kill-fenced", "", killDaemon(fenced), 0},
+	{"kill-corosyncd", "", killDaemon(corosyncd), holdfastOnly},
+	{"restart-crmd", "", restartDaemon(crmd), holdfastOnly},
+	{"restart-fenced", "", restartDaemon(fenced), holdfastOnly},
+	{"restart-corosyncd", "", restartDaemon(corosyncd), holdfastOnly},
+	{"power", "-cut", cyclePower(offFor), 0},
+	{"power", "-reset", cyclePower(0), 0},
+	{"pause", "-0.5s", pauseNode(blip), 0},
+	{"pause", "-3s", pauseNode(short), 0},
+	{"pause", "-15s", pauseNode(long), 0},
+	{"partition", "-0.5s", isolateNode(blip), needsPair},
+	{"partition", "-3s", isolateNode(short), needsPair},
+	{"partition", "-15s", isolateNode(long), needsPair},
+	{"clock", "-back", stepClock(-time.Hour), holdfastOnly},
+	{"clock", "-forward", stepClock(time.Hour), holdfastOnly},
+	{"restore", "", restoreNode, snapshots | needsPair},
+	{"standby", "", enterStandby, 0},
+}), []event{
+	{"upgrade", "", upgradePackages, holdfastOnly},
+	{"blackout", "-together", cycleAllPower(func(_, _ *lab.Node) bool { return true }), 0},
+	{"blackout", "-dc-first", cycleAllPower(func(n, dc *lab.Node) bool { return n == dc }), needsPair},
+	{"blackout", "-dc-last", cycleAllPower(func(n, dc *lab.Node) bool { return n != dc }), needsPair},
+	{"bmc", "-partition-0.5s", failSwitch(blip), slowBMCs | holdfastOnly},
+	{"bmc", "-partition-3s", failSwitch(short), slowBMCs | holdfastOnly},
+	{"bmc", "-partition-15s", failSwitch(long), slowBMCs | holdfastOnly},
+	{"bmc", "-pause-0.5s", pauseNode(blip), slowBMCs | holdfastOnly | onOther},
+	{"bmc", "-pause-3s", pauseNode(short), slowBMCs | holdfastOnly | onOther},
+	{"bmc", "-pause-15s", pauseNode(long), slowBMCs | holdfastOnly | onOther},
+	{"restore", "-all-but-dc", restoreOthers, snapshots | needsPair},
+	{"refresh", "", func(r *rig, n *lab.Node) { r.administer(n, "resource refresh") }, 0},
+	{"cleanup", "", cleanUpFailure, 0},
+	{"remove", "", removeOwner, holdfastOnly},
+	{"configure", "", func(r *rig, n *lab.Node) { r.administer(n, "resource update app release=2") }, 0},
+}...)
+
+// expandTargets makes two events of each row: one on the DC, and one elsewhere.
+func expandTargets(rows []event) []event {
+	var all []event
+	for _, e := range rows {
+		all = append(all, event{e.family, e.variant + "-dc", e.inject, e.traits},
+			event{e.family, e.variant + "-other", e.inject, e.traits | onOther})
+	}
+	return all
+}
+
+func killDaemon(d daemon) action {
+	return func(r *rig, n *lab.Node) {
+		r.harm(n)
+		r.replaceDaemon(n, d, syscall.SIGKILL)
+	}
+}
+
+// restartDaemon justifies a fence only if it interrupts a stop, which may then count as failed.
+func restartDaemon(d daemon) action {
+	return func(r *rig, n *lab.Node) {
+		if d == crmd && fileExists(r.locateGate("stop", n)) {
+			r.harm(n)
+		}
+		r.replaceDaemon(n, d, syscall.SIGTERM)
+	}
+}
+
+// upgradePackages restarts the daemons as the package's postinstall script does, node by node.
+func upgradePackages(r *rig, _ *lab.Node) {
+	for _, n := range r.listRunning() {
+		for _, d := range []daemon{corosyncd, fenced, crmd} {
+			restartDaemon(d)(r, n)
+		}
+	}
+}
+
+func cyclePower(span time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		r.cutPower(n)
+		r.sleep(span)
+		r.restorePower(n)
+	}
+}
+
+// cycleAllPower cuts the power of all nodes, and restores it in two waves.
+func cycleAllPower(returnsFirst func(n, dc *lab.Node) bool) action {
+	return func(r *rig, dc *lab.Node) {
+		nodes := slices.DeleteFunc(slices.Clone(r.nodes), r.unplugged.has)
+		r.cutPower(nodes...)
+		r.restorePower(slices.DeleteFunc(slices.Clone(nodes), func(n *lab.Node) bool { return !returnsFirst(n, dc) })...)
+		r.sleep(offFor)
+		r.restorePower(slices.DeleteFunc(nodes, func(n *lab.Node) bool { return returnsFirst(n, dc) })...)
+	}
+}
+
+func pauseNode(span time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		if span >= token {
+			r.harm(n)
+		}
+		r.freezeNode(n)
+		r.sleep(span)
+		r.thawNode(n)
+	}
+}
+
+// isolateNode cuts a node off from its peers. The quorum device and the fence device stay reachable.
+func isolateNode(span time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		if span >= token {
+			r.harm(n)
+			if len(r.nodes) == 2 { // the partition is symmetric
+				r.harm(r.nodes...)
+			}
+		}
+		r.dropTraffic(n)
+		r.sleep(span)
+		r.must(r.lab.Net.Heal())
+	}
+}
+
+// failSwitch cuts all machines off from each other, including the BMCs and the quorum device.
+func failSwitch(span time.Duration) action {
+	return func(r *rig, _ *lab.Node) {
+		if span >= token {
+			r.harm(r.nodes...)
+		}
+		r.must(r.lab.Net.Partition(len(r.lab.Nodes())))
+		r.sleep(span)
+		r.must(r.lab.Net.Heal())
+	}
+}
+
+// stepClock also crashes the service, because a wrong clock shows only in results that are recorded afterwards.
+func stepClock(offset time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		r.shiftClock(n, offset)
+		r.crashApplication()
+	}
+}
+
+func restoreNode(r *rig, n *lab.Node) {
+	r.cutPower(n)
+	r.restoreSnapshot(n)
+	r.restorePower(n)
+}
+
+// restoreOthers lets the restored nodes start before the DC, which has the newer configuration.
+func restoreOthers(r *rig, dc *lab.Node) {
+	nodes := r.listRunning()
+	r.cutPower(nodes...)
+	for _, n := range nodes {
+		if n != dc {
+			r.restoreSnapshot(n)
+			r.restorePower(n)
+		}
+	}
+	r.sleep(offFor)
+	r.restorePower(dc)
+}
+
+func enterStandby(r *rig, n *lab.Node) {
+	r.administer(n, "node standby "+n.Name)
+	r.atRecovery("crm_attribute -N " + n.Name + " -n standby -v off")
+}
+
+// cleanUpFailure first crashes the service, so that there is a failure to clean up.
+func cleanUpFailure(r *rig, n *lab.Node) {
+	r.crashApplication()
+	r.sleep(monitorInterval)
+	r.administer(n, "resource cleanup")
+}
+
+// removeOwner tries to remove the owner in whatever state it is. The cluster may refuse.
+func removeOwner(r *rig, n *lab.Node) {
+	if r.administer(n, "node remove --yes "+r.owner.Name) {
+		r.lost.add(r.owner)
+	}
+}

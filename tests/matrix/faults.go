@@ -1,0 +1,88 @@
+package matrix
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
+	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
+)
+
+// restartLimit is how long an event waits for a daemon's successor: TimeoutStopSec of crmd's unit.
+const restartLimit = 30 * time.Second
+
+// harm tells the judge that a fence of these nodes is justified from now on.
+func (r *rig) harm(nodes ...*lab.Node) {
+	r.withEvidence(func(e *judge.Evidence) {
+		for _, n := range nodes {
+			e.Harms = append(e.Harms, judge.NodeEvent{At: r.readClock(), Node: n.Name})
+		}
+	})
+}
+
+// findProcess returns the room's pid of the node's oldest process with that name, or 0.
+func findProcess(n *lab.Node, name string) int {
+	all, _ := n.Processes() // fails only while the node is losing power
+	if i := slices.IndexFunc(all, func(p lab.Process) bool { return p.Name == name }); i >= 0 {
+		return all[i].PID
+	}
+	return 0
+}
+
+func (r *rig) signalProcess(n *lab.Node, name string, signal syscall.Signal) (pid int) {
+	r.await(name+" on "+n.Name+" is "+signal.String(), func() bool {
+		pid = findProcess(n, name)
+		return pid != 0 && syscall.Kill(pid, signal) == nil
+	})
+	return pid
+}
+
+// replaceDaemon ends a daemon and waits for its successor. If none comes, the judge sees the consequences.
+func (r *rig) replaceDaemon(n *lab.Node, d daemon, signal syscall.Signal) {
+	name := r.stack.processes[d]
+	old := r.signalProcess(n, name, signal)
+	restarted := r.poll(restartLimit, func() bool {
+		pid := findProcess(n, name)
+		return pid != 0 && pid != old && (r.stack.peer || r.isListening(n, d))
+	})
+	if !restarted {
+		r.result.addNote(name + " did not restart in time on " + n.Name)
+	}
+}
+
+func (r *rig) isListening(n *lab.Node, d daemon) bool {
+	conn, err := n.Dial(r.ctx, "unix", paths.Dirs{Run: "/run/holdfast"}.Socket(string(d)))
+	return err == nil && conn.Close() == nil
+}
+
+func (r *rig) freezeNode(n *lab.Node) {
+	r.must(n.Freeze())
+	r.logf("paused %s", n.Name)
+}
+
+func (r *rig) thawNode(n *lab.Node) {
+	r.await(n.Name+" is resumed", func() bool { return n.Thaw() == nil }) // fails while the node is being fenced
+}
+
+// dropTraffic drops all frames between a node and its peers.
+func (r *rig) dropTraffic(n *lab.Node) {
+	loss := fabric.Impairment{Loss: 1}
+	for _, peer := range r.nodes {
+		if peer != n {
+			r.must(errors.Join(r.lab.Net.Impair(n.ID, peer.ID, 0, loss), r.lab.Net.Impair(peer.ID, n.ID, 0, loss)))
+		}
+	}
+	r.logf("isolated %s", n.Name)
+}
+
+// crashApplication crashes the application on the running nodes, if it is up there. The writer dies too: where no monitor
+// runs, as in maintenance, no cluster could know of a writer that is left behind.
+func (r *rig) crashApplication() {
+	for _, n := range r.listRunning() {
+		r.tryRun(n, "cd /run/matrix; [ ! -e listener ] || kill -9 $(cat writer listener)")
+	}
+}

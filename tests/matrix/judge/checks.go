@@ -1,0 +1,145 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Check is the number of one of the five checks.
+type Check int
+
+// The checks. The list of known failures stores their numbers.
+const (
+	Exclusive Check = iota + 1
+	Durable
+	Fencing
+	Recovery
+	Truthful
+)
+
+const (
+	// MonitorInterval is the interval of the workload's monitors.
+	MonitorInterval = 5 * time.Second
+	// StableFor is how long the service must answer without a gap to count as recovered. Every monitor runs in it.
+	StableFor = MonitorInterval + time.Second
+	// DetectionGrace is how long an outage may last before the status has to show it.
+	DetectionGrace = MonitorInterval + 3*time.Second
+	// clientLag is how much later than the cluster a client may see the end of an outage.
+	clientLag = 2 * time.Second
+)
+
+// checks return why they fail, or "".
+var checks = [...]struct {
+	title string
+	run   func(Evidence) string
+}{
+	Exclusive: {"nothing ran or was promoted twice", checkExclusive},
+	Durable:   {"no configuration was lost or diverged", checkDurable},
+	Fencing:   {"no unharmed node was fenced, nor all nodes", checkFencing},
+	Recovery:  {"the service answers again", checkRecovery},
+	Truthful:  {"the status was not healthy in an outage", checkTruthful},
+}
+
+// Title says what the check requires.
+func (c Check) Title() string { return checks[c].title }
+
+// Verdict maps each failed check to the reason. It is empty for a pass.
+type Verdict map[Check]string
+
+// Failed lists the failed checks in order.
+func (v Verdict) Failed() []Check {
+	var failed []Check
+	for c := Exclusive; c <= Truthful; c++ {
+		if v[c] != "" {
+			failed = append(failed, c)
+		}
+	}
+	return failed
+}
+
+// Evaluate runs all checks.
+func Evaluate(e Evidence) Verdict {
+	v := Verdict{}
+	for c := Exclusive; c <= Truthful; c++ {
+		if reason := checks[c].run(e); reason != "" {
+			v[c] = reason
+		}
+	}
+	return v
+}
+
+func checkExclusive(e Evidence) string {
+	for _, s := range e.Sightings {
+		if len(s.Nodes) > 1 {
+			return fmt.Sprintf("the %s was on %s at %.1f s", s.Subject, strings.Join(s.Nodes, " and "), s.At.Seconds())
+		}
+	}
+	return ""
+}
+
+func checkDurable(e Evidence) string {
+	if len(e.Configurations) == 0 {
+		return "no node is online to show the configuration"
+	}
+	first := e.Configurations[0]
+	for _, c := range e.Configurations {
+		if c.Text == "" {
+			return c.Node + " is online, but cannot show its configuration"
+		}
+		if c.Text != first.Text {
+			return fmt.Sprintf("%s and %s have different configurations", first.Node, c.Node)
+		}
+	}
+	announced := strings.Join(e.Announcements, "\n")
+	for _, marker := range e.Acknowledged {
+		if !strings.Contains(first.Text, marker) && !strings.Contains(announced, marker) {
+			return marker + " was acknowledged, and is lost unannounced"
+		}
+	}
+	return ""
+}
+
+func checkFencing(e Evidence) string {
+	spared := slices.Clone(e.Nodes)
+	for _, f := range e.Fences {
+		if !slices.ContainsFunc(e.Harms, func(h NodeEvent) bool { return h.Node == f.Node && h.At <= f.At }) {
+			return fmt.Sprintf("%s was fenced unharmed at %.1f s", f.Node, f.At.Seconds())
+		}
+		spared = slices.DeleteFunc(spared, func(node string) bool { return node == f.Node })
+	}
+	if len(spared) == 0 {
+		return "all nodes were fenced"
+	}
+	return ""
+}
+
+func checkRecovery(e Evidence) string {
+	up, span := Streak(e.Requests, e.FaultsEnded)
+	switch {
+	case len(e.Requests) == 0:
+		return "the client made no request"
+	case !up:
+		last := e.Requests[len(e.Requests)-1]
+		return fmt.Sprintf("%s %.0f s after the faults ended", last.Failure, (last.At - e.FaultsEnded).Seconds())
+	case span < StableFor:
+		return fmt.Sprintf("the service has answered for only %.1f s", span.Seconds())
+	}
+	return ""
+}
+
+func checkTruthful(e Evidence) string {
+	for _, report := range e.HealthyReports {
+		next := slices.IndexFunc(e.Requests, func(r Request) bool { return r.At >= report.At+clientLag })
+		if next < 0 {
+			continue
+		}
+		up, span := Streak(e.Requests[:next+1], 0)
+		if down := report.At - (e.Requests[next].At - span); !up && down >= DetectionGrace {
+			return fmt.Sprintf("%s said healthy at %.1f s, %.0f s into an outage",
+				report.Node, report.At.Seconds(), down.Seconds())
+		}
+	}
+	return ""
+}

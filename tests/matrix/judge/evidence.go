@@ -1,0 +1,61 @@
+// Package judge decides whether a cluster survived a cell of the fault matrix, from outside observations alone.
+package judge
+
+import "time"
+
+// Evidence is everything that was observed of one cluster. All times count from the start of the observation.
+type Evidence struct {
+	// Nodes are the cluster's nodes, without those that are lost permanently.
+	Nodes     []string
+	Sightings []Sighting
+	// Acknowledged are the markers of the configuration changes whose command succeeded.
+	Acknowledged []string
+	// Announcements are the texts in which the cluster reports discarded changes.
+	Announcements []string
+	// Configurations has an entry for each node that is online at the end.
+	Configurations []Configuration
+	// Harms are the injected faults that justify a fence.
+	Harms []NodeEvent
+	// Fences are the power losses that the test did not cause.
+	Fences []NodeEvent
+	// Requests are the client's requests, in order.
+	Requests []Request
+	// HealthyReports are the calls of hcs status that said "healthy".
+	HealthyReports []NodeEvent
+	FaultsEnded    time.Duration
+}
+
+// Sighting lists the nodes that had an exclusive process or address at the same moment.
+type Sighting struct {
+	At      time.Duration
+	Subject string
+	Nodes   []string
+}
+
+// Configuration is a node's own copy of the configuration. Text is empty if the node cannot show it.
+type Configuration struct{ Node, Text string }
+
+// NodeEvent is something that happened to a node.
+type NodeEvent struct {
+	At   time.Duration
+	Node string
+}
+
+// Request is one attempt of the client to use the service. Failure is empty if it succeeded.
+type Request struct {
+	At      time.Duration
+	Failure string
+}
+
+// Streak reports whether the last request succeeded, and for how long after since all requests had that outcome.
+func Streak(requests []Request, since time.Duration) (up bool, span time.Duration) {
+	if len(requests) == 0 {
+		return false, 0
+	}
+	last := requests[len(requests)-1]
+	up = last.Failure == ""
+	for i := len(requests) - 1; i >= 0 && requests[i].At >= since && (requests[i].Failure == "") == up; i-- {
+		span = last.At - requests[i].At
+	}
+	return up, span
+}

@@ -1,0 +1,125 @@
+package matrix
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/journal"
+	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
+)
+
+// operatorDelay is how long the service stays down, after the repair or the last advice, before an operator acts.
+const operatorDelay = 15 * time.Second
+
+// runCell runs one cell, and adds its result to the report however it ends.
+func runCell(ctx context.Context, t *testing.T, c cell, s stack, to *report) {
+	cellCtx, cancel := context.WithCancel(ctx)
+	r := &rig{t: t, ctx: cellCtx, stack: s, began: journal.Now()}
+	defer func() {
+		r.result.took = r.readClock()
+		if t.Failed() || r.result.verdict == nil {
+			r.result.err = cmp.Or(r.result.err, errors.New("cannot finish the cell: see the test's output"))
+		}
+		if r.lab != nil && ctx.Err() == nil {
+			r.result.err = errors.Join(r.result.err, r.saveArtifacts(to.locateArtifacts(c)))
+		}
+		cancel()
+		r.background.Wait()
+		if r.lab != nil {
+			r.result.err = errors.Join(r.result.err, r.lab.Close())
+		}
+		if ctx.Err() == nil {
+			if err := to.addResult(c, r.result); err != nil {
+				t.Error(err)
+			}
+		}
+	}()
+	r.createMachines(c)
+	r.startWitness()
+	r.formCluster(c)
+	r.startObservers()
+	if c.event.has(snapshots) {
+		r.takeSnapshots()
+	}
+	r.await("a change is acknowledged", func() bool { return r.writeMarker(r.dc) })
+	r.logf("entering the state %s: the DC is %s, the owner %s", c.state.name, r.dc.Name, r.owner.Name)
+	c.state.enter(r)
+	r.injectEvent(c)
+	for _, repair := range r.repairs {
+		repair()
+	}
+	r.result.verdict = r.awaitVerdict()
+}
+
+// pickTarget returns the current DC, or for an event elsewhere the owner if it runs.
+func (r *rig) pickTarget(e event) *lab.Node {
+	running, dc := r.listRunning(), r.findDC(r.dc)
+	if !slices.Contains(running, dc) {
+		dc = r.dc
+	}
+	if e.has(onOther) {
+		return running[slices.IndexFunc(running, func(n *lab.Node) bool { return n != dc })]
+	}
+	return dc
+}
+
+// injectEvent returns when the state has outlasted the event. A configuration change is attempted in between.
+func (r *rig) injectEvent(c cell) {
+	target := r.pickTarget(c.event)
+	for _, gate := range r.gates {
+		r.background.Go(func() {
+			r.idle(slowOperation)
+			os.Remove(gate) // the cell waits for that below
+		})
+	}
+	r.logf("injecting the event on %s", target.Name)
+	c.event.inject(r, target)
+	end := r.readClock() + cmp.Or(c.state.dwell, defaultDwell)
+	r.writeMarker(target)
+	r.sleep(end - r.readClock())
+	r.await("no operation is held", func() bool { return !slices.ContainsFunc(r.gates, fileExists) })
+}
+
+// awaitVerdict watches the recovery until the verdict is stable or the time is up.
+func (r *rig) awaitVerdict() judge.Verdict {
+	r.logf("the faults have ended")
+	ended := r.readClock()
+	r.withEvidence(func(e *judge.Evidence) { e.FaultsEnded = ended })
+	lastAction, written := ended, false
+	for ; r.readClock() < ended+r.stack.recoveryLimit; r.sleep(time.Second) {
+		if len(r.reverts) > 0 && r.tryOnAnyNode(func(n *lab.Node) bool { return r.tryRun(n, r.reverts[0]) }) {
+			r.reverts, lastAction = r.reverts[1:], r.readClock()
+		}
+		up, span := r.measureStreak(lastAction)
+		if !up && span >= operatorDelay {
+			r.followAdvice()
+			lastAction = r.readClock()
+		}
+		if !up || span < judge.StableFor || len(r.reverts) > 0 || !r.isSettled() {
+			continue
+		}
+		// One more change shows whether all nodes still follow the same raft log.
+		written = written || r.tryOnAnyNode(r.writeMarker)
+		r.collectConfigurations()
+		if v := r.evaluateEvidence(); v[judge.Durable] == "" && v[judge.Recovery] == "" {
+			if !written {
+				r.result.addNote("the last configuration change was refused")
+			}
+			return v
+		}
+		r.sleep(statusInterval)
+	}
+	r.result.addNote("not settled in time")
+	r.collectConfigurations()
+	return r.evaluateEvidence()
+}
+
+func (r *rig) tryOnAnyNode(try func(*lab.Node) bool) bool {
+	return slices.ContainsFunc(r.listPowered(), try)
+}

@@ -1,0 +1,168 @@
+package matrix
+
+import (
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+)
+
+// state is a row of the second table. It starts from an idle cluster whose services run on the owner, which is not
+// the DC.
+type state struct {
+	name string
+	// enter returns when the state is verifiably reached. It registers how the state ends: see atRepair and atRecovery.
+	enter func(*rig)
+	// down says how many of a cluster's nodes run no daemons in this state; nil means none.
+	down func(nodes int) int
+	// dwell is how long the state outlasts the event; 0 means defaultDwell.
+	dwell time.Duration
+	// volume puts the daemons' state on a file system of its own.
+	volume bool
+}
+
+const (
+	defaultDwell = 5 * time.Second
+	// longDwell outlasts dc-deadtime, after which a new DC decides about the nodes that it has not seen.
+	longDwell = 25 * time.Second
+	// slowOperation is how long a slow agent continues after the event has begun.
+	slowOperation = 8 * time.Second
+)
+
+var states = []state{
+	{name: "healthy", enter: func(*rig) {}},
+	{name: "all-on-dc", enter: func(r *rig) { r.moveServices(r.dc) }},
+	{name: "stopped", enter: stopOwner, down: countOne},
+	{name: "unclean", enter: failFence(terminateDaemons), down: countOne, dwell: longDwell},
+	{name: "unclean-hung", enter: failFence(hangOwner), down: countOne, dwell: longDwell},
+	{name: "unclean-off", enter: failFence(destroyOwner), down: countOne},
+	{name: "no-quorum", enter: loseQuorum, down: countHalf},
+	{name: "maintenance", enter: enterMaintenance},
+	{name: "slow-start", enter: holdArrival("start")},
+	{name: "slow-promote", enter: holdArrival("promote")},
+	{name: "slow-stop", enter: holdStop},
+	{name: "slow-probe", enter: holdProbe},
+	{name: "disk-full", enter: func(r *rig) { r.fillDisk(r.owner) }, volume: true},
+	{name: "disk-full-dc", enter: func(r *rig) { r.fillDisk(r.dc) }, volume: true},
+	{name: "disk-readonly", enter: func(r *rig) { r.writeProtectDisk(r.owner) }, volume: true},
+	{name: "disk-readonly-dc", enter: func(r *rig) { r.writeProtectDisk(r.dc) }, volume: true},
+	{name: "disk-hung", enter: func(r *rig) { r.hangDisk(r.owner) }, volume: true},
+	{name: "disk-hung-dc", enter: func(r *rig) { r.hangDisk(r.dc) }, volume: true},
+	{name: "survivor", enter: leaveSurvivor, down: func(nodes int) int { return nodes - 1 }},
+}
+
+func countOne(int) int        { return 1 }
+func countHalf(nodes int) int { return (nodes + 1) / 2 }
+
+func stopOwner(r *rig) {
+	r.mustRun(r.owner, r.stack.stop)
+	r.down.add(r.owner)
+	r.awaitService()
+	r.atRepair(func() {
+		if !r.lost.has(r.owner) && r.owner.Boot() == 1 { // a reboot has started the daemons
+			r.tryRun(r.owner, r.stack.start)
+		}
+	})
+}
+
+// failFence makes the owner UNCLEAN. Its fence device works again at the repair, unless the machine is destroyed.
+func failFence(fail func(*rig)) func(*rig) {
+	return func(r *rig) {
+		r.setFenceBroken(r.owner, true)
+		r.harm(r.owner)
+		fail(r)
+		r.down.add(r.owner)
+		r.await("the owner is UNCLEAN", func() bool { return r.readView(r.dc).findNode(r.owner.Name).Unclean })
+		if !r.lost.has(r.owner) {
+			r.atRepair(func() { r.setFenceBroken(r.owner, false) })
+		}
+	}
+}
+
+// terminateDaemons leaves the owner's services running without a cluster stack.
+func terminateDaemons(r *rig) {
+	r.signalProcess(r.owner, r.stack.supervisor, syscall.SIGKILL)
+	r.mustRun(r.owner, r.stack.terminate)
+}
+
+func hangOwner(r *rig) {
+	r.freezeNode(r.owner)
+	r.atRepair(func() { r.thawNode(r.owner) })
+}
+
+func destroyOwner(r *rig) {
+	r.lost.add(r.owner)
+	r.cutPower(r.owner)
+}
+
+func loseQuorum(r *rig) {
+	victims := r.listOthers()[:countHalf(len(r.nodes))]
+	if r.arbiter != nil {
+		victims = slices.Insert(victims, 0, r.arbiter)
+	}
+	r.cutPower(victims...)
+	if len(r.nodes) == 2 && r.arbiter == nil { // with two_node, only wait_for_all withholds quorum
+		r.cutPower(r.dc)
+		r.restorePower(r.dc)
+	}
+	r.await("quorum is lost", func() bool {
+		_, err := r.runScript(r.dc, "corosync-quorumtool -s | grep 'Quorate: *No'", commandTimeout)
+		return err == nil
+	})
+	r.atRepair(func() { r.restorePower(victims...) })
+}
+
+func enterMaintenance(r *rig) {
+	r.mustRun(r.dc, "crm_attribute -n maintenance-mode -v true")
+	r.awaitIdle()
+	r.atRecovery("crm_attribute -n maintenance-mode -v false")
+}
+
+// leaveSurvivor destroys all nodes but the DC. Where that costs quorum, the administrator lowers the expected votes.
+func leaveSurvivor(r *rig) {
+	r.lost.add(r.listOthers()...)
+	r.cutPower(r.listOthers()...)
+	if len(r.nodes) > 2 {
+		r.await("one vote is enough", func() bool { return r.tryRun(r.dc, "corosync-quorumtool -e 1") })
+	}
+	r.awaitService()
+}
+
+// holdArrival holds a start or promotion on the owner, and then prefers the DC. A cluster that forgets the operation
+// therefore runs the service in a second place.
+func holdArrival(op string) func(*rig) {
+	return func(r *rig) {
+		r.moveServices(r.dc)
+		r.holdOperation(op, func() { r.preferNode(r.owner) })
+		r.preferNode(r.dc)
+	}
+}
+
+func holdStop(r *rig) { r.holdOperation("stop", func() { r.preferNode(r.dc) }) }
+
+func holdProbe(r *rig) {
+	r.holdOperation("probe", func() {
+		r.background.Go(func() { r.tryRun(r.dc, "crm_resource --refresh -N "+r.owner.Name) })
+	})
+	r.preferNode(r.dc)
+}
+
+// holdOperation returns when trigger has caused an operation on the owner, which then waits at its gate.
+func (r *rig) holdOperation(op string, trigger func()) {
+	gate := r.locateGate(op, r.owner)
+	r.must(os.WriteFile(gate, nil, 0o644))
+	trigger()
+	r.await("a "+op+" is in flight", func() bool { return fileExists(gate + ".reached") })
+	r.gates = append(r.gates, gate)
+}
+
+func (r *rig) locateGate(op string, n *lab.Node) string {
+	return r.locateShared("gate." + op + "." + n.Name)
+}
+
+func fileExists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

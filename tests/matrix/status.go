@@ -1,0 +1,90 @@
+package matrix
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/hcs/checkup"
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
+)
+
+// statusInterval is the time between two calls of hcs status on a node during an outage.
+const statusInterval = 3 * time.Second
+
+// status is the part of hcs status that an operator reads.
+type status struct {
+	Health   checkup.Health
+	Problems []problem
+}
+
+type problem struct{ Severity, Text, Advice string }
+
+func (r *rig) readStatus(n *lab.Node) status {
+	var s status
+	if failure := r.queryHCS(n, "status", &s); failure != "" {
+		s.Problems = []problem{{Advice: failure}} // the error of a stopped node has advice too
+	}
+	return s
+}
+
+// claimsHealth disregards the alarms that the load of the lab's own machine raises. They turn "healthy" into
+// "degraded", so that check 5 could never fail on a busy machine.
+func (s status) claimsHealth() bool {
+	concernsCluster := func(p problem) bool {
+		return p.Severity != "note" && !strings.HasPrefix(p.Text, "alarm cpu.")
+	}
+	return s.Health == checkup.Healthy ||
+		s.Health == checkup.Degraded && !slices.ContainsFunc(s.Problems, concernsCluster)
+}
+
+// watchStatus records what a node says while the service stays down.
+func (r *rig) watchStatus(n *lab.Node) {
+	var last string
+	for r.idle(statusInterval) {
+		if up, span := r.measureStreak(0); up || span < judge.DetectionGrace || !n.Powered() {
+			continue
+		}
+		asked := r.readClock()
+		s := r.readStatus(n)
+		if text := fmt.Sprint(s); text != last {
+			r.logf("status on %s: %s", n.Name, text)
+			last = text
+		}
+		// A late answer, as from a paused node, cannot be placed in time.
+		if now := r.readClock(); s.claimsHealth() && now-asked < statusInterval {
+			r.withEvidence(func(e *judge.Evidence) {
+				e.HealthyReports = append(e.HealthyReports, judge.NodeEvent{At: now, Node: n.Name})
+			})
+		}
+	}
+}
+
+// followAdvice runs the first remedy that hcs status prints and that has not succeeded before.
+func (r *rig) followAdvice() {
+	for _, n := range r.listPowered() {
+		problems := r.readStatus(n).Problems
+		partition, _ := r.runScript(n, "crm_node --partition", commandTimeout) // without it, all nodes are missing
+		situation := judge.Situation{Node: n.Name}
+		for _, other := range r.nodes {
+			if !other.Powered() {
+				situation.Off = append(situation.Off, other.Name)
+			}
+			if !slices.Contains(strings.Fields(partition), other.Name) {
+				situation.Missing = append(situation.Missing, other.Name)
+			}
+		}
+		for _, p := range problems {
+			for _, remedy := range judge.FindRemedies(p.Advice, situation) {
+				note := "operator on " + remedy.Node + ": " + remedy.Command
+				// --yes stands in for the answer at the terminal.
+				if !slices.Contains(r.result.notes, note) && r.tryRun(r.lab.Node(remedy.Node), remedy.Command+" --yes") {
+					r.result.addNote(note)
+					return
+				}
+			}
+		}
+	}
+}
