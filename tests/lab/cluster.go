@@ -56,6 +56,7 @@ type Cluster struct {
 	serve  errgroup.Group
 	cancel context.CancelFunc
 
+	release sync.Once
 	journal journal.Reader
 }
 
@@ -185,9 +186,12 @@ func (c *Cluster) Close() error {
 	if c.Net != nil {
 		errs = append(errs, c.Net.Close())
 		c.Net = nil
-		freeIndex(c.index)
 	}
-	errs = append(errs, os.RemoveAll(c.dir))
+	// The directory is named after the index, so it belongs to the next cluster once the index is free.
+	c.release.Do(func() {
+		errs = append(errs, os.RemoveAll(c.dir))
+		freeIndex(c.index)
+	})
 	return errors.Join(errs...)
 }
 
