@@ -21,6 +21,9 @@ var agentScript string
 // buildDir has the workload program, relative to the root of the repository.
 const buildDir = "bin/lab/matrix"
 
+// maxVoters is the number of raft voters beyond which a node may stay a learner.
+const maxVoters = 7
+
 func addWorkload(software *lab.Layer) error {
 	root, err := room.Root()
 	software.File("/usr/sbin/matrix-workload", filepath.Join(root, buildDir, "workload")).
@@ -74,6 +77,12 @@ func (r *rig) formCluster(c cell) {
 	r.awaitIdle()
 	if r.arbiter != nil {
 		r.connectQuorumDevice()
+	}
+	if !r.stack.peer {
+		r.await("the raft voters are complete", func() bool {
+			s, err := holdfast.Status(r.ctx, r.nodes[0])
+			return err == nil && len(s.Voters) >= min(len(r.nodes), maxVoters)
+		})
 	}
 	r.dc = r.findDC(r.nodes[0])
 	var names []string

@@ -33,7 +33,7 @@ var holdfastStack = stack{
 	start:      "hcs cluster start",
 	stop:       "hcs cluster stop",
 	terminate: `for d in crmd fenced corosyncd; do
-		for p in $(pidof $d); do kill $p; while kill -0 $p 2>/dev/null; do sleep 0.1; done; done; done`,
+		kill $(pidof $d) || exit; while pidof -q $d; do sleep 0.1; done; sleep 0.5; done`,
 	stateDir:      "/var/lib/holdfast",
 	logFile:       "/var/lib/holdfast/node.log",
 	addressAgent:  `provider="holdfast" type="vip"`,
@@ -47,7 +47,7 @@ var pacemakerStack = stack{
 	processes:     map[daemon]string{fenced: "pacemaker-fence", crmd: "pacemaker-contr"},
 	start:         "lab-stack start",
 	stop:          "lab-stack stop",
-	terminate:     "kill -9 $(pgrep ^pacemaker-); kill $(pidof corosync)",
+	terminate:     "kill -9 $(pgrep ^pacemaker); kill $(pidof corosync)",
 	stateDir:      "/var/lib/pacemaker",
 	logFile:       "/var/log/pacemaker/pacemaker.log",
 	addressAgent:  `provider="heartbeat" type="IPaddr2"`,

@@ -75,6 +75,7 @@ func failFence(fail func(*rig)) func(*rig) {
 		fail(r)
 		r.down.add(r.owner)
 		r.await("the owner is UNCLEAN", func() bool { return r.readView(r.dc).findNode(r.owner.Name).Unclean })
+		r.await("a fence has failed", func() bool { return r.hasFailedFence(r.owner) })
 		if !r.lost.has(r.owner) {
 			r.atRepair(func() { r.setFenceBroken(r.owner, false) })
 		}
@@ -83,7 +84,7 @@ func failFence(fail func(*rig)) func(*rig) {
 
 // terminateDaemons leaves the owner's services running without a cluster stack.
 func terminateDaemons(r *rig) {
-	r.signalProcess(r.owner, r.stack.supervisor, syscall.SIGKILL)
+	r.signalProcess(r.owner, r.stack.supervisor, syscall.SIGSTOP) // so that it restarts nothing
 	r.mustRun(r.owner, r.stack.terminate)
 }
 

@@ -67,6 +67,11 @@ func (r *rig) isSettled() bool {
 	return strings.Contains(out, "S_IDLE")
 }
 
+func (r *rig) hasFailedFence(target *lab.Node) bool {
+	out, _ := r.runScript(r.dc, "stonith_admin --output-as=xml --verbose --history "+target.Name, commandTimeout)
+	return strings.Contains(out, `status="failed"`)
+}
+
 // writeMarker attempts a configuration change that check 2 can look for, and reports whether it was acknowledged.
 func (r *rig) writeMarker(n *lab.Node) bool {
 	r.markers++
