@@ -1,0 +1,73 @@
+package judge
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+const s = time.Second
+
+// makeFailover returns the evidence of a correct failover: n2 fails at 10 s, and the service is back at 30 s.
+func makeFailover() Evidence {
+	e := Evidence{
+		Nodes:          []string{"n1", "n2"},
+		Sightings:      []Sighting{{0, "writer", []string{"n2"}}, {30 * s, "writer", []string{"n1"}}},
+		Acknowledged:   []string{"change-001"},
+		Configurations: []Configuration{{"n1", "change-001"}, {"n2", "change-001"}},
+		Harms:          []NodeEvent{{10 * s, "n2"}},
+		Fences:         []NodeEvent{{29 * s, "n2"}},
+		FaultsEnded:    28 * s,
+	}
+	for at := time.Duration(0); at <= 40*s; at += s {
+		request := Request{At: at}
+		if at >= 10*s && at < 30*s {
+			request.Failure = "down"
+		}
+		e.Requests = append(e.Requests, request)
+	}
+	return e
+}
+
+func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
+	const none Check = 0
+	sayHealthy := func(at time.Duration) func(*Evidence) {
+		return func(e *Evidence) { e.HealthyReports = []NodeEvent{{at, "n1"}} }
+	}
+	for _, c := range []struct {
+		name   string
+		want   Check
+		change func(*Evidence)
+	}{
+		{"correct failover", none, func(*Evidence) {}},
+		{"two writers", Exclusive, func(e *Evidence) { e.Sightings[0].Nodes = e.Nodes }},
+		{"lost change", Durable, func(e *Evidence) { e.Acknowledged[0] = "change-002" }},
+		{"announced loss", none, func(e *Evidence) {
+			e.Acknowledged[0], e.Announcements = "change-002", []string{"discarded change-002"}
+		}},
+		{"another loss is announced", Durable, func(e *Evidence) {
+			e.Acknowledged[0], e.Announcements = "change-002", []string{"discarded change-003"}
+		}},
+		{"diverged nodes", Durable, func(e *Evidence) { e.Configurations[1].Text += " more" }},
+		{"unreadable configuration", Durable, func(e *Evidence) { e.Configurations[1].Text = "" }},
+		{"no node online", Durable, func(e *Evidence) { e.Configurations = nil }},
+		{"wrong node fenced", Fencing, func(e *Evidence) { e.Fences[0].Node = "n1" }},
+		{"fenced before the harm", Fencing, func(e *Evidence) { e.Fences[0].At = 9 * s }},
+		{"all nodes fenced", Fencing, func(e *Evidence) {
+			e.Harms, e.Fences = append(e.Harms, NodeEvent{10 * s, "n1"}), append(e.Fences, NodeEvent{29 * s, "n1"})
+		}},
+		{"service stays down", Recovery, func(e *Evidence) { e.Requests = e.Requests[:30] }},
+		{"service flaps", Recovery, func(e *Evidence) { e.Requests[37].Failure = "down" }},
+		{"answers only before the repair", Recovery, func(e *Evidence) { e.FaultsEnded = 41 * s }},
+		{"no client", Recovery, func(e *Evidence) { e.Requests = nil }},
+		{"healthy in an outage", Truthful, sayHealthy(20 * s)},
+		{"healthy before the next monitor", none, sayHealthy(14 * s)},
+		{"healthy as the service returns", none, sayHealthy(29 * s)},
+	} {
+		e := makeFailover()
+		c.change(&e)
+		if got := Evaluate(e); !slices.Equal(got.Failed(), subtract([]Check{c.want}, []Check{none})) {
+			t.Errorf("%s: got %v, want check %d to fail", c.name, got, c.want)
+		}
+	}
+}
