@@ -24,6 +24,13 @@ func (c cell) String() string {
 var sample = []string{
 	"two/unclean/restart-crmd-dc",
 	"two/slow-stop/restart-crmd-other",
+	"two/slow-start/kill-crmd-other",
+	"two/slow-promote/restart-crmd-other",
+	"two/slow-probe/standby-other",
+	"two/survivor/blackout-together",
+	"qdevice/healthy/power-loss-other",
+	"three/unclean/configure",
+	"three/unclean-off/refresh",
 	"three/unclean-hung/remove",
 }
 
@@ -36,7 +43,7 @@ func (c cell) isApplicable(peer bool) bool {
 		running -= c.state.down(running)
 	}
 	switch {
-	case running < 2 && c.event.has(onOther|needsPair):
+	case running < 2 && c.event.has(onOther|needsPair), running < c.cluster.nodes && c.event.has(needsAll):
 		return false
 	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
 		return false

@@ -24,6 +24,7 @@ type trait uint
 const (
 	onOther      trait = 1 << iota // acts on a node that is not the DC
 	needsPair                      // needs two nodes that run the daemons
+	needsAll                       // needs all nodes to run the daemons
 	holdfastOnly                   // has no counterpart in the lab's Pacemaker
 	slowBMCs                       // fencing goes through slow Redfish BMCs on the cluster network
 	snapshots                      // needs a snapshot of each state disk
@@ -48,6 +49,7 @@ var events = append(expandTargets([]event{
 	{"restart-corosyncd", "", restartDaemon(corosyncd), holdfastOnly},
 	{"power", "-cut", cyclePower(offFor), 0},
 	{"power", "-reset", cyclePower(0), 0},
+	{"power", "-loss", destroyNode, needsAll},
 	{"pause", "-0.5s", pauseNode(blip), 0},
 	{"pause", "-3s", pauseNode(short), 0},
 	{"pause", "-15s", pauseNode(long), 0},
@@ -120,12 +122,21 @@ func cyclePower(span time.Duration) action {
 	}
 }
 
+func destroyNode(r *rig, n *lab.Node) {
+	r.lost.add(n)
+	r.cutPower(n)
+}
+
 // cycleAllPower cuts the power of all nodes, and restores it in two waves.
 func cycleAllPower(returnsFirst func(n, dc *lab.Node) bool) action {
 	return func(r *rig, dc *lab.Node) {
 		nodes := slices.DeleteFunc(slices.Clone(r.nodes), r.unplugged.has)
 		r.cutPower(nodes...)
-		r.restorePower(slices.DeleteFunc(slices.Clone(nodes), func(n *lab.Node) bool { return !returnsFirst(n, dc) })...)
+		for _, n := range nodes {
+			if returnsFirst(n, dc) {
+				r.restorePower(n)
+			}
+		}
 		r.sleep(offFor)
 		r.restorePower(slices.DeleteFunc(nodes, func(n *lab.Node) bool { return returnsFirst(n, dc) })...)
 	}

@@ -79,8 +79,8 @@ func (r *rig) dropTraffic(n *lab.Node) {
 	r.logf("isolated %s", n.Name)
 }
 
-// crashApplication crashes the application on the running nodes, if it is up there. The writer dies too: where no monitor
-// runs, as in maintenance, no cluster could know of a writer that is left behind.
+// crashApplication crashes the application on the running nodes, if it is up there. The writer dies too: where no
+// monitor runs, as in maintenance, no cluster could know of a writer that is left behind.
 func (r *rig) crashApplication() {
 	for _, n := range r.listRunning() {
 		r.tryRun(n, "cd /run/matrix; [ ! -e listener ] || kill -9 $(cat writer listener)")

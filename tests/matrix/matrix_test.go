@@ -32,7 +32,7 @@ const (
 	nodesPerCore = 16
 	maxNodes     = 64
 	// sharedNodes applies to the sample, which shares the machine with other tests, and to the heavier Pacemaker.
-	sharedNodes = 10
+	sharedNodes = 14
 	// startGap keeps clusters from booting at the same moment.
 	startGap = time.Second
 )

@@ -94,7 +94,8 @@ func (r *rig) startBMCs() string {
 		card.Serve(r.t, listener)
 		r.bmcs[n] = card
 		r.configureFenceDevice(n)
-		fmt.Fprintf(&devices, bmcXML, n.Name, host.Addr(0), card.Addr().Port, bmc.User, bmc.Password, card.Fingerprint())
+		fmt.Fprintf(&devices, bmcXML,
+			n.Name, host.Addr(0), card.Addr().Port, bmc.User, bmc.Password, card.Fingerprint())
 	}
 	return devices.String()
 }

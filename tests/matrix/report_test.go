@@ -22,7 +22,8 @@ func TestReport_ToleratesOnlyListedChecks(t *testing.T) {
 	} {
 		var out strings.Builder
 		p := report{out: &out, known: judge.KnownFailures{listed.String(): {judge.Recovery}}}
-		if err := p.addResult(listed, c.result); (err != nil) != c.failsRun || !strings.Contains(out.String(), c.prints) {
+		err := p.addResult(listed, c.result)
+		if (err != nil) != c.failsRun || !strings.Contains(out.String(), c.prints) {
 			t.Errorf("%+v printed %q and returned %v", c.result, &out, err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,7 +49,7 @@ type rig struct {
 	repairs    []func()
 	reverts    []string
 	powerCuts  []boot
-	markers    int
+	markers    atomic.Int32
 	result     result
 	witness    witness
 	background sync.WaitGroup

@@ -14,8 +14,12 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
 )
 
-// operatorDelay is how long the service stays down, after the repair or the last advice, before an operator acts.
-const operatorDelay = 15 * time.Second
+const (
+	// operatorDelay is how long the service stays down, or a revert is refused, before an operator follows advice.
+	operatorDelay = 15 * time.Second
+	// markerDelay places configuration changes after a fault has been detected, but before a short one ends.
+	markerDelay = 2 * token
+)
 
 // runCell runs one cell, and adds its result to the report however it ends.
 func runCell(ctx context.Context, t *testing.T, c cell, s stack, to *report) {
@@ -69,13 +73,21 @@ func (r *rig) pickTarget(e event) *lab.Node {
 	return dc
 }
 
-// injectEvent returns when the state has outlasted the event. A configuration change is attempted in between.
+// injectEvent returns when the state has outlasted the event. Configuration changes are attempted during the event,
+// on both sides of any partition, and after it.
 func (r *rig) injectEvent(c cell) {
 	target := r.pickTarget(c.event)
 	for _, gate := range r.gates {
 		r.background.Go(func() {
 			r.idle(slowOperation)
 			os.Remove(gate) // the cell waits for that below
+		})
+	}
+	for _, n := range []*lab.Node{r.dc, r.owner} {
+		r.background.Go(func() {
+			if r.idle(markerDelay) {
+				r.writeMarker(n)
+			}
 		})
 	}
 	r.logf("injecting the event on %s", target.Name)
@@ -97,7 +109,7 @@ func (r *rig) awaitVerdict() judge.Verdict {
 			r.reverts, lastAction = r.reverts[1:], r.readClock()
 		}
 		up, span := r.measureStreak(lastAction)
-		if !up && span >= operatorDelay {
+		if (!up || len(r.reverts) > 0) && span >= operatorDelay {
 			r.followAdvice()
 			lastAction = r.readClock()
 		}

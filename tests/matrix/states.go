@@ -35,6 +35,7 @@ var states = []state{
 	{name: "healthy", enter: func(*rig) {}},
 	{name: "all-on-dc", enter: func(r *rig) { r.moveServices(r.dc) }},
 	{name: "stopped", enter: stopOwner, down: countOne},
+	{name: "shut-down", enter: shutDownOwner, down: countOne, dwell: longDwell},
 	{name: "unclean", enter: failFence(terminateDaemons), down: countOne, dwell: longDwell},
 	{name: "unclean-hung", enter: failFence(hangOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-off", enter: failFence(destroyOwner), down: countOne},
@@ -67,6 +68,12 @@ func stopOwner(r *rig) {
 	})
 }
 
+// shutDownOwner stops the owner cleanly and leaves it off, so that its return cannot rescue the service.
+func shutDownOwner(r *rig) {
+	stopOwner(r)
+	destroyOwner(r)
+}
+
 // failFence makes the owner UNCLEAN. Its fence device works again at the repair, unless the machine is destroyed.
 func failFence(fail func(*rig)) func(*rig) {
 	return func(r *rig) {
@@ -93,10 +100,7 @@ func hangOwner(r *rig) {
 	r.atRepair(func() { r.thawNode(r.owner) })
 }
 
-func destroyOwner(r *rig) {
-	r.lost.add(r.owner)
-	r.cutPower(r.owner)
-}
+func destroyOwner(r *rig) { destroyNode(r, r.owner) }
 
 func loseQuorum(r *rig) {
 	victims := r.listOthers()[:countHalf(len(r.nodes))]

@@ -17,15 +17,13 @@ const statusInterval = 3 * time.Second
 // status is the part of hcs status that an operator reads.
 type status struct {
 	Health   checkup.Health
-	Problems []problem
+	Problems []checkup.Problem
 }
-
-type problem struct{ Severity, Text, Advice string }
 
 func (r *rig) readStatus(n *lab.Node) status {
 	var s status
 	if failure := r.queryHCS(n, "status", &s); failure != "" {
-		s.Problems = []problem{{Advice: failure}} // the error of a stopped node has advice too
+		s.Problems = []checkup.Problem{{Advice: failure}} // the error of a stopped node has advice too
 	}
 	return s
 }
@@ -33,8 +31,9 @@ func (r *rig) readStatus(n *lab.Node) status {
 // claimsHealth disregards the alarms that the load of the lab's own machine raises. They turn "healthy" into
 // "degraded", so that check 5 could never fail on a busy machine.
 func (s status) claimsHealth() bool {
-	concernsCluster := func(p problem) bool {
-		return p.Severity != "note" && !strings.HasPrefix(p.Text, "alarm cpu.")
+	concernsCluster := func(p checkup.Problem) bool {
+		return p.Severity != checkup.Note && !strings.HasPrefix(p.Text, "alarm cpu.") &&
+			!strings.HasPrefix(p.Text, "alarm throttle.")
 	}
 	return s.Health == checkup.Healthy ||
 		s.Health == checkup.Degraded && !slices.ContainsFunc(s.Problems, concernsCluster)
@@ -77,10 +76,11 @@ func (r *rig) followAdvice() {
 			}
 		}
 		for _, p := range problems {
-			for _, remedy := range judge.FindRemedies(p.Advice, situation) {
+			for _, remedy := range judge.FindRemedies(p.Text, p.Advice, situation) {
 				note := "operator on " + remedy.Node + ": " + remedy.Command
 				// --yes stands in for the answer at the terminal.
-				if !slices.Contains(r.result.notes, note) && r.tryRun(r.lab.Node(remedy.Node), remedy.Command+" --yes") {
+				if !slices.Contains(r.result.notes, note) &&
+					r.tryRun(r.lab.Node(remedy.Node), remedy.Command+" --yes") {
 					r.result.addNote(note)
 					return
 				}

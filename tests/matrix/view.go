@@ -74,8 +74,7 @@ func (r *rig) hasFailedFence(target *lab.Node) bool {
 
 // writeMarker attempts a configuration change that check 2 can look for, and reports whether it was acknowledged.
 func (r *rig) writeMarker(n *lab.Node) bool {
-	r.markers++
-	marker := fmt.Sprintf("change-%03d", r.markers)
+	marker := fmt.Sprintf("change-%03d", r.markers.Add(1))
 	ok := r.tryRun(n, "crm_resource -Q -r app --meta -v 1 -p "+marker)
 	if ok {
 		r.withEvidence(func(e *judge.Evidence) { e.Acknowledged = append(e.Acknowledged, marker) })

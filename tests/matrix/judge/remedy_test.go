@@ -19,12 +19,16 @@ func TestFindRemedies_AssertsOnlyWhatIsTrue(t *testing.T) {
 		{unblock, "n3", "[]"},
 		{start, "n3", "[{n2 hcs cluster start}]"},
 		{start, "n2", "[]"},
-		{"on n2: hcs cluster start", "n3", "[{n2 hcs cluster start}]"},
+		{"hcs explain app; or on n2, n3: hcs cluster start", "n3", "[{n2 hcs cluster start}]"},
+		{"run `hcs stonith fence NODE`", "n3", "[{n1 hcs stonith fence n2}]"},
 		{cleanup, "n3", "[{n1 hcs resource cleanup app}]"},
 	} {
-		got := FindRemedies(c.advice, Situation{Node: "n1", Missing: []string{"n2"}, Off: []string{c.off}})
+		got := FindRemedies("app is blocked", c.advice, Situation{"n1", []string{"n2"}, []string{c.off}})
 		if fmt.Sprint(got) != c.want {
 			t.Errorf("%q with %s off: got %v, want %s", c.advice, c.off, got, c.want)
 		}
+	}
+	if got := FindRemedies("monitor of app failed", cleanup, Situation{Node: "n1"}); got != nil {
+		t.Errorf("an ordinary failure got the help %v", got)
 	}
 }
