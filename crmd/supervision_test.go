@@ -34,10 +34,11 @@ func (n *testNode) option(name, value string) {
 	}
 }
 
-// service configures db with or without the cluster's care.
+// service configures db, managed or not. crmd finds its processes on the whole host by the resource's name, so no lab
+// cluster may use the same one.
 func (n *testNode) service(managed bool) {
 	n.c.t.Helper()
-	text := `<resources><primitive id="db" class="ocf" provider="test" type="Service"><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="` + strconv.FormatBool(managed) +
+	text := `<resources><primitive id="supervised-db" class="ocf" provider="test" type="Service"><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="` + strconv.FormatBool(managed) +
 		`"/></meta_attributes><operations><op id="db-m" name="monitor" interval="1s"/></operations></primitive></resources>`
 	if _, err := n.cib(api.CIBRequest{Op: "replace", Section: "resources", Input: text, Client: "test"}); err != nil {
 		n.c.t.Fatal(err)
