@@ -20,3 +20,7 @@ const OriginMigration = "migration"
 func StopDisowned(provider string, rc RC) bool {
 	return provider == "holdfast" && rc == RCNotConfigured
 }
+
+// OriginInconclusive marks a probe that is recorded as failed because its answer is no evidence: an earlier operation
+// did not complete, or the agent cannot check what it has started. The resource is recovered, whatever on-fail says.
+const OriginInconclusive = "inconclusive"

@@ -350,7 +350,8 @@ func (h *History) Active(rsc string) bool {
 		return op.Failed()
 	case "monitor":
 		rc := op.RC.Effective()
-		return rc == lrm.RCOK || rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted
+		return rc == lrm.RCOK || rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted ||
+			op.Origin == lrm.OriginInconclusive
 	default:
 		return true
 	}

@@ -5,10 +5,10 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
-// delete forgets the history of a resource and the operations that are under way for it. It waits for an operation that ends
-// the resource, because only its result tells whether something still runs.
+// delete forgets the history of a resource and its operations in flight. It waits for an operation that changes the
+// resource's state, because only its result tells what runs.
 func (w *Worker) delete(o api.Order) []Output {
-	if w.ending(o.Rsc) {
+	if w.isChanging(o.Rsc) {
 		w.deletions[o.Rsc] = append(w.deletions[o.Rsc], o)
 		return nil
 	}
@@ -23,6 +23,8 @@ func (w *Worker) delete(o api.Order) []Output {
 		if l.NeverRan {
 			out = append(out, Forget{o.Rsc})
 		}
+	} else if l != nil && !l.interrupted {
+		out = append(out, l.clearUnfinished()...) // a cleanup acknowledges a failure that the agent has reported
 	}
 	w.forget(o.Rsc)
 	w.deleted(o)
@@ -34,21 +36,11 @@ func (w *Worker) deleted(o api.Order) {
 	w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc, Op: lrm.Op{Task: "delete", CallID: -1}})
 }
 
-// ending reports whether an operation that ends a resource is under way.
-func (w *Worker) ending(rsc string) bool {
-	for _, o := range w.running {
-		if o.Rsc == rsc && ends(o.Task) {
-			return true
-		}
-	}
-	return false
-}
-
 // deleteAfter carries out the deletions that have waited for an operation. If it has failed, the history stays, because the
 // failure is newer than the order.
 func (w *Worker) deleteAfter(rsc string, ok bool) []Output {
 	waiting := w.deletions[rsc]
-	if waiting == nil || w.ending(rsc) {
+	if waiting == nil || w.isChanging(rsc) {
 		return nil
 	}
 	delete(w.deletions, rsc)

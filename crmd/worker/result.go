@@ -26,6 +26,8 @@ func (w *Worker) result(r Result) history.Result {
 	origin := "do_update_resource"
 	if o.Task == "migrate_to" || o.Task == "migrate_from" {
 		origin = lrm.OriginMigration
+	} else if r.inconclusive {
+		origin = lrm.OriginInconclusive
 	}
 	return history.Result{
 		Resource: history.Resource{ID: o.Rsc, Class: o.Class, Provider: o.Provider, Type: o.Type, Container: o.Meta["container"]},
@@ -85,6 +87,9 @@ func (w *Worker) Result(r Result) []Output {
 	w.note(r)
 	delete(w.during, o.Key)
 	delete(w.running, o.Key)
+	if changesState(o) && !w.isChanging(o.Rsc) {
+		out = append(out, w.runs[o.Rsc].finishOperation(r)...)
+	}
 	h := w.result(r)
 	if o.Task == "stop" && h.Op.Failed() && w.neverRan(r.Order) {
 		h.Op.Origin, h.Params = lrm.OriginNeverRan, w.ordered[o.Key] // so that a later change of the configuration corrects it

@@ -29,6 +29,8 @@ type Started struct {
 	NeverRan bool `json:"never_ran,omitempty"`
 	// SentTo is the node to which the resource was sent live, from the moment at which that begins.
 	SentTo string `json:"sent_to,omitempty"`
+	// Unfinished is the last operation that changes the resource's state, from before it begins until it succeeds.
+	Unfinished string `json:"unfinished,omitempty"`
 }
 
 // Remember asks for this to be stored, so that it survives the end of this process, though not a reboot.
@@ -52,6 +54,10 @@ type run struct {
 	found bool
 	// refused is the code with which the agent has refused to start it: something is missing here, or configured wrongly.
 	refused lrm.RC
+	// interrupted: the unfinished operation has no answer from its agent, so a cleanup does not acknowledge it.
+	interrupted bool
+	// unreported: it belongs to an earlier session, and this one has not reported it as a failure yet.
+	unreported bool
 }
 
 // environment are the meta attributes that say which group, clone or bundle the resource is part of. The others belong to
@@ -69,7 +75,7 @@ func isProbe(o api.Order) bool { return o.Task == "monitor" && o.Interval == 0 }
 // knows whether something has appeared since.
 func (w *Worker) Recall(all []Started) {
 	for _, s := range all {
-		w.runs[s.Resource] = &run{Started: s}
+		w.runs[s.Resource] = &run{Started: s, interrupted: s.Unfinished != "", unreported: s.Unfinished != ""}
 		if _, instance := s.Meta["clone_max"]; s.NeverRan {
 			w.refusals[s.Resource] = &refusal{due: true, single: !instance}
 		}
@@ -81,7 +87,7 @@ func (w *Worker) Recall(all []Started) {
 func (w *Worker) unseen() []string {
 	before := history.New(w.node)
 	for rsc, l := range w.runs {
-		if !w.hist.Answered(rsc) && !l.over && !l.NeverRan {
+		if !w.hist.Answered(rsc) && !l.over && (!l.NeverRan || l.Unfinished != "") {
 			before.Record(w.result(Result{CallID: 1, Order: api.Order{Rsc: rsc, Class: l.Class, Provider: l.Provider, Type: l.Type,
 				Task: "start", Params: l.Params, Meta: l.Meta, FeatureSet: cib.FeatureSet}}))
 		}
@@ -168,26 +174,27 @@ func (w *Worker) begin(o api.Order) (Submit, []Output) {
 	if o.Task == "monitor" && !isProbe(o) && !w.neverRanHere(o.Rsc) {
 		o.Meta = l.within(o.Meta)
 	}
+	submit, changed := Submit{Order: o}, false
 	switch {
 	case o.Class == "stonith": // fenced remembers the device's parameters itself
 	case begins(o.Task):
-		next := &run{Started: startedWith(o), again: l != nil && !l.over && !l.NeverRan}
-		w.runs[o.Rsc] = next
-		return Submit{Order: o}, []Output{Remember{next.Started}}
+		l, changed = &run{Started: startedWith(o), again: !w.neverRanHere(o.Rsc)}, true
+		w.runs[o.Rsc] = l
 	case l == nil:
 	case o.Task == "migrate_to" && !l.over:
-		l.SentTo = o.Meta["migrate_target"]
-		return Submit{Order: l.as(o), Secrets: l.Secrets}, []Output{Remember{l.Started}}
+		l.SentTo, changed = o.Meta["migrate_target"], true
+		submit = Submit{Order: l.as(o), Secrets: l.Secrets}
 	case ends(o.Task), !l.over && !isProbe(o) && !l.sameAgent(o):
-		return Submit{Order: l.as(o), Secrets: l.Secrets}, nil
+		submit = Submit{Order: l.as(o), Secrets: l.Secrets}
 	case o.Task == "promote" && !l.over && !maps.Equal(l.Meta, environmentOf(o)):
-		l.Meta = environmentOf(o) // a clone may have become promotable since the start
-		return Submit{Order: o}, []Output{Remember{l.Started}}
+		l.Meta, changed = environmentOf(o), true // a clone may have become promotable since the start
 	case len(o.Ends) > 0 && !l.over && !maps.Equal(l.Timeouts, o.Ends):
-		l.Timeouts = o.Ends
-		return Submit{Order: o}, []Output{Remember{l.Started}}
+		l.Timeouts, changed = o.Ends, true
 	}
-	return Submit{Order: o}, nil
+	if l.markUnfinished(submit.Order) || changed {
+		return submit, []Output{Remember{l.Started}}
+	}
+	return submit, nil
 }
 
 // learn finds out from a result what runs on the node. It returns the result that counts. That is nil when the agent that
@@ -228,6 +235,9 @@ func (w *Worker) adopt(r Result) []Output {
 	next.Secrets = r.Secrets
 	if l := w.runs[r.Order.Rsc]; l != nil && len(next.Timeouts) == 0 {
 		next.Timeouts = l.Timeouts
+	}
+	if l := w.runs[r.Order.Rsc]; l != nil && w.isChanging(l.Resource) {
+		next.Unfinished = l.Unfinished
 	}
 	w.runs[r.Order.Rsc] = next
 	return []Output{Remember{next.Started}}
@@ -300,17 +310,23 @@ func (w *Worker) probed(r Result) (*Result, []Output) {
 	o, l := r.Order, w.runs[r.Order.Rsc]
 	first, second := w.probes[o.Key]
 	delete(w.probes, o.Key)
+	if l != nil && l.Unfinished != "" && w.isChanging(o.Rsc) { // it is queued behind the probe, and its result decides
+		return &r, nil
+	}
+	if failure := l.distrustProbe(r); failure != nil {
+		return failure, nil
+	}
 	switch {
 	case w.during[o.Key].ended && found(r):
 		delete(w.during, o.Key)
 		return nil, []Output{Submit{Order: o}}
-	case second && r.RC != lrm.RCNotRunning && r.RC != lrm.RCNotInstalled:
+	case second && r.RC != lrm.RCNotRunning:
 		return &r, nil
 	case second:
 		return &first, w.ended(o.Rsc)
 	case found(r):
 		if !w.neverRan(o) && l.sameAgent(o) && maps.Equal(l.Params, o.Params) {
-			return &r, nil
+			return &r, l.clearUnfinished()
 		}
 		return &r, w.adopt(r)
 	case !w.neverRan(o) && !l.like(o):

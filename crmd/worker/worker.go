@@ -61,6 +61,8 @@ type Result struct {
 	Fatal bool
 	// Secrets are the values that were used for parameters that are kept out of the CIB.
 	Secrets map[string]string
+
+	inconclusive bool // a probe that distrustProbe has turned into a failure
 }
 
 // maxUnsent bounds the updates that are kept while the DC does not take them. If there are more, the node asks to be
@@ -100,7 +102,7 @@ type Worker struct {
 	refusals map[string]*refusal
 	// during is what has happened on this node while an operation was under way, by order key.
 	during map[string]events
-	// deletions wait for the end of what stops the resource, by resource.
+	// deletions wait for the end of the operations that change the resource, by resource.
 	deletions map[string][]api.Order
 
 	// told are notifications before an operation, until the ones after it come.

@@ -190,16 +190,16 @@ func TestResult_ChangesOfRecurringOperationsAreReported(t *testing.T) {
 	}
 }
 
-func TestDelete_ForgetsWhatRuns(t *testing.T) {
+func TestDelete_ForgetsAProbeInFlight(t *testing.T) {
 	w := enlisted(t)
-	start := op(1, "start", 0)
-	give(t, w, start)
+	probe := op(1, "monitor", 0)
+	give(t, w, probe)
 	out := give(t, w, api.Order{Kind: api.OrderDelete, Key: "4:1:0:uuid", Rsc: "d1"})
 	if len(out) != 1 || out[0] != (Unregister{"d1"}) {
 		t.Errorf("got %v", out)
 	}
 	sent(w)
-	w.Result(Result{Order: start, CallID: 5})
+	w.Result(Result{Order: probe, CallID: 5})
 	if got := sent(w); got != "" {
 		t.Errorf("a deleted resource came back: %s", got)
 	}

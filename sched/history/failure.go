@@ -107,6 +107,9 @@ func (p *progress) parametersChanged(out *outcome) bool {
 // response returns what the configuration says about a failure of the operation. But a node is never fenced because of a
 // resource that certainly left nothing running there.
 func (p *progress) response(out *outcome) opconf.Response {
+	if out.XML.Get("crm-debug-origin") == lrm.OriginInconclusive {
+		return opconf.Response{OnFail: model.FailRecover, Role: model.Started}
+	}
 	r := p.conf.ResponseTo(p.x, out.Key, out.Task, p.st.Managed)
 	if r.OnFail == model.FailFence && neverRan(out) {
 		r.OnFail = model.FailBlock

@@ -23,12 +23,14 @@ type agents struct {
 
 // service is a resource on a machine, from the moment at which its start begins.
 type service struct {
-	rsc      string
-	n        *node
-	agent    string // that has started it
-	address  string // the parameter with which it was started
-	started  bool   // the start has succeeded
-	ending   bool   // a stop has begun
+	rsc     string
+	n       *node
+	agent   string // that has started it
+	address string // the parameter with which it was started
+	started bool   // the start has succeeded
+	ending  bool   // a stop has begun
+	// partial is set after an interrupted start or stop: some of it runs, and the monitor says "not running".
+	partial  bool
 	promoted bool
 	failed   bool // it has died, and no monitor has noticed
 	dead     bool // its machine has lost its power
@@ -218,7 +220,7 @@ func (a *agents) works(r *agentRun) lrm.RC {
 	switch r.op.Task {
 	case "start":
 		if s != nil {
-			s.started = true
+			s.started, s.partial = true, false
 		}
 	case "stop":
 		if s != nil && (a.knows(r.op, s)) {
@@ -238,7 +240,7 @@ func (a *agents) works(r *agentRun) lrm.RC {
 			a.remove(s)
 			a.stopped = append(a.stopped, stopped{rsc: s.rsc, n: s.n})
 			return lrm.RCNotRunning
-		case s == nil || !a.knows(r.op, s):
+		case s == nil || s.partial || !a.knows(r.op, s):
 			return lrm.RCNotRunning
 		case s.promoted:
 			return lrm.RCPromoted
@@ -258,9 +260,9 @@ func (a *agents) interrupted(r *agentRun) {
 	case r.op.Task == "start" && !r.before && !done, r.op.Task == "stop" && done && a.knows(r.op, s):
 		a.remove(s)
 	case r.op.Task == "start":
-		s.started = true
+		s.started, s.partial = true, r.run%2 == 0 && !a.c.site.device(s.rsc)
 	case r.op.Task == "stop":
-		s.ending = false
+		s.ending, s.partial = false, r.run%2 == 0 && !a.c.site.device(s.rsc)
 	case r.op.Task == "migrate_to" && done:
 		a.migrate(s, r.op)
 	case r.op.Task == "promote" && !done, r.op.Task == "demote" && done:

@@ -268,6 +268,9 @@ func (n *node) recall() []worker.Started {
 	}
 	var out []worker.Started
 	for _, s := range n.run {
+		if n.c.mistake == forgottenInterruption {
+			s.Unfinished = ""
+		}
 		out = append(out, s)
 	}
 	slices.SortFunc(out, func(a, b worker.Started) int { return strings.Compare(a.Resource, b.Resource) })

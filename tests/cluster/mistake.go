@@ -34,16 +34,17 @@ const (
 
 // Operations.
 const (
-	forgottenFlights mistake = "a new plan forgets what is under way"
-	presentStop      mistake = "a resource is stopped with the parameters that it has now"
-	forgottenStart   mistake = "a crmd that restarts forgets with what it has started resources"
-	forgottenTickets mistake = "a crmd that restarts forgets the tickets"
-	blindProbe       mistake = "a probe finds nothing"
-	falseSuccess     mistake = "a start that failed is reported as a success"
-	lostReport       mistake = "a report is acknowledged and does not count"
-	lostFailure      mistake = "the failure of a monitor is not reported"
-	overtaking       mistake = "a lost start is overtaken and then repeated"
-	lostAbort        mistake = "a change of the configuration does not reach a DC in a transition"
+	forgottenFlights      mistake = "a new plan forgets what is under way"
+	presentStop           mistake = "a resource is stopped with the parameters that it has now"
+	forgottenStart        mistake = "a crmd that restarts forgets with what it has started resources"
+	forgottenInterruption mistake = "a crmd that restarts forgets the operations that it has interrupted"
+	forgottenTickets      mistake = "a crmd that restarts forgets the tickets"
+	blindProbe            mistake = "a probe finds nothing"
+	falseSuccess          mistake = "a start that failed is reported as a success"
+	lostReport            mistake = "a report is acknowledged and does not count"
+	lostFailure           mistake = "the failure of a monitor is not reported"
+	overtaking            mistake = "a lost start is overtaken and then repeated"
+	lostAbort             mistake = "a change of the configuration does not reach a DC in a transition"
 )
 
 // The configuration log.
@@ -75,7 +76,7 @@ var remoteMistakes = []mistake{unannounced, ignoredUnconfirmed, hostOnlyProbes, 
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,
 	falseSuccess, lostReport, lostFailure, overtaking, lostAbort, doubleVote, earlyCommit, earlyAnew, oldMirror, oldOrders, oldLog, freshVote,
-	skippedPreVote, needlessElection, forgottenTickets,
+	skippedPreVote, needlessElection, forgottenTickets, forgottenInterruption,
 }
 
 // proofTooMuch reports whether a fence counts without having been made, or although it has failed.

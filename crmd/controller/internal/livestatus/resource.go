@@ -113,7 +113,8 @@ func (r *Resource) IsActive() bool {
 		return false
 	case "monitor":
 		rc := last.RC.Effective()
-		return rc == lrm.RCOK || rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted
+		return rc == lrm.RCOK || rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted ||
+			last.Origin == lrm.OriginInconclusive
 	case "stop", "migrate_to":
 		// Without its agent nobody can find out. That must not keep the resource in the status forever.
 		return last.Failed() && last.Origin != lrm.OriginNeverRan && last.RC != lrm.RCNotInstalled
