@@ -143,7 +143,7 @@ func (d *Daemon) views(w http.ResponseWriter, r *http.Request) {
 // leaveRequest says goodbye and ends the daemon. With veto=1 a client that says that resources run here can
 // prevent it.
 func (d *Daemon) leaveRequest(r *http.Request) (any, error) {
-	if r.URL.Query().Get("veto") == "1" && d.holders.Load() > 0 {
+	if r.URL.Query().Get("veto") == "1" && (d.holders.Load() > 0 || d.mayRunResources()) {
 		return nil, ipc.Errorf(api.CodeUnsafe,
 			"resources may be running on this node: stop it with `hcs cluster stop`, or use --force")
 	}

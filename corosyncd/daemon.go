@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -206,6 +207,13 @@ func (d *Daemon) open(nodes []engine.Node) (net.Listener, error) {
 // Interrupted reports whether Run was ended although the node is still in the cluster.
 func (d *Daemon) Interrupted() bool { return d.interrupted.Load() }
 
+// mayRunResources reports whether crmd has run on this node and has not left the cluster, even if it is dead now. The
+// other nodes take a leave message for evidence that it has.
+func (d *Daemon) mayRunResources() bool {
+	_, err := os.Stat(d.cfg.Dirs.Joined())
+	return err == nil
+}
+
 // waitToStop returns when the daemon should end, after the goodbye.
 func (d *Daemon) waitToStop(ctx, inner context.Context) {
 	goodbye := false
@@ -213,8 +221,13 @@ func (d *Daemon) waitToStop(ctx, inner context.Context) {
 	case <-inner.Done():
 		return
 	case goodbye = <-d.stop:
+		if goodbye && d.mayRunResources() {
+			goodbye = false
+			d.cfg.Log.Warn("stopping without a leave message, because resources may be running here; the other " +
+				"nodes will fence this node")
+		}
 	case <-ctx.Done():
-		if n := d.holders.Load(); n > 0 {
+		if d.holders.Load() > 0 || d.mayRunResources() {
 			d.interrupted.Store(true)
 			d.cfg.Log.Warn("stopping without a leave message, because resources may be running here; the other " +
 				"nodes wait token + stall_grace for a restart")

@@ -144,6 +144,9 @@ type Daemon struct {
 // Run takes part in the cluster until ctx ends (the resources go on running), the node leaves in order, or
 // something that crmd cannot do without fails.
 func (d *Daemon) Run(ctx context.Context) error {
+	if err := os.WriteFile(d.cfg.Dirs.Joined(), nil, 0o644); err != nil {
+		d.log.Warn("cannot record that this node may run resources; do not stop corosyncd while crmd is down", "err", err)
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	d.tasks.ctx = ctx
 	d.peers.Handle(d.peerHandler())
@@ -181,7 +184,6 @@ func (d *Daemon) Run(ctx context.Context) error {
 	} {
 		g.Go(func() error { run(ctx); return nil })
 	}
-	_ = os.WriteFile(d.cfg.Dirs.Joined(), nil, 0o644) // without it, commands do not wait for a restart
 	d.log.Info("crmd started",
 		"version", version.Number, "node", d.node, "id", d.id, "cluster", d.file.load().Cluster.Name)
 	err := g.Wait()
@@ -191,7 +193,6 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.readiness.inspector.Fencer.Close()
 	if errors.Is(err, left) {
 		d.attributes.drop()
-		_ = os.Remove(d.cfg.Dirs.Joined()) // without corosyncd it has no effect
 		return d.remotes.host.Drop()
 	}
 	return err

@@ -33,6 +33,7 @@ const lastAlerts = 5 * time.Second
 // departure ends this node's part in the cluster.
 type departure struct {
 	marker   string // the file that tells a guard without disks that the node leaves in order
+	joined   string // the file that keeps corosyncd from sending a leave message
 	worker   *worker.Worker
 	snaps    *snapshots
 	mirrors  *mirror.Server
@@ -129,6 +130,7 @@ func (d *departure) end() { d.once.Do(func() { close(d.left) }) }
 func (d *departure) goodbye(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	_ = os.Remove(d.joined) // if it stays, corosyncd warns and the other nodes treat this node as lost
 	if err := d.corosync.Call(ctx, "POST", api.PathLeave, nil, nil); err != nil {
 		d.log.Warn("corosyncd did not send its leave message; the other nodes will treat this node as lost", "err", err)
 	}

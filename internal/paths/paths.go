@@ -58,7 +58,8 @@ func (d Dirs) Socket(daemon string) string { return filepath.Join(d.Run, daemon+
 // Left is a file that exists while this node has left the cluster in order, until it joins again.
 func (d Dirs) Left() string { return filepath.Join(d.Run, "left") }
 
-// Joined is a file that exists from the start of crmd until this node leaves the cluster.
+// Joined is a file that exists from the start of crmd until this node leaves the cluster. While it does,
+// corosyncd sends no leave message.
 func (d Dirs) Joined() string { return filepath.Join(d.Run, "joined") }
 
 // State is a daemon's own directory for data that survives a restart.

@@ -334,6 +334,24 @@ func TestDaemon_SaysNoGoodbyeWhileResourcesRun(t *testing.T) {
 	})
 }
 
+// The other nodes take a leave message for a clean shutdown, so a dead crmd must prevent it as a living one does.
+func TestDaemon_SendsNoLeaveMessageAfterCRMDHasDied(t *testing.T) {
+	cluster(t, 2, "[quorum]\ntwo_node = true\n", func(t *testing.T, _ *Fabric, ds []*daemon) {
+		if err := os.MkdirAll(ds[1].dirs.Run, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(ds[1].dirs.Joined(), nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		ds[1].stop()
+		time.Sleep(time.Minute)
+		if gone := ds[0].status().View.Departed; len(gone) != 1 || gone[0].How != api.DepartureLost {
+			t.Errorf("departed: %+v", gone)
+		}
+		ds[1].start()
+	})
+}
+
 func TestDaemon_EndsWithTheConfigurationsProblems(t *testing.T) {
 	d := prepare(t, NewFabric(), "n1", "[cluster]\nname = \"x\"\nport = 0\n", "1")
 	_, err := corosyncd.New(corosyncd.Config{Dirs: d.dirs, Node: "n1", Log: slog.New(slog.DiscardHandler)})
