@@ -23,7 +23,12 @@ type PlanInput struct {
 	// StaleArrivals are migrate_from records of resources that the node has stopped since. The scheduler would take one
 	// for the end of a newer migration between the same nodes.
 	StaleArrivals []Place
-	// Unconfirmed are the remote nodes on which another DC may have started resources.
+	// Unprobed were active when their history was lost. They are probed even where resource discovery is disabled.
+	Unprobed []Place
+	// Repromote are promoted instances whose restart has to end with a promotion.
+	Repromote []Place
+	// Unconfirmed are the nodes that may be running more than the status shows: remote nodes on which another DC may
+	// have started resources, and members whose crmd has failed.
 	Unconfirmed []string
 	// NoRemoteNodes leaves out everything that needs a remote node, because a member's version does not know them.
 	NoRemoteNodes bool
@@ -97,9 +102,14 @@ func (p *PlanInput) XML() *cibxml.Element {
 		e.Append(cibxml.New("migration", "node", m.Target.Node, "resource", m.Target.Resource,
 			"sent", strconv.FormatInt(m.Sent, 10)))
 	}
-	for _, a := range p.StaleArrivals {
-		e.Append(cibxml.New("stale_arrival", "node", a.Node, "resource", a.Resource))
+	appendPlaces := func(tag string, places []Place) {
+		for _, at := range places {
+			e.Append(cibxml.New(tag, "node", at.Node, "resource", at.Resource))
+		}
 	}
+	appendPlaces("stale_arrival", p.StaleArrivals)
+	appendPlaces("unprobed", p.Unprobed)
+	appendPlaces("repromote", p.Repromote)
 	if len(e.Attrs) == 0 && len(e.Children) == 0 {
 		return nil
 	}
@@ -125,6 +135,10 @@ func ParsePlanInput(status *cibxml.Element) PlanInput {
 			p.Migrations = append(p.Migrations, Migration{Target: at, Sent: sent})
 		case "unconfirmed":
 			p.Unconfirmed = append(p.Unconfirmed, at.Node)
+		case "unprobed":
+			p.Unprobed = append(p.Unprobed, at)
+		case "repromote":
+			p.Repromote = append(p.Repromote, at)
 		case "stale_arrival":
 			p.StaleArrivals = append(p.StaleArrivals, at)
 		}

@@ -37,9 +37,7 @@ func (m *Maker) All(a *place.Assignment) {
 	m.A = a
 	m.deferredChecks()
 	tops := m.S.TopList(m.M)
-	if m.M.Options.StartupProbes {
-		m.probes(tops)
-	}
+	m.probes(tops)
 	if m.M.Options.StopOrphans {
 		for _, r := range tops {
 			m.forgetOrphan(r)

@@ -39,7 +39,7 @@ func (m *Maker) primitive(r *model.Resource) {
 			m.cleanUp(r, n, false)
 		}
 	}
-	var w need
+	w := need{promote: st.Repromote}
 	if current != nil && next != nil && current != next && st.NextRole >= model.Started {
 		w.moving, w.stop = true, true
 		w.migrate = m.canMigrate(r, current)

@@ -13,13 +13,16 @@ import (
 func (m *Maker) probes(tops []*model.Resource) {
 	for _, n := range m.M.Nodes {
 		st := m.S.Node(n)
+		if !m.M.Options.StartupProbes && len(n.Unprobed) == 0 {
+			continue
+		}
 		if !st.Online {
 			if n.IsRemote() && m.RemoteState(n) == RemoteFailed {
 				m.B.Fence(n, "the connection is unrecoverable", false)
 			}
 			continue
 		}
-		if st.Unclean || st.NoDiscovery {
+		if st.Unclean || st.NoDiscovery && len(n.Unprobed) == 0 {
 			continue
 		}
 		if v, ok := n.Attrs.Lookup("probe_complete"); ok && !scalar.IsTrue(v) {
@@ -75,20 +78,25 @@ func containsGuest(r *model.Resource) bool {
 	return false
 }
 
+// discovers reports whether the configuration lets a resource be probed on a node.
+func (m *Maker) discovers(r *model.Resource, n *model.Node) bool {
+	st, node := m.S.Rsc(r), m.S.Node(n)
+	mode, e := node.Discover, st.Allowed.At(n)
+	if e != nil {
+		mode = e.Mode
+	}
+	if (st.Exclusive || m.S.Rsc(r.Top()).Exclusive) && (e == nil || mode != model.DiscoverExclusive) {
+		return false
+	}
+	return m.M.Options.StartupProbes && !node.NoDiscovery && mode != model.DiscoverNever
+}
+
 func (m *Maker) probePrimitive(r *model.Resource, n *model.Node) bool {
 	st, top := m.S.Rsc(r), r.Top()
 	if !canBeOn(r, n) || r.Container != nil && !r.Connection || r.Orphan || st.Known.Has(n) {
 		return false
 	}
-	mode := m.S.Node(n).Discover
-	e := st.Allowed.At(n)
-	if e != nil {
-		mode = e.Mode
-	}
-	if (st.Exclusive || m.S.Rsc(top).Exclusive) && (e == nil || mode != model.DiscoverExclusive) {
-		return false
-	}
-	if mode == model.DiscoverNever || n.IsGuest() && m.guestDown(n, top) {
+	if !m.discovers(r, n) && !n.Unprobed[r.ID] && !n.Unprobed[r.XMLID] || n.IsGuest() && m.guestDown(n, top) {
 		return false
 	}
 	probe := m.B.Get(action.Ask{Rsc: r, Op: action.Op{Name: "monitor"}, Node: n})

@@ -1,8 +1,10 @@
 package history
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/mergesort"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/scalar"
@@ -45,6 +47,7 @@ func (r *reader) resource(h *model.History) *model.Resource {
 	if role, _ := x.TargetRole(); role != model.RoleUnknown && (st.NextRole == model.RoleUnknown || role < st.NextRole) {
 		st.NextRole = role
 	}
+	st.Repromote = st.Repromote || slices.Contains(r.input.Repromote, lrm.Place{Node: h.Node.Name, Resource: h.ID})
 	st.Role = max(saved, st.Role)
 	return x
 }

@@ -54,6 +54,7 @@ func Read(b *unpack.Builder, conf *opconf.Resolver, status *cibxml.Element) {
 		}
 		r.pass(m.Options.Fencing)
 		r.finish()
+		r.markUnprobed()
 	}
 	r.count()
 }

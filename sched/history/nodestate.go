@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -65,7 +66,8 @@ func (r *reader) attach(s *nodeState) bool {
 
 func (r *reader) onlineStatus(n *model.Node, e *cibxml.Element) {
 	st := r.st.Node(n)
-	st.Shutdown = shutdownRequested(n)
+	// A request to shut down does not show that the stops have ended, so it must not spare a failed node its fence.
+	st.Shutdown = shutdownRequested(n) && !slices.Contains(r.input.Unconfirmed, n.Name)
 	st.ExpectedUp = !st.Shutdown && strings.EqualFold(e.Get("expected"), "member")
 	online := false
 	switch {

@@ -38,3 +38,14 @@ func addPlanInput(in *lrm.PlanInput, node string, records []*model.History) []*m
 	}
 	return records
 }
+
+func (r *reader) markUnprobed() {
+	for _, p := range r.input.Unprobed {
+		if n := r.m.NodeNamed(p.Node); n != nil {
+			if n.Unprobed == nil {
+				n.Unprobed = make(map[string]bool)
+			}
+			n.Unprobed[p.Resource] = true
+		}
+	}
+}

@@ -26,6 +26,8 @@ type Node struct {
 	Kind     NodeKind
 	// Attrs are the permanent and transient attributes with those that Pacemaker adds (#uname, #kind, ...).
 	Attrs pairs.Table
+	// Unprobed has the history names of the resources that must be probed here; see lrm.PlanInput.
+	Unprobed map[string]bool
 	// Utilization is the configured capacity.
 	Utilization pairs.Table
 	// Connection is the resource through which a Remote node is reached, nil when there is none.

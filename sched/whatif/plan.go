@@ -28,6 +28,8 @@ type Decision struct {
 //   - What needs a remote node is left out while a member's version does not know them.
 //   - A renamed resource does not start while it cannot be stopped under its old name.
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
+//   - A promoted instance that an order constraint restarts is promoted again.
+//   - Without quorum, no stop waits for a resource on a lost node.
 func Plan(in sched.Input, opt sched.Options) *Decision {
 	in.Doc = upgrade.Readable(in.Doc)
 	if lrm.ParsePlanInput(in.Doc.Child("status")).NoRemoteNodes {
@@ -45,6 +47,14 @@ func Plan(in sched.Input, opt sched.Options) *Decision {
 	}
 	if ids := append(replacedButSent(r), stoppedOnArrival(r)...); len(ids) > 0 {
 		in.Doc = overridden(in.Doc, ids, "allow-migrate", "false")
+		r = sched.Schedule(in, opt)
+	}
+	if lost := findLostPromotions(r); len(lost) > 0 {
+		in.Doc = withPromotions(in.Doc, lost)
+		r = sched.Schedule(in, opt)
+	}
+	if isStuckWithoutQuorum(r) {
+		in.Doc = withoutLostHistories(in.Doc, r.Model)
 		r = sched.Schedule(in, opt)
 	}
 	return &Decision{Result: r, Input: in, Withheld: withheld}

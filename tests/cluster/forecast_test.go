@@ -50,6 +50,15 @@ func TestForecast_EqualsTheOutcome(t *testing.T) {
 	t.Log(outcomes)
 }
 
+// Pacemaker's plans for these two failures are incomplete, so a forecast could match a wrong outcome.
+func TestForecast_FailoverIsComplete(t *testing.T) {
+	for name, seed := range map[string]uint64{"a stop without quorum": 320, "a restart of a promoted instance": 670} {
+		if _, difference := compareForecast(seed, nil); difference != "" {
+			t.Errorf("%s: %s", name, difference)
+		}
+	}
+}
+
 // compareForecast runs one history. kind says what the forecast was about.
 func compareForecast(seed uint64, trace func(string, ...any)) (kind, difference string) {
 	rng := rand.New(rand.NewPCG(seed, 7))
@@ -82,9 +91,17 @@ func compareForecast(seed uint64, trace func(string, ...any)) (kind, difference 
 	if err != nil {
 		return "error", err.Error()
 	}
+	failures := listFailures(dc)
 	n.staysOff = true
 	n.cut("an accident")
 	c.net.Run(reaction)
+	for _, x := range c.nodes {
+		for _, failure := range listFailures(x.crm) {
+			if !slices.Contains(failures, failure) {
+				c.fail("the failover has caused a failure: %s", failure)
+			}
+		}
+	}
 
 	switch kind = "recovered"; {
 	case !want.Quorum.Quorate:
@@ -116,6 +133,9 @@ func (c *Cluster) findDifferences(want *whatif.Forecast, lost *node) (difference
 				promoted[s.n.name] = true
 			}
 		}
+		if on := c.agents.where(r.id); !want.Quorum.Quorate && len(on) > 0 {
+			differences = append(differences, fmt.Sprintf("%s runs on %v without quorum", r.id, on))
+		}
 		compare(r.id+" runs", want.Placement[r.id], c.agents.where(r.id))
 		compare(r.id+" is promoted", want.Promoted[r.id], slices.Sorted(maps.Keys(promoted)))
 	}
@@ -134,4 +154,17 @@ func (c *Cluster) findDifferences(want *whatif.Forecast, lost *node) (difference
 		}
 	}
 	return differences
+}
+
+// listFailures returns the fail counts that a crmd knows.
+func listFailures(d *crm) (list []string) {
+	if d == nil {
+		return nil
+	}
+	for _, a := range d.machine.AllAttrs() {
+		if strings.HasPrefix(a.Name, "fail-count-") {
+			list = append(list, a.Name+" on "+a.Node)
+		}
+	}
+	return list
 }

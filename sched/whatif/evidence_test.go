@@ -1,0 +1,57 @@
+package whatif_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
+)
+
+func TestPlan_FencesANodeWhoseCRMFailsDuringItsShutdown(t *testing.T) {
+	in := cluster(t, `The stop of db has no result.
+
+-- nodes --
+n1
+n2 joining
+-- options --
+stonith-enabled=true
+-- resources --
+<dummy id="db"/>
+<fence id="power"/>
+-- attributes --
+n2 shutdown=1
+-- history --
+n2 db stop 193 op-status=-1 call-id=-1
+`)
+	status, known := in.Doc.Child("status"), lrm.PlanInput{Unconfirmed: []string{"n2"}}
+	in.Doc = in.Doc.WithChild(status, status.WithChild(nil, known.XML()))
+	if waiting := whatif.Plan(in, sched.Options{}).WaitingForFence("n2"); !slices.Contains(waiting, "db") {
+		t.Errorf("only %v wait for the fence of n2", waiting)
+	}
+}
+
+func TestPlan_StopsAfterAnInconclusiveProbeWhateverOnFailSays(t *testing.T) {
+	for _, onFail := range []string{"ignore", "block", "fence"} {
+		g := whatif.Plan(cluster(t, `An earlier stop was interrupted.
+
+-- nodes --
+n1
+n2 standby=on
+-- options --
+stonith-enabled=true
+-- resources --
+<dummy id="db"/>
+<fence id="power"/>
+-- op_defaults --
+<meta_attributes id="d"><nvpair id="f" name="on-fail" value="`+onFail+`"/></meta_attributes>
+-- history --
+n2 db monitor 1 crm-debug-origin=`+lrm.OriginInconclusive+"\n"), sched.Options{}).Transition.Graph(0)
+		stops := func(s *graph.Synapse) bool { return s.Action.Key == "db_stop_0" && s.Action.Kind == graph.Resource }
+		if !slices.ContainsFunc(g.Synapses, stops) || len(g.FindFenced()) > 0 {
+			t.Errorf("on-fail=%s: db is not stopped, or a node is fenced: %v", onFail, g.FindFenced())
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package whatif
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/action"
+	"github.com/holdfast-ha/holdfast/sched/model"
+)
+
+// findLostPromotions returns the promoted instances that an order constraint restarts, and that the plan does not
+// promote again. Their monitors would fail, and they would be restarted a second time.
+func findLostPromotions(r *sched.Result) (lost []lrm.Place) {
+	for _, a := range r.Transition.Steps {
+		if a.Task != "start" || a.Rsc == nil || a.Rsc.Kind != model.Primitive || a.Is(action.Optional) {
+			continue
+		}
+		st := r.Assignment.S.Rsc(a.Rsc)
+		if st.Role != model.Promoted || st.NextRole != model.Promoted {
+			continue
+		}
+		if p := r.Transition.B.Newest(a.Rsc, "promote", a.Node); p != nil && p.Is(action.Optional) {
+			lost = append(lost, lrm.Place{Node: a.Node.Name, Resource: cmp.Or(a.Rsc.HistoryName, a.Rsc.ID)})
+		}
+	}
+	return lost
+}
+
+func withPromotions(doc *cibxml.Element, places []lrm.Place) *cibxml.Element {
+	status := doc.Child("status")
+	in := lrm.ParsePlanInput(status)
+	in.Repromote = places
+	return doc.WithChild(status, lrm.WithoutPlanInput(status).WithChild(nil, in.XML()))
+}
+
+// isStuckWithoutQuorum reports whether no-quorum-policy demands a stop or a demotion that the plan never reaches.
+func isStuckWithoutQuorum(r *sched.Result) bool {
+	if p := r.Model.Options.NoQuorum; r.Model.Quorum || p != model.QuorumStop && p != model.QuorumDemote {
+		return false
+	}
+	plan, reached := newSteps(&Decision{Result: r}), make(map[*action.Action]bool)
+	for i, stuck := range plan.dependOn(func(i int) bool { return plan.dangling[i] }) {
+		reached[plan.actions[i]] = !stuck
+	}
+	return slices.ContainsFunc(r.Transition.B.Actions, func(a *action.Action) bool {
+		return (a.Task == "stop" || a.Task == "demote") && !a.Is(action.Optional) && !reached[a] &&
+			a.Node != nil && r.Model.State.Node(a.Node).Online
+	})
+}
+
+// withoutLostHistories hides what lost cluster nodes were running, so that no stop waits for a fence that only the
+// quorate partition can carry out. It keeps the resources that this partition could start.
+func withoutLostHistories(doc *cibxml.Element, m *model.Model) *cibxml.Element {
+	for _, n := range m.Nodes {
+		if n.IsRemoteType() || m.State.Node(n).Online {
+			continue
+		}
+		kept := cibxml.New("lrm_resources")
+		for _, h := range n.Records {
+			if x := h.Rsc; x != nil && (!x.NeedsQuorum && !x.NeedsFencing || x.Connection) {
+				kept.Append(h.XML)
+			}
+		}
+		doc = editNodeState(doc, n.Name, func(state *cibxml.Element) *cibxml.Element {
+			return state.WithChild(state.Child("lrm"), cibxml.New("lrm", "id", state.ID()).Append(kept))
+		})
+	}
+	return doc
+}
