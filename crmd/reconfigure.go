@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
+	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -42,6 +43,9 @@ func (r *reconfiguration) nextFile(ctx context.Context, in api.ClusterFile, file
 	if err := file.Follows(now, r.snaps.load().status.View.Members); err != nil {
 		return next, ipc.Errorf(api.CodeConfig, "%v", err)
 	}
+	if err := r.checkRemovals(ctx, now, file); err != nil {
+		return next, err
+	}
 	if err := r.abilities.checkNewSettings(ctx, now, file); err != nil {
 		return next, err
 	}
@@ -52,6 +56,20 @@ func (r *reconfiguration) nextFile(ctx context.Context, in api.ClusterFile, file
 		}
 	}
 	return content.File{Version: have.Version + 1, Text: in.Text}, nil
+}
+
+// checkRemovals refuses a file that lacks a node which has to be fenced.
+func (r *reconfiguration) checkRemovals(ctx context.Context, now, next *clusterfile.File) error {
+	for _, n := range now.Nodes {
+		if next.Node(n.Name) != nil {
+			continue
+		}
+		refusal, err := loop.Ask(ctx, r.control.calls, func() error { return r.control.machine.CheckRemoval(n.Name) })
+		if err := firstError(err, refusal); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // relinks reports whether a node that stays has other links.

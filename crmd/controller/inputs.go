@@ -61,10 +61,12 @@ type Mirrored struct {
 	Tickets    int64    // revision of the tickets; zero from an older version
 }
 
-// Met is a member whose crmd was online, so that resources may be running there.
+// Met is an incarnation of a node that may be running resources.
 type Met struct {
 	Node        string          `json:"node"`
 	Incarnation api.Incarnation `json:"incarnation"`
+	// LeftActive has the histories of the resources that a clean shutdown has left running, as XML.
+	LeftActive string `json:"left_active,omitempty"`
 }
 
 // Remembered are the members that this node knew to be online before its crmd restarted. A DC without the status must
@@ -122,6 +124,17 @@ type Planned struct {
 	FenceReasons map[string]string
 	// RemoteNodes are the remote and guest nodes.
 	RemoteNodes []RemoteNode
+	Relations   Relations
+}
+
+// Relations say which of a plan's decisions depend on the state of which resources, so that only those wait for a probe.
+type Relations struct {
+	// Components has the same value for resources that constraints connect. Its keys have no instance numbers.
+	Components map[string]string
+	// Rebalanced are the components with a move that only evens out the load. It depends on all resources.
+	Rebalanced map[string]bool
+	// Forced are the stops and demotions that depend on no other resource, such as those for a failure or a standby.
+	Forced []*graph.Action
 }
 
 // FenceDone is the outcome of Fence.

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/document"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/evidence"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fence"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
@@ -148,7 +149,8 @@ func (m *Machine) routeInput(in Input) {
 			tell[remote.Input](m, m.remotes, remote.Configured{Nodes: toRemoteConfigs(in.RemoteNodes)})
 		}
 		tell[plan.Input](m, m.plans, plan.Scheduled{Run: in.Run, Graph: in.Graph, Err: in.Err, Source: in.Source,
-			Changes: in.Changes, Duplicates: in.Duplicates, Load: in.Load, FenceReasons: in.FenceReasons})
+			Changes: in.Changes, Duplicates: in.Duplicates, Load: in.Load, FenceReasons: in.FenceReasons,
+			Relations: evidence.Relations(in.Relations)})
 	case FenceDone:
 		tell[fence.Input](m, m.fences, fence.Result(in))
 	case FenceHappened:

@@ -35,7 +35,7 @@ func (m *Machine) Admit(in api.Enlist) error { return m.role.Admit(in) }
 // Takes reports whether that session of a node's crmd has joined this DC. Only then do its reports count.
 func (m *Machine) Takes(node, session string) bool { return m.members.Accepts(node, session) }
 
-// Met lists the members that may be running resources, for the next session of this crmd.
+// Met lists the nodes that may be running resources, for the next session of this crmd.
 func (m *Machine) Met() (list []Met) {
 	for _, x := range m.members.ListKnown() {
 		list = append(list, Met(x))
@@ -49,6 +49,9 @@ func (m *Machine) Outsider() bool { return !m.members.RemembersAny() && m.role.I
 // AwaitsVote reports whether this node leads raft and a member is still to become a voter. Without this node, such a
 // member could run resources but not change the configuration.
 func (m *Machine) AwaitsVote() bool { return m.voters.IsVotePending() }
+
+// CheckRemoval returns an error if a node must not be removed from the cluster, because it may be running resources.
+func (m *Machine) CheckRemoval(node string) error { return m.cluster.CheckRemoval(node) }
 
 // FenceFailures says which nodes could not be fenced, and why.
 func (m *Machine) FenceFailures() map[string]string { return m.fences.Failures() }

@@ -96,6 +96,7 @@ func (m *Machine) routeFencing(o effect.Output) bool {
 			break
 		}
 		tell[attribute.Input](m, m.attributes, attribute.Forget{Node: o.Node})
+		tell[ophistory.Input](m, m.histories, ophistory.Added{Node: o.Node})
 		tell[join.Input](m, m.members, join.Fenced{Node: o.Node})
 		if o.ID != 0 {
 			tell[incarnation.Input](m, m.incarnations, incarnation.Ended{Node: o.Node, Incarnation: o.Incarnation})

@@ -32,14 +32,14 @@ func (m *Machine) routePlan(o effect.Output) bool {
 		m.documents.Count()
 		m.emit(Plan{Run: o.Run, Doc: m.buildSchedulerInput(o.NoLiveMigration)})
 	case plan.Accepted:
-		tell[ophistory.Input](m, m.histories, ophistory.Planned{Graph: o.Graph})
+		tell[ophistory.Input](m, m.histories, ophistory.Planned{Graph: o.Graph, Outdated: m.plans.IsPlanning()})
 		tell[migration.Input](m, m.migrations, migration.Planned{Graph: o.Graph})
 		tell[fence.Input](m, m.fences, fence.Planned{Graph: o.Graph, Load: o.Load, Reasons: o.FenceReasons})
 		tell[remote.Input](m, m.remotes, remote.Planned{Graph: o.Graph})
 		tell[plan.Input](m, m.plans, plan.Load(o))
 		tell[plan.Input](m, m.plans, plan.Filter{})
 		tell[notification.Input](m, m.notifications,
-			notification.Planned{Graph: o.Graph, OnlyProbes: !m.histories.Probes().Until.IsZero()})
+			notification.Planned{Graph: o.Graph, AwaitsProbes: len(m.histories.Misjudged()) > 0})
 		tell[plan.Input](m, m.plans, plan.Start{})
 	case plan.Loaded:
 		tell[inflight.Input](m, m.flights, inflight.Adopt{Actions: o.Adopted})
@@ -58,7 +58,8 @@ func (m *Machine) routePlan(o effect.Output) bool {
 // buildSchedulerInput returns the CIB as it is, with what the parts know beyond it in an element of its own.
 func (m *Machine) buildSchedulerInput(noLiveMigration bool) *cibxml.Element {
 	in := lrm.PlanInput{NoLiveMigration: noLiveMigration, InFlight: m.flights.ListForPlan(),
-		Unconfirmed:   m.remotes.ListUnconfirmed(),
+		Unprobed:      m.histories.ListUnprobed(),
+		Unconfirmed:   append(m.remotes.ListUnconfirmed(), m.members.ListUnclean()...),
 		NoRemoteNodes: len(m.members.ListLackingRemoteNodes()) > 0 && len(m.attributes.Store.ListConnected()) == 0}
 	m.migrations.AddToPlanInput(&in)
 	doc := m.documents.Get()

@@ -59,6 +59,8 @@ type world struct {
 	keys  map[string]string // "NODE OPKEY" or "fence TARGET" -> transition key or request id
 	runs  int
 	saved *cibxml.Element
+	// relations are those of the next plans.
+	relations Relations
 	// Settings of the next "cluster".
 	watchdog bool
 	maxGroup int
@@ -139,13 +141,25 @@ func (w *world) verb(f []string) []Output {
 		i, _ := strconv.ParseUint(arg(f, "index", "0"), 10, 64)
 		return w.m.Step(w.now, Mirrored{DC: f[1], Status: w.m.cluster.Status.XML(), Committed: Progress{w.m.cluster.Raft.Epoch, w.m.cluster.Raft.Term, i}})
 	case "met": // met NODE: it was online before crmd restarted
-		return w.m.Step(w.now, Remembered{append(w.m.Met(), Met{f[1], 1})})
+		return w.m.Step(w.now, Remembered{append(w.m.Met(), Met{Node: f[1], Incarnation: 1})})
 	case "refused": // refused NODE WHY...
 		return w.m.Step(w.now, EnlistResult{Node: f[1], Err: fmt.Errorf("%s", strings.Join(f[2:], " "))})
 	case "crm-gone":
 		return w.m.Step(w.now, CRMGone{Node: f[1], Session: "s1", Reason: strings.Join(f[2:], " ")})
 	case "planned": // planned [batch=N] [ACTION...], ACTION = TASK:RSC@NODE[:INTERVALMS][!ONFAIL][<INPUT+INPUT], for stonith ACTION as RSC and priority-fencing-delay in s as INTERVALMS; inputs by position from 1
-		return w.m.Step(w.now, Planned{Run: w.run(), Graph: w.graph(f[1:]), Load: map[string]int{"n1": 5, "n2": 1}})
+		return w.m.Step(w.now, Planned{Run: w.run(), Graph: w.graph(f[1:]), Load: map[string]int{"n1": 5, "n2": 1},
+			Relations: w.relations})
+	case "related": // related RSC...: constraints connect these, and no others
+		w.relations.Components = make(map[string]string)
+		for _, rsc := range f[1:] {
+			w.relations.Components[rsc] = f[1]
+		}
+		return nil
+	case "restart": // this crmd restarts, and knows only what it has saved
+		met := w.m.Met()
+		return append(w.verb(append([]string{"cluster", w.m.cluster.Node}, w.nodes...)), w.m.Step(w.now, Remembered{met})...)
+	case "refresh":
+		return w.m.Step(w.now, Cleanup{Ticket: 3, Request: api.CleanupRequest{Refresh: true}})
 	case "result": // result NODE OPKEY rc=N [status=N] [seq=N] [as=last_failure]
 		return w.m.Step(w.now, NodeReported{w.result(f)})
 	case "deleted": // deleted NODE RSC: the node confirms the end of a history

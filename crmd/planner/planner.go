@@ -39,13 +39,15 @@ type Plan struct {
 	Instances func(resource string) (active, promoted int)
 	// RemoteNodes are the remote and guest nodes.
 	RemoteNodes []controller.RemoteNode
-	Err         error
+	// Relations say which decisions depend on the state of which resources.
+	Relations controller.Relations
+	Err       error
 }
 
 // Answer is the plan as the controller takes it.
 func (p *Plan) Answer(run int) controller.Planned {
 	return controller.Planned{Run: run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Duplicates: p.Duplicates,
-		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, Err: p.Err}
+		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, Relations: p.Relations, Err: p.Err}
 }
 
 // Planner runs the scheduler and remembers its last run.

@@ -23,6 +23,9 @@ func remove(s *session.Session) *cobra.Command {
 		Long: `Stop the node first, with hcs cluster stop on that node. It is then removed from the cluster file, from the configuration and from the votes.
 hcs cluster destroy, run on the machine itself, removes the rest. To come back, the machine has to join again.
 
+A node that is UNCLEAN may still be running resources, and is refused. Fence it first (hcs stonith fence), or make sure
+that it is off and say so (hcs stonith confirm).
+
 For a remote or guest node, this does the same as remove-remote or remove-guest.`,
 		Run: func(ctx context.Context, args []string) error { return removeNode(ctx, s, args[0]) },
 	})

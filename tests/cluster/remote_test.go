@@ -53,6 +53,7 @@ func TestKnownSeeds(t *testing.T) {
 	}{
 		"a guest is fenced while a remote node returns":          {1000030064, "4 5 7"},
 		"a node in maintenance is unknown to a new DC":           {1000040229, "7 8 9"},
+		"a node in maintenance is half probed for a new DC":      {1000000839, "2 3 5 11"},
 		"a node in maintenance is fenced from outside":           {1000100552, "0 1 3 4"},
 		"the DC loses raft while it adds a voter":                {2443, "0 1 3"},
 		"a failed node is refreshed before its fence":            {1000040131, "1 2 6 8 9 10"},

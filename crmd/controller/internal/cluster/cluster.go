@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -129,12 +130,38 @@ func (s *State) StatusOf(name string) *livestatus.Node { return s.Status.Find(s.
 // EditStatus returns a node's part of the status section, which it adds if necessary.
 func (s *State) EditStatus(name string) *livestatus.Node { return s.Status.Ensure(s.StatusKey(name)) }
 
-// LeftCleanly reports whether the cluster had stopped a node's resources before it left. Its corosyncd's leave message
-// alone does not prove that.
+// LeftCleanly reports whether a node has shut down with the DC's consent, or before it could run anything. The leave
+// message says so, but an older corosyncd sends it whenever it is stopped, so a record of the node counts more.
 func (s *State) LeftCleanly(d api.Departed) bool {
 	st := s.Status.Find(status.NodeOf(d.ID, d.Name)).State()
 	return d.How == api.DepartureLeft &&
 		(st.Expected == livestatus.Down || st.Controller != livestatus.Online && st.Expected != livestatus.Member)
+}
+
+// IsUnclean reports whether a cluster node that is not online may still be running resources, so that it has to be
+// fenced. A node that has never joined has no entry in the configuration.
+func (s *State) IsUnclean(name string) bool {
+	key := s.StatusKey(name)
+	n := s.Status.Find(key)
+	switch st := n.State(); {
+	case st.Controller == livestatus.Online || n.IsRemote() || !s.IsFencingEnabled():
+		return false
+	case s.Section("nodes").Find("node", key.ID) == nil:
+		return false
+	case st.Expected == "":
+		return s.IsConfigured(name) && s.BoolOption("startup-fencing", true)
+	default:
+		return st.Expected == livestatus.Member || len(n.ListActive()) > 0
+	}
+}
+
+// CheckRemoval returns an error for such a node. Without its entry, plans would take its resources for stopped.
+func (s *State) CheckRemoval(name string) error {
+	if !s.IsUnclean(name) {
+		return nil
+	}
+	return &cib.Error{Code: api.CodeUnsafe, Msg: fmt.Sprintf("cannot remove %[1]s: it may still be running resources. "+
+		"Fence it with `hcs stonith fence %[1]s`, or make sure that it is off and run `hcs stonith confirm %[1]s`", name)}
 }
 
 // TransitionKey ties a result to an action of the last transition.

@@ -28,6 +28,9 @@ func (m *Machine) chooseActingDC(now time.Time) {
 		m.undecided = !m.next.IsZero()
 		return
 	}
+	if slices.ContainsFunc(candidates, m.isAnsweringVoter) {
+		candidates = slices.DeleteFunc(candidates, func(name string) bool { return !m.c.IsVoter(name) })
+	}
 	best := slices.MaxFunc(candidates, func(a, b string) int { // of equal logs, the lower id wins
 		return cmp.Or(cluster.ComparePositions(m.positionOf(a), m.positionOf(b)),
 			cmp.Compare(m.c.NodeID(b), m.c.NodeID(a)))
@@ -76,8 +79,8 @@ func (m *Machine) awaitsPositions(now time.Time, candidates []string) bool {
 	return false
 }
 
-// listCandidates returns the members that may become acting DC: the voters. A quorate partition without a voter is led
-// by one of its other members, so that losing the only voter does not stop failover.
+// listCandidates returns the members that may become acting DC: the voters or, if there is none, the learners. Without
+// quorum a learner also stands in for voters whose crmd does not answer, because some DC must apply no-quorum-policy.
 func (m *Machine) listCandidates() []string {
 	var voters, all []string
 	for _, x := range m.c.View.Members {
@@ -85,10 +88,15 @@ func (m *Machine) listCandidates() []string {
 			voters = append(voters, x.Name)
 		}
 	}
-	if len(voters) == 0 && m.c.View.Quorum.Quorate {
+	if len(voters) == 0 || !m.c.View.Quorum.Quorate && !m.c.IsVoter(m.c.Node) {
 		return all
 	}
 	return voters
+}
+
+func (m *Machine) isAnsweringVoter(node string) bool {
+	_, hasAnswered := m.positions.known[node]
+	return hasAnswered && m.c.IsVoter(node)
 }
 
 func (m *Machine) positionOf(node string) api.LogPosition {

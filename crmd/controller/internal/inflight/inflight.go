@@ -248,10 +248,15 @@ func (m *Machine) ListUnanswered(node string, o api.Order) (earlier []api.Order)
 // stateChanges are the tasks that a new plan must contain while they are in flight, so that their dependents wait.
 var stateChanges = []string{"start", "stop", "promote", "demote", "reload", "reload-agent"}
 
+// ChangesState reports whether the action is one of them.
+func (a *Action) ChangesState() bool {
+	return a.Order.Kind == api.OrderOp && slices.Contains(stateChanges, a.Order.Task)
+}
+
 // ListForPlan returns the operations that the scheduler has to know of.
 func (m *Machine) ListForPlan() (list []lrm.InFlight) {
 	for _, a := range m.List("", "") {
-		if a.Order.Kind == api.OrderOp && slices.Contains(stateChanges, a.Order.Task) {
+		if a.ChangesState() {
 			list = append(list, a.describe())
 		}
 	}

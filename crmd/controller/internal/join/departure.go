@@ -14,6 +14,7 @@ import (
 
 // markDeparted records in the status section how a node has left. It is idempotent.
 func (m *Machine) markDeparted(d api.Departed) {
+	m.restoreState(d)
 	key, clean := status.NodeOf(d.ID, d.Name), m.c.LeftCleanly(d)
 	was := m.c.Status.Find(key).State()
 	delete(m.members, d.Name)

@@ -9,31 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/status"
 )
 
-// Known is a member whose crmd was online, so that resources may be running there.
-type Known struct {
-	Node        string
-	Incarnation api.Incarnation
-}
-
-// ListKnown returns the members that may be running resources, for the next session of this crmd and the next DC.
-func (m *Machine) ListKnown() (known []Known) {
-	for _, x := range m.c.View.Members {
-		if m.isOnline(x) || m.remembers(x) {
-			known = append(known, Known{x.Name, x.Incarnation})
-		}
-	}
-	return known
-}
-
-// RemembersAny reports whether any member was online before this crmd started.
-func (m *Machine) RemembersAny() bool { return len(m.remembered) > 0 }
-
 func (m *Machine) isOnline(x api.Member) bool {
 	return m.c.Status.Find(status.NodeOf(x.ID, x.Name)).State().Controller == livestatus.Online
-}
-
-func (m *Machine) remembers(x api.Member) bool {
-	return slices.Contains(m.remembered, Known{x.Name, x.Incarnation}) && !m.incarnations.IsFenced(x)
 }
 
 // wasOnline reports whether a member was ever online in this cluster.
@@ -42,9 +19,10 @@ func (m *Machine) wasOnline(x *Member) bool {
 	return st.Controller == livestatus.Online || st.Join == livestatus.Member || m.remembers(x.Member)
 }
 
-// mayRunResources also counts a member that was there before this DC, like a node that nobody has seen.
+// mayRunResources also counts a member that was there before this DC, or of whose earlier life nothing is known.
 func (m *Machine) mayRunResources(x *Member) bool {
-	return m.wasOnline(x) || x.inherited && m.c.BoolOption("startup-fencing", true)
+	return m.wasOnline(x) || x.inherited && m.c.BoolOption("startup-fencing", true) ||
+		m.c.StatusOf(x.Name).State().Expected == "" && m.c.IsUnclean(x.Name)
 }
 
 // mayFail reports whether a member counts as failed when its crmd is silent. An acting DC that knows nothing of it may
@@ -57,6 +35,11 @@ func (m *Machine) mayFail(x *Member) bool {
 func (m *Machine) isBack(x *Member) bool {
 	st := m.c.StatusOf(x.Name).State()
 	return st.Expected == livestatus.Member && st.Controller != livestatus.Online
+}
+
+// ListUnclean returns the members whose crmd has failed, or that are back without a confirmed fence.
+func (m *Machine) ListUnclean() []string {
+	return slices.DeleteFunc(m.Names(), func(name string) bool { return !m.isBack(m.members[name]) })
 }
 
 // isNew reports whether the DC waits for the first answer of a member's crmd.

@@ -55,6 +55,7 @@ type Node struct {
 	attributes *cibxml.Element // transient_attributes, in which a client may have written any set or rule
 	history    history
 	xml        *cibxml.Element // nil after a change
+	active     *string         // the result of ActiveXML, nil after a change
 }
 
 func parseNode(s *Section, e *cibxml.Element) *Node {
@@ -65,7 +66,7 @@ func parseNode(s *Section, e *cibxml.Element) *Node {
 }
 
 func (n *Node) markChanged() {
-	n.xml = nil
+	n.xml, n.active = nil, nil
 	n.section.markChanged()
 }
 
@@ -222,4 +223,32 @@ func (n *Node) ListActive() (names []string) {
 		}
 	}
 	return names
+}
+
+// ActiveXML returns the histories of those resources as text, "" if there are none.
+func (n *Node) ActiveXML() string {
+	if n.active == nil {
+		list := cibxml.New("lrm_resources")
+		for _, r := range n.Resources() {
+			if !r.IsFenceDevice() && r.IsActive() {
+				list.Append(r.xml)
+			}
+		}
+		if n.active = new(string); len(list.Children) > 0 {
+			*n.active = list.Compact()
+		}
+	}
+	return *n.active
+}
+
+// RestoreActive adds the histories that ActiveXML has returned.
+func (n *Node) RestoreActive(text string) error {
+	list, err := cibxml.Parse(text)
+	if err != nil {
+		return err
+	}
+	for e := range list.Tags("lrm_resource") {
+		n.SetResource(NewResource(e))
+	}
+	return nil
 }

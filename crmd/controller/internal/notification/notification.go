@@ -35,10 +35,10 @@ type (
 	Superseded struct{ Engine *transition.Engine }
 	// Done is the result of an action of the last transition.
 	Done effect.Done
-	// Planned begins a new transition. If it only probes, what an earlier DC owed waits for the next one.
+	// Planned begins a new transition. If it awaits probes, what an earlier DC owed waits for the next one.
 	Planned struct {
-		Graph      *graph.Graph
-		OnlyProbes bool
+		Graph        *graph.Graph
+		AwaitsProbes bool
 	}
 )
 
@@ -80,7 +80,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Done:
 		m.advanceSuperseded(now, transition.Done(in))
 	case Planned:
-		if m.superseded = nil; !in.OnlyProbes {
+		if m.superseded = nil; !in.AwaitsProbes {
 			m.sendInherited(in.Graph)
 		}
 	}

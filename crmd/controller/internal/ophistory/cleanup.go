@@ -35,8 +35,11 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 			continue
 		}
 		first := len(cleaned)
+		// An absent node cannot be probed. Its history is the only record of what it may still be running.
+		isAbsent := !n.IsRemote() && m.members.Member(node) == nil && m.c.IsFencingEnabled()
 		for _, r := range slices.Backward(n.Resources()) { // deleting from the end moves nothing
-			if (req.Resource == "" || asked.MatchString(r.ID())) && (req.Refresh || hasFailure(r, req)) {
+			if (req.Resource == "" || asked.MatchString(r.ID())) && (req.Refresh || hasFailure(r, req)) &&
+				!(isAbsent && r.IsActive()) {
 				m.forget(node, r.ID())
 				cleaned = append(cleaned, r.ID())
 			}

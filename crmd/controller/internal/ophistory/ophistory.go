@@ -1,8 +1,9 @@
 // Package ophistory keeps the nodes' operation histories in the status section. It also knows the resources that may be
-// running although the status does not show them, and has plans wait until they are probed.
+// running although the status does not show them.
 package ophistory
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -42,7 +43,11 @@ type (
 	// probe them, and they would run forever.
 	ShowRemoved struct{}
 	// Planned begins a new transition.
-	Planned struct{ Graph *graph.Graph }
+	Planned struct {
+		Graph *graph.Graph
+		// Outdated says that something has changed since the plan was made.
+		Outdated bool
+	}
 )
 
 func (Refresh) input()     {}
@@ -72,8 +77,10 @@ type Machine struct {
 	members  *join.Machine
 	flights  *inflight.Machine
 	unprobed map[string]*unprobed // by node
-	probes   Probes
-	out      effect.List
+	// Of the last plan; see Misjudged and HasAssumed.
+	misjudged []lrm.Place
+	assumed   bool
+	out       effect.List
 }
 
 // New returns a machine that knows of no unprobed resource.
@@ -82,7 +89,7 @@ func New(c *cluster.State, members *join.Machine, flights *inflight.Machine) *Ma
 }
 
 // Step takes an input and returns what follows from it.
-func (m *Machine) Step(now time.Time, in Input) []effect.Output {
+func (m *Machine) Step(_ time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Added:
 		delete(m.unprobed, in.Node)
@@ -99,8 +106,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case ShowRemoved:
 		m.showRemoved()
 	case Planned:
-		m.probes = m.findProbes(now, in.Graph)
-		m.guardOverlooked(now, in.Graph)
+		m.takePlan(in)
 	}
 	return m.out.Take()
 }
@@ -177,13 +183,15 @@ func (m *Machine) forget(node, resource string) {
 	}
 }
 
-// asStarted turns a failed stop into a start, so that the stop is retried.
+// asStarted turns a failed stop into a start, so that the stop is retried, and an operation in flight, whose result
+// may never be reported.
 func asStarted(r *livestatus.Resource) *livestatus.Resource {
-	op := r.Last()
-	if op == nil || op.Task != "stop" {
+	op := cmp.Or(r.Last(), r.MigrateFrom(), r.MigrateTo())
+	if op == nil || op.Task != "stop" && r.IsActive() {
 		return r
 	}
-	op.Key, op.Task, op.Status, op.RC, op.ExitReason = lrm.OpKey(r.ID(), "start", 0), "start", lrm.Done, lrm.RCOK, ""
-	op.Transition.TargetRC = lrm.RCOK
+	op.ID, op.Key, op.Task = r.ID()+"_last_0", lrm.OpKey(r.ID(), "start", 0), "start"
+	op.Status, op.RC, op.Transition.TargetRC, op.ExitReason = lrm.Done, lrm.RCOK, lrm.RCOK, ""
+	op.CallID = max(op.CallID, 0)
 	return r.WithoutOps().WithOp(*op)
 }

@@ -3,7 +3,6 @@ package ophistory
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
@@ -17,42 +16,69 @@ func (m *Machine) HasUnprobed(node string) bool {
 	return u != nil && len(u.resources) > 0 && m.members.Member(node) != nil
 }
 
-// guardOverlooked deals with the unprobed resources of remote nodes that a plan does not probe, and would start
-// elsewhere. The scheduler probes a guest only after its container, and no node that is disconnected or about to be.
-func (m *Machine) guardOverlooked(now time.Time, g *graph.Graph) {
-	nodes := slices.DeleteFunc(slices.Sorted(maps.Keys(m.unprobed)),
-		func(node string) bool { return !m.HasUnprobed(node) || !m.members.Member(node).IsRemote })
-	if len(nodes) == 0 || !m.probes.Until.IsZero() {
+// ListUnprobed returns those resources, for all members.
+func (m *Machine) ListUnprobed() (list []lrm.Place) {
+	for _, node := range slices.Sorted(maps.Keys(m.unprobed)) {
+		if m.HasUnprobed(node) {
+			for _, id := range slices.Sorted(maps.Keys(m.unprobed[node].resources)) {
+				list = append(list, lrm.Place{Node: node, Resource: id})
+			}
+		}
+	}
+	return list
+}
+
+// Misjudged returns those that the last plan has taken for stopped.
+func (m *Machine) Misjudged() []lrm.Place { return m.misjudged }
+
+// HasAssumed reports whether one of them now counts as running, so that the last plan is void.
+func (m *Machine) HasAssumed() bool { return m.assumed }
+
+// takePlan finds the misjudged resources. One that no plan will probe counts as running. For example, the scheduler
+// probes no remote node that is disconnected or about to be.
+func (m *Machine) takePlan(in Planned) {
+	m.misjudged, m.assumed = nil, false
+	unprobed := m.ListUnprobed()
+	if len(unprobed) == 0 {
 		return
 	}
-	probed, stopped := m.listProbed(g), make(map[string]bool)
-	for _, s := range g.Synapses {
+	probed, fenced, stopped := m.listProbed(in.Graph), in.Graph.FindFenced(), make(map[string]bool)
+	for _, s := range in.Graph.Synapses {
 		if a := s.Action; a.Task == "stop" && a.Resource != nil {
 			stopped[a.Resource.ID] = true
 		}
 	}
-	isProbing, configured := m.flights.Has((*inflight.Action).IsProbe), newCatalogue(m.c.Config)
-	for _, node := range nodes {
-		for _, id := range slices.Sorted(maps.Keys(m.unprobed[node].resources)) {
-			if probed[placement{node, id}] {
-				continue
-			}
-			if len(probed) > 0 {
-				m.probes.Nodes[node], m.probes.Postponed[id] = true, true
-			}
-			switch isReady := m.members.Member(node).IsReady(); {
-			case m.c.StatusOf(node).Resource(id) != nil:
-			case isReady && isProbing:
-				m.probes.KeepConnected[node] = true
-			case !isReady || stopped[node]:
-				m.assumeRunning(now, node, id, configured)
-			}
+	var overlooked []lrm.Place
+	for _, p := range unprobed {
+		switch {
+		case probed[p]:
+			m.misjudged = append(m.misjudged, p)
+		case m.isShownActive(p), m.unprobed[p.Node].resources[p.Resource].IsConnection():
+		case m.members.Member(p.Node).IsRemote || !fenced[p.Node]:
+			overlooked = append(overlooked, p)
 		}
 	}
+	// The scheduler probes a remote node only after its connection and its container.
+	awaitsHosts := slices.ContainsFunc(m.misjudged, func(p lrm.Place) bool { return !m.members.Member(p.Node).IsRemote })
+	isProbing, configured := m.flights.Has((*inflight.Action).IsProbe), newCatalogue(m.c.Config)
+	for _, p := range overlooked {
+		x := m.members.Member(p.Node)
+		isProbedLater := x.IsRemote && (awaitsHosts || x.IsReady() && (isProbing || !stopped[p.Node]))
+		if !in.Outdated && !isProbedLater {
+			m.assumeRunning(p.Node, p.Resource, configured)
+		}
+	}
+	m.misjudged = append(m.misjudged, overlooked...)
+}
+
+// isShownActive reports whether the scheduler's input has a resource as running, starting or stopping.
+func (m *Machine) isShownActive(p lrm.Place) bool {
+	return m.c.StatusOf(p.Node).Resource(p.Resource).IsActive() ||
+		slices.ContainsFunc(m.flights.List(p.Node, p.Resource), (*inflight.Action).ChangesState)
 }
 
 // assumeRunning restores the history of a resource, so that the next plan stops it or fences its node.
-func (m *Machine) assumeRunning(now time.Time, node, id string, configured *catalogue) {
+func (m *Machine) assumeRunning(node, id string, configured *catalogue) {
 	u := m.unprobed[node]
 	r := withoutRecurring(u.resources[id])
 	if op := r.Last(); op != nil && u.rolesUnknown && configured.isPromotable(id) {
@@ -60,24 +86,22 @@ func (m *Machine) assumeRunning(now time.Time, node, id string, configured *cata
 		r = r.WithOp(*op)
 	}
 	m.c.EditStatus(node).SetResource(r)
-	m.out.Notef("remote", node, "cannot probe %s on %s: assuming that it is still running", id, node)
+	m.out.Notef("unprobed", node, "cannot probe %s on %s: assuming that it is still running", id, node)
 	m.out.Replan("Resources cannot be probed on " + node)
-	m.probes.Until = now.Add(probeTimeout) // this plan has taken it for stopped
+	m.assumed = true
 }
 
-type placement struct{ node, resource string }
-
 // listProbed returns where a probe is planned or in flight.
-func (m *Machine) listProbed(g *graph.Graph) map[placement]bool {
-	probed := make(map[placement]bool)
+func (m *Machine) listProbed(g *graph.Graph) map[lrm.Place]bool {
+	probed := make(map[lrm.Place]bool)
 	for _, s := range g.Synapses {
 		if a := s.Action; IsProbe(a) {
-			probed[placement{a.Node, a.Resource.ID}] = true
+			probed[lrm.Place{Node: a.Node, Resource: a.Resource.ID}] = true
 		}
 	}
 	for a := range m.flights.All() {
 		if a.IsProbe() {
-			probed[placement{a.Node, a.Order.Rsc}] = true
+			probed[lrm.Place{Node: a.Node, Resource: a.Order.Rsc}] = true
 		}
 	}
 	return probed

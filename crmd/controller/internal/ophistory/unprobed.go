@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/sched/graph"
@@ -21,7 +21,6 @@ import (
 // them before it restarted, or their history was deleted.
 type unprobed struct {
 	resources map[string]*livestatus.Resource
-	since     time.Time // when a plan first probed one of them
 	// rolesUnknown is set after a restart of the daemon, which remembers starts but no promotions.
 	rolesUnknown bool
 }
@@ -42,71 +41,8 @@ func (m *Machine) markProbed(node string, r *livestatus.Resource) {
 	u := m.unprobed[node]
 	if u != nil && u.resources[r.ID()] != nil && r.HasOp(func(op lrm.Op) bool { return op.Status != lrm.Pending }) {
 		delete(u.resources, r.ID())
+		m.out.Add(effect.Replan{Reason: "Resources were probed"}, effect.Abort{})
 	}
-}
-
-// HasUnprobedConnection reports whether a member may be hosting the connection of a remote node without the status
-// showing it.
-func (m *Machine) HasUnprobedConnection(remote string) bool {
-	return slices.ContainsFunc(m.members.Names(), func(host string) bool {
-		u := m.unprobed[host]
-		return u != nil && u.resources[remote].IsConnection() && m.probes.Nodes[host]
-	})
-}
-
-// probeTimeout is how long everything else waits for such probes. Most end within a second.
-const probeTimeout = 5 * time.Second
-
-// Probes says what a transition has to find out first. Until then it takes running resources for stopped: it would
-// restart what depends on them, and move others to where there seems to be room.
-type Probes struct {
-	// Nodes are those on which it probes unprobed resources. None may shut down before it has answered.
-	Nodes map[string]bool
-	// Resources are the unprobed resources that it probes. Any of them may be promoted already.
-	Resources map[string]bool
-	// Postponed are resources on remote nodes that only a later plan can probe, and KeepConnected those nodes.
-	Postponed, KeepConnected map[string]bool
-	// Until is how long it may only probe, zero if it may do everything.
-	Until time.Time
-}
-
-// Probes returns them for the last Planned.
-func (m *Machine) Probes() Probes { return m.probes }
-
-func (m *Machine) findProbes(now time.Time, g *graph.Graph) Probes {
-	p := Probes{Nodes: make(map[string]bool), Resources: make(map[string]bool), Postponed: make(map[string]bool),
-		KeepConnected: make(map[string]bool)}
-	note := func(node, resource string) {
-		u := m.unprobed[node]
-		if u == nil || u.resources[resource] == nil || m.members.Member(node) == nil {
-			return
-		}
-		p.Resources[livestatus.TrimInstance(resource)] = true
-		if p.Nodes[node] = true; u.since.IsZero() {
-			u.since = now
-		}
-		if end := u.since.Add(probeTimeout); now.Before(end) && end.After(p.Until) {
-			p.Until = end
-		}
-	}
-	// The probes of a remote node whose connection is yet to be started would wait for what waits for them.
-	starting := make(map[string]bool)
-	for _, s := range g.Synapses {
-		if a := s.Action; a.Task == "start" && a.Resource != nil {
-			starting[a.Resource.ID] = true
-		}
-	}
-	for _, s := range g.Synapses {
-		if IsProbe(s.Action) && (s.Action.Router == "" || !starting[s.Action.Node]) {
-			note(s.Action.Node, s.Action.Resource.ID)
-		}
-	}
-	for a := range m.flights.All() { // a plan does not repeat an in-flight probe
-		if a.IsProbe() {
-			note(a.Node, a.Order.Rsc)
-		}
-	}
-	return p
 }
 
 // IsProbe reports whether an action is a monitor that does not recur.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/evidence"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
@@ -40,6 +41,7 @@ type (
 		Duplicates   []incident.MultiplyActive
 		Load         map[string]int
 		FenceReasons map[string]string
+		Relations    evidence.Relations
 	}
 	// Load follows Accepted, and makes the transition. Loaded follows.
 	Load struct{ Scheduled }

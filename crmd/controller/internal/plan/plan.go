@@ -91,7 +91,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.causes.add(in)
 		}
 	case Advance:
-		m.endDeferrals(now)
+		m.endDeferrals()
 		m.advance(now)
 	case Wake:
 		m.expireTimers(now)
@@ -138,7 +138,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 func (m *Machine) Deadline() (next time.Time) {
 	t := &m.current
 	if t.engine != nil {
-		next = deadline.Earliest(t.engine.Deadline(), t.probesUntil)
+		next = t.engine.Deadline()
 	}
 	switch {
 	case m.run.busy:
@@ -182,12 +182,8 @@ func (m *Machine) replan(reason string) {
 
 // endDeferrals asks for a new plan when what the transition has deferred actions for is over. It has to come before
 // advance, which aborts the transition: nothing would wake the machine for that later.
-func (m *Machine) endDeferrals(now time.Time) {
+func (m *Machine) endDeferrals() {
 	t := &m.current
-	if !t.probesUntil.IsZero() && !now.Before(t.probesUntil) {
-		t.probesUntil = time.Time{}
-		m.replan("Resources are not probed yet")
-	}
 	if t.hasSilentMembers && len(m.parts.Members.ListSilent()) == 0 {
 		t.hasSilentMembers = false
 		m.replan("Every member has answered or failed")
@@ -229,7 +225,7 @@ func (m *Machine) schedule(now time.Time) {
 	}
 	m.run = run{number: m.run.number + 1, busy: true, reason: m.wanted.reason, stale: m.run.stale,
 		changed: make(map[string]bool)}
-	m.wanted, t.replanAfter, t.probesUntil = request{}, "", time.Time{}
+	m.wanted, t.replanAfter = request{}, ""
 	m.causes.markScheduled()
 	m.out.Add(Schedule{Run: m.run.number, NoLiveMigration: m.noLiveMigration})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/evidence"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
@@ -21,8 +22,9 @@ type current struct {
 	abortedAt time.Time
 	// replanAfter is the reason for a new plan once it has ended.
 	replanAfter string
-	// probesUntil is how long it may only probe, zero if it may do everything.
-	probesUntil      time.Time
+	doubts      *evidence.Doubts
+	// unprobedRemotes are the remote nodes whose connection or container may be running unseen.
+	unprobedRemotes  map[string]bool
 	hasSilentMembers bool
 	awaitsRemotes    bool
 	leavesStopped    bool // a resource stays stopped
@@ -46,23 +48,30 @@ const (
 func (m *Machine) load(now time.Time, in Scheduled) {
 	c, t := m.parts.Cluster, &m.current
 	c.Transition++
-	probes, silent := m.parts.Histories.Probes(), m.parts.Members.ListSilent()
-	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter, probesUntil: probes.Until,
-		hasSilentMembers: len(silent) > 0, awaitsRemotes: m.parts.Remotes.HasAwaited(),
+	unprobed := m.parts.Histories.Misjudged()
+	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter,
+		unprobedRemotes: m.findUnprobedRemotes(), awaitsRemotes: m.parts.Remotes.HasAwaited(),
 		leavesStopped: slices.ContainsFunc(in.Changes,
 			func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
 	m.reportDuplicates(in.Duplicates)
 	m.recheck = m.nextRecheck(now, in.Graph.RecheckBy)
 	m.recovery = m.recovery.update(in.Graph, in.Changes)
-	if len(probes.Nodes) > 0 {
+	m.unorderProbes(in.Graph)
+	m.unorderEscapes(in.Graph)
+	t.doubts = evidence.Find(evidence.Sources{Cluster: c, Members: m.parts.Members, Flights: m.parts.Flights,
+		Migrations: m.parts.Migrations, Histories: m.parts.Histories, Remotes: m.parts.Remotes}, in.Graph, in.Relations)
+	t.hasSilentMembers = len(t.doubts.Silent) > 0
+	if len(unprobed) > 0 {
 		t.replanAfter = reasonProbed
+		in.Changes = slices.DeleteFunc(slices.Clone(in.Changes),
+			func(x incident.Change) bool { return t.doubts.Misjudges(x.Resource) })
 	}
-	if !t.probesUntil.IsZero() || t.awaitsRemotes {
+	if len(t.unprobedRemotes) > 0 || t.awaitsRemotes || m.parts.Histories.HasAssumed() {
 		in.Changes = nil
 	}
 	if t.hasSilentMembers && len(in.Changes) > 0 {
 		m.out.Warnf("transition", c.Node, "nothing is started or moved until resources have been probed on %s",
-			strings.Join(silent, ", "))
+			strings.Join(t.doubts.Silent, ", "))
 		in.Changes = nil
 	}
 	if n := len(in.Graph.Synapses); n > 0 {
@@ -74,8 +83,6 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	for a := range m.parts.Flights.All() {
 		inFlight = append(inFlight, a.Work)
 	}
-	m.unorderProbes(in.Graph)
-	m.unorderEscapes(in.Graph)
 	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
 	t.engine.Refused(attribute.FindFailedStarts(c.Status))
 	t.engine.Prioritize(m.recovery.includes)
@@ -199,6 +206,6 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 		t.replanAfter, m.recheck = "", deadline.Earliest(m.recheck, now.Add(probeRetry))
 	}
 	m.replan(t.replanAfter)
-	t.engine, t.abortedAt, t.probesUntil = nil, time.Time{}, time.Time{}
+	t.engine, t.abortedAt = nil, time.Time{}
 	m.causes.idlePending = true
 }

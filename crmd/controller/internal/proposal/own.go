@@ -66,12 +66,13 @@ func (m *Machine) listMemberNodes() (list []status.Node) {
 	return list
 }
 
-// listAbsentNodes returns the other nodes that have an entry and a status. Only a deletion removes them.
+// listAbsentNodes returns the other nodes that have an entry, and a status or the need of a fence. Only a deletion
+// removes them.
 func (m *Machine) listAbsentNodes() (list []status.Node) {
 	for e := range cib.Section(m.head, "nodes").Tags("node") {
 		key := status.Node{ID: e.ID(), Name: e.Get("uname")}
 		if m.parts.Members.Member(key.Name) == nil && e.Get("type") != "remote" &&
-			m.parts.Cluster.Status.Find(key) != nil {
+			(m.parts.Cluster.Status.Find(key) != nil || m.parts.Cluster.IsUnclean(key.Name)) {
 			list = append(list, key)
 		}
 	}

@@ -21,6 +21,9 @@ func (m *Machine) write(now time.Time, w Write) {
 	live := m.parts.Documents.With(m.head)
 	w.Command.KeepStatus = true
 	res, err := cib.Apply(live, w.Command)
+	if err == nil && w.Command.Op == cib.OpDelete { // prepare puts back the nodes that any other write omits
+		err = m.checkRemovals(res.Doc)
+	}
 	if err != nil {
 		m.answerLater(Answer{Ticket: w.Ticket, Err: err})
 		return
@@ -46,6 +49,19 @@ func (m *Machine) write(now time.Time, w Write) {
 			m.deferred = append(m.deferred, statusPatch{cib.VersionOf(m.head), diffStatus(live, res.Doc)})
 		}
 	}
+}
+
+// checkRemovals refuses a configuration that lacks a node which has to be fenced.
+func (m *Machine) checkRemovals(doc *cibxml.Element) error {
+	for _, n := range m.listAbsentNodes() {
+		if cib.Section(doc, "nodes").Find("node", n.ID) != nil {
+			continue
+		}
+		if err := m.parts.Cluster.CheckRemoval(n.Name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // hasSameHeader compares the attributes that are stored with the configuration, such as its version and its schema.

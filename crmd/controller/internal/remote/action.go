@@ -103,30 +103,22 @@ func (m *Machine) takePlan(g *graph.Graph) {
 	if len(m.awaited) == 0 {
 		return
 	}
-	fenced, started := make(map[string]bool), make(map[string]bool)
+	fenced, started := g.FindFenced(), make(map[string]bool)
 	for _, s := range g.Synapses {
-		if a := s.Action; a.Task == graph.TaskFence && a.Meta("stonith_action") != "on" {
-			fenced[a.Node] = true
-		} else if n, _ := m.findNewHost(a); n != nil {
+		if n, _ := m.findNewHost(s.Action); n != nil {
 			started[n.Name] = true
 		}
 	}
 	m.unresolved = m.Cluster.IsFencingEnabled() && slices.ContainsFunc(m.awaited,
-		func(name string) bool { return !fenced[name] && !started[name] && m.isUnknown(m.nodes[name]) })
+		func(name string) bool { return !fenced[name] && !started[name] && m.nodes[name].isUnknown() })
 	m.awaited = slices.DeleteFunc(m.awaited, func(name string) bool {
 		n := m.nodes[name]
 		return n == nil || fenced[name] || n.failure.recorded || !started[name] && (n.host == "" || n.Maintenance)
 	})
 }
 
-// isUnknown reports whether the DC cannot tell what an unconfirmed machine runs. Nothing is started on one in
-// maintenance, so any history of it will do.
-func (m *Machine) isUnknown(n *node) bool {
-	switch {
-	case n == nil || n.Container != "":
-		return false
-	case n.Maintenance:
-		return len(m.Cluster.StatusOf(n.Name).Resources()) == 0
-	}
-	return n.host == ""
+// isUnknown reports whether an unconfirmed machine has no connection, and another DC may have started anything there.
+// Nothing is started on one in maintenance, so package evidence can go by its history.
+func (n *node) isUnknown() bool {
+	return n != nil && n.Container == "" && !n.Maintenance && n.host == ""
 }

@@ -127,10 +127,20 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 // Has reports whether a node is a remote or guest node.
 func (m *Machine) Has(name string) bool { return m.nodes[name] != nil }
 
-// IsUnseenInMaintenance reports whether a machine is in maintenance, and the status has no record of it.
-func (m *Machine) IsUnseenInMaintenance(name string) bool {
-	n := m.nodes[name]
-	return n != nil && n.Maintenance && n.Container == "" && m.Cluster.StatusOf(name) == nil
+// FindNodeOf returns the node whose connection or container a resource is, "" for any other resource.
+func (m *Machine) FindNodeOf(resource string) string {
+	if m.Has(resource) {
+		return resource
+	}
+	return m.guests[resource]
+}
+
+// ConfigOf returns a remote node as the last plan has read it, the zero value for any other node.
+func (m *Machine) ConfigOf(name string) Config {
+	if n := m.nodes[name]; n != nil {
+		return n.Config
+	}
+	return Config{}
 }
 
 // ExplainFailure says why a remote node has failed, "" if it has not.

@@ -1,0 +1,146 @@
+// Package evidence answers one question for each plan: where may a resource be active although the plan takes it for
+// stopped?
+//
+// A resource counts as stopped on a node only after a completed stop, a conclusive probe, a clean shutdown of the node
+// or a confirmed fence. Anything else is a doubt, and no timeout ends it. The resource is not started or promoted
+// meanwhile, and nothing is stopped only because of it. Unrelated resources do not wait.
+package evidence
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// Sources are the parts of the controller that know more than the scheduler's input.
+type Sources struct {
+	Cluster    *cluster.State
+	Members    *join.Machine
+	Flights    *inflight.Machine
+	Migrations *migration.Machine
+	Histories  *ophistory.Machine
+	Remotes    *remote.Machine
+}
+
+// Doubts are what one plan does not know.
+type Doubts struct {
+	// Silent are the members that have not said what they run. They may be running anything.
+	Silent []string
+
+	from Sources
+	plan *plan
+	// unfenced are the nodes that can be neither asked nor fenced: lost nodes while there is no fence device, and
+	// disconnected remote nodes in maintenance.
+	unfenced []string
+	// nodes have any doubt.
+	nodes map[string]bool
+	// unlocated are the resources with a doubt that no probe of this plan resolves, and blocked their components.
+	unlocated, blocked map[string]bool
+	// misjudged are the components with a resource that was active when its history was lost.
+	misjudged map[string]bool
+}
+
+// Find collects the doubts about a plan, and orders the actions of its graph after the probes that resolve them.
+func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
+	d := &Doubts{from: from, Silent: from.Members.ListSilent(), nodes: make(map[string]bool),
+		unlocated: make(map[string]bool), blocked: make(map[string]bool), misjudged: make(map[string]bool)}
+	d.plan = newPlan(g, relations, func(node string) bool {
+		x := from.Members.Member(node)
+		return x != nil && (!x.IsRemote || x.IsReady())
+	})
+	d.findUnfenced()
+	for _, p := range from.Histories.Misjudged() {
+		d.misjudged[relations.componentOf(p.Resource)] = true
+		d.add(p, d.plan.probes[p] != nil)
+	}
+	for a := range from.Flights.All() {
+		if a.IsProbe() || a.IsMigration() || from.Migrations.NeedsProbeAfter(a) {
+			d.add(lrm.Place{Node: a.Node, Resource: a.Order.Rsc}, d.plan.locating[a.Work])
+		}
+	}
+	d.orderAfterProbes()
+	return d
+}
+
+func (d *Doubts) findUnfenced() {
+	c := d.from.Cluster
+	d.unfenced = slices.DeleteFunc(d.from.Remotes.ListUnconfirmed(),
+		func(node string) bool { return !d.from.Remotes.ConfigOf(node).Maintenance })
+	if !c.View.Quorum.Quorate && !strings.EqualFold(c.Option("no-quorum-policy"), "ignore") {
+		return // only resources start that are configured to need neither quorum nor fencing
+	}
+	for _, n := range c.View.Nodes {
+		if !c.View.Has(n.ID) && !d.plan.fences[n.Name] && c.IsUnclean(n.Name) {
+			d.unfenced = append(d.unfenced, n.Name)
+		}
+	}
+}
+
+func (d *Doubts) add(p lrm.Place, isResolved bool) {
+	if d.nodes[p.Node] = true; isResolved {
+		return
+	}
+	d.unlocated[livestatus.TrimInstance(p.Resource)] = true
+	// Before a remote node can be probed, its connection or container may have to be restarted.
+	if !d.from.Cluster.StatusOf(p.Node).IsRemote() {
+		d.blocked[d.plan.componentOf(p.Resource)] = true
+	}
+}
+
+// Defers reports whether an action of a resource has to wait for a later plan.
+func (d *Doubts) Defers(a *graph.Action) bool {
+	if a.Resource == nil || ophistory.IsProbe(a) {
+		return false
+	}
+	if len(d.Silent) > 0 { // a resource is not stopped for a start that cannot follow, except without quorum
+		return d.from.Cluster.View.Quorum.Quorate || livestatus.Activates(a.Task)
+	}
+	if task := announcedTask(a); task == "start" || task == "promote" {
+		return d.unlocated[livestatus.TrimInstance(a.Resource.ID)] || d.mayRunUnfenced(a)
+	}
+	return d.plan.isOptionalStop(a) && d.blocked[d.plan.componentOf(a.Resource.ID)] && !d.plan.beforeProbes[a.ID]
+}
+
+// mayRunUnfenced reports whether such a node lacks a result for a resource. The scheduler accounts for any result, but
+// takes a missing or pending one for "stopped". A guest has no results for what it cannot run, nor has a machine for
+// the resource inside a bundle.
+func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
+	if a.Resource.Class == "stonith" || remote.IsConnectionAction(a) {
+		return false
+	}
+	return slices.ContainsFunc(d.unfenced, func(node string) bool {
+		if last := d.from.Cluster.StatusOf(node).Resource(a.Resource.ID).Last(); last != nil {
+			return last.Status == lrm.Pending
+		}
+		return d.from.Remotes.ConfigOf(node).Container == "" && !d.from.Remotes.ConfigOf(a.Node).InBundle
+	})
+}
+
+// Concerns reports whether a node may be running something that the plan does not stop.
+func (d *Doubts) Concerns(node string) bool {
+	return d.nodes[node] || d.from.Migrations.IsTarget(node) || !d.from.Members.Member(node).IsReady()
+}
+
+// Misjudges reports whether the plan's change of a resource is probably only a result of a lost history.
+func (d *Doubts) Misjudges(resource string) bool {
+	component := d.plan.componentOf(resource)
+	return (d.misjudged[component] || len(d.misjudged) > 0 && d.plan.Rebalanced[component]) &&
+		!d.plan.forcedResources[livestatus.TrimInstance(resource)]
+}
+
+// announcedTask is the task that a pre-notification announces, or else the action's own. Both wait for the same.
+func announcedTask(a *graph.Action) string {
+	if a.Task == graph.TaskNotify && a.Meta("notify_type") == "pre" {
+		return a.Meta("notify_operation")
+	}
+	return a.Task
+}
