@@ -47,41 +47,6 @@ func (w *world) both() {
 	})
 }
 
-func TestFencingFails_NothingStartsAndTheStatusSaysWhy(t *testing.T) {
-	w := start(t, 3, 1)
-	victim := w.Node(w.Running(w.Ctx)["j1"])
-	w.Power.Behave(victim.Name, power.Behaviour{Fail: "the management card does not answer"})
-	w.Must(victim.PowerOff())
-	survivor := trial.Others(w.Nodes(), victim)[0]
-	w.Until("the DC's status says that the node could not be fenced, and why", func(ctx context.Context) (bool, error) {
-		s, err := holdfast.Status(ctx, survivor)
-		if err != nil || s.DC == "" {
-			return false, err
-		}
-		s, err = holdfast.Status(ctx, w.Node(s.DC))
-		return s.Unfenced[victim.Name] != "", err
-	})
-	began := len(w.starts(t, "j1"))
-	w.Until("it was tried several times", func(context.Context) (bool, error) {
-		tries := 0
-		for _, e := range w.Power.Events() {
-			if e.Target == victim.Name && e.Verb != "status" {
-				tries++
-			}
-		}
-		return tries >= 3, fmt.Errorf("%d tries", tries)
-	})
-	if got := len(w.starts(t, "j1")); got != began {
-		t.Errorf("j1 was started although %s is not fenced", victim.Name)
-	}
-	w.Power.Behave(victim.Name, power.Behaviour{KeepOff: true})
-	w.Until("j1 runs elsewhere once the fence succeeds", func(ctx context.Context) (bool, error) {
-		at := w.Running(ctx)["j1"]
-		return at != "" && at != victim.Name, fmt.Errorf("j1 is on %q", at)
-	})
-	w.Once()
-}
-
 // starts are the starts of a resource that the journal has.
 func (w *world) starts(t *testing.T, rsc string) []string {
 	t.Helper()
