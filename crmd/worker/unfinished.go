@@ -61,11 +61,13 @@ func (l *run) clearUnfinished() []Output {
 // distrustProbe turns a probe into a failure if its answer does not show the state of the resource. The scheduler then
 // stops the resource here before it starts anywhere. It returns nil if the answer counts.
 func (l *run) distrustProbe(r Result) *Result {
-	switch {
-	case l == nil || l.over:
+	if l == nil || l.over {
 		return nil
-	// A cleanup has acknowledged the failure, or systemd has completed the job without this daemon.
-	case found(r) && (!l.unreported || l.Class == "systemd"):
+	}
+	mayBePromoted := (l.Unfinished == "promote" || l.Unfinished == "demote") && r.RC.Effective() == lrm.RCOK
+	switch {
+	// It counts as active in any case. A cleanup has acknowledged the failure, or systemd has completed the job.
+	case found(r) && !mayBePromoted && (!l.unreported || l.Class == "systemd"):
 		return nil
 	case l.Unfinished != "":
 		r.ExitReason = "an earlier " + l.Unfinished + " did not complete"

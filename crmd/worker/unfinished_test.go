@@ -50,6 +50,7 @@ func TestProbe_IsEvidenceOnlyAfterCompletedOperations(t *testing.T) {
 		"half-started":             {[]step{crashes("start")}, running, failed},
 		"half-started, cleaned up": {[]step{crashes("start"), findsIt, refresh, findsIt, restart}, running, running},
 		"interrupted promotion":    {[]step{start, crashes("promote")}, lrm.RCPromoted, lrm.RCFailedPromoted},
+		"half-promoted, refreshed": {[]step{start, crashes("promote"), findsIt, refresh}, running, failed},
 		"interrupted stop":         {[]step{start, crashes("stop")}, stopped, failed},
 		"and a refresh":            {[]step{start, crashes("stop"), findsNothing, refresh}, stopped, failed},
 		"and another restart":      {[]step{start, crashes("stop"), findsNothing, restart}, stopped, failed},

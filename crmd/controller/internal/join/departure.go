@@ -14,7 +14,7 @@ import (
 
 // markDeparted records in the status section how a node has left. It is idempotent.
 func (m *Machine) markDeparted(d api.Departed) {
-	m.restoreState(d)
+	m.restoreState(status.NodeOf(d.ID, d.Name), d.Incarnation)
 	key, clean := status.NodeOf(d.ID, d.Name), m.c.LeftCleanly(d)
 	was := m.c.Status.Find(key).State()
 	delete(m.members, d.Name)
@@ -58,9 +58,16 @@ func (m *Machine) markDeparted(d api.Departed) {
 // markAbsent records the loss of a node that the status shows as present, and of which the view says nothing. As a
 // member it could be fenced without quorum, or pass for healthy.
 func (m *Machine) markAbsent(node api.ConfiguredNode) {
-	v, n := &m.c.View, m.c.Status.Find(status.NodeOf(node.ID, node.Name))
+	v, key := &m.c.View, status.NodeOf(node.ID, node.Name)
 	departed := slices.ContainsFunc(v.Departed, func(d api.Departed) bool { return d.ID == node.ID })
-	if v.Ring.Seq == 0 || departed || v.Has(node.ID) || n.State().Presence != livestatus.Present {
+	if v.Ring.Seq == 0 || departed || v.Has(node.ID) {
+		return
+	}
+	if !m.c.BoolOption("startup-fencing", true) { // otherwise a node without a record is fenced, after dc-deadtime
+		m.restoreState(key, 0)
+	}
+	n := m.c.Status.Find(key)
+	if n.State().Presence != livestatus.Present {
 		return
 	}
 	markLost(n, isUnaccountedFor(n.State()))

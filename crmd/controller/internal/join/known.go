@@ -2,7 +2,6 @@ package join
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
@@ -23,34 +22,32 @@ func (m *Machine) ListKnown() (known []Known) {
 	if m.c.View.Ring.Seq == 0 {
 		return slices.Clone(m.remembered)
 	}
-	add := func(x api.Member) {
+	for _, configured := range m.c.View.Nodes {
+		x := api.Member{ID: configured.ID, Name: configured.Name}
+		_, x.Incarnation = m.c.Incarnation(x.Name)
 		n := m.c.Status.Find(status.NodeOf(x.ID, x.Name))
-		switch st, k := n.State(), m.recall(x.Name, x.Incarnation); {
+		switch st := n.State(); {
 		case m.incarnations.IsFenced(x):
 		case st.Expected == livestatus.Down && n.ActiveXML() != "":
 			known = append(known, Known{x.Name, x.Incarnation, n.ActiveXML()})
 		case st.Expected == livestatus.Member && (st.Controller == livestatus.Online || !m.c.View.Has(x.ID)):
 			known = append(known, Known{Node: x.Name, Incarnation: x.Incarnation})
-		case k != nil && (st.Expected != livestatus.Down || isUnaccountedFor(st)):
-			known = append(known, *k)
+		case st.Expected != livestatus.Down || isUnaccountedFor(st):
+			if k := m.recall(x.Name, x.Incarnation); k != nil {
+				known = append(known, *k)
+			}
 		}
 	}
-	for _, x := range m.c.View.Members {
-		add(x)
-	}
-	for _, d := range m.c.View.Departed {
-		add(api.Member{ID: d.ID, Name: d.Name, Incarnation: d.Incarnation})
-	}
-	// In this order, the loss of a node changes nothing, so a failover does not wait for the list to be saved.
-	slices.SortFunc(known, func(a, b Known) int { return strings.Compare(a.Node, b.Node) })
 	return known
 }
 
 // RemembersAny reports whether any member was online before this crmd started.
 func (m *Machine) RemembersAny() bool { return len(m.remembered) > 0 }
 
+// recall finds a remembered incarnation. Any will do for a node that this corosyncd has not seen, which has 0.
 func (m *Machine) recall(node string, i api.Incarnation) *Known {
-	if at := slices.IndexFunc(m.remembered, func(k Known) bool { return k.Node == node && k.Incarnation == i }); at >= 0 {
+	matches := func(k Known) bool { return k.Node == node && (k.Incarnation == i || i == 0) }
+	if at := slices.IndexFunc(m.remembered, matches); at >= 0 {
 		return &m.remembered[at]
 	}
 	return nil
@@ -62,15 +59,16 @@ func (m *Machine) remembers(x api.Member) bool {
 	return k != nil && k.LeftActive == "" && !m.incarnations.IsFenced(x)
 }
 
-// restoreState gives a departed node without a record the state that it had before this crmd started.
-func (m *Machine) restoreState(d api.Departed) {
-	k, key := m.recall(d.Name, d.Incarnation), status.NodeOf(d.ID, d.Name)
+// restoreState gives an absent node without a record the state that it had before this crmd started. A clean shutdown
+// counts only if corosyncd knows that the node has not been back since.
+func (m *Machine) restoreState(key livestatus.Key, i api.Incarnation) {
+	k := m.recall(key.Name, i)
 	if k == nil || m.c.Status.Find(key).State().Expected != "" {
 		return
 	}
 	n, expected := m.c.Status.Ensure(key), livestatus.Member
-	if k.LeftActive != "" && n.RestoreActive(k.LeftActive) == nil {
+	if k.LeftActive != "" && n.RestoreActive(k.LeftActive) == nil && i != 0 {
 		expected = livestatus.Down
 	}
-	n.Update(livestatus.State{Expected: expected})
+	n.Update(livestatus.State{Presence: livestatus.Present, Expected: expected})
 }
