@@ -160,8 +160,9 @@ func (s *State) CheckRemoval(name string) error {
 	if !s.IsUnclean(name) {
 		return nil
 	}
-	return &cib.Error{Code: api.CodeUnsafe, Msg: fmt.Sprintf("cannot remove %[1]s: it may still be running resources. "+
-		"Fence it with `hcs stonith fence %[1]s`, or make sure that it is off and run `hcs stonith confirm %[1]s`", name)}
+	return &cib.Error{Code: api.CodeUnsafe, Msg: fmt.Sprintf("cannot remove %[1]s: it may still be running "+
+		"resources. Fence it with `hcs stonith fence %[1]s`, or make sure that it is off and run "+
+		"`hcs stonith confirm %[1]s`", name)}
 }
 
 // TransitionKey ties a result to an action of the last transition.

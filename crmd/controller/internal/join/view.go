@@ -33,6 +33,7 @@ func (m *Machine) takeView(now time.Time, old api.View) {
 		m.forgetFormerRecords()
 		return
 	}
+	m.remembered = m.ListKnown() // the status may lose the record of a clean shutdown, as when the node is removed
 	m.addNewMembers(now, old)
 	switch q := m.c.View.Quorum; {
 	case q.Quorate == old.Quorum.Quorate:
@@ -51,6 +52,7 @@ func (m *Machine) takeView(now time.Time, old api.View) {
 // forgetFormerRecords deletes what this node recorded about members while it was the DC. One that was fenced here, came
 // back under another DC and is lost again would otherwise pass for down, whatever it runs.
 func (m *Machine) forgetFormerRecords() {
+	m.remembered = m.ListKnown() // a member may be about to leave, and then only its record says how
 	for _, x := range m.c.View.Members {
 		key := status.NodeOf(x.ID, x.Name)
 		if m.c.Status.Find(key).State().Expected != livestatus.Member {
