@@ -59,6 +59,7 @@ func TestKnownSeeds(t *testing.T) {
 		"a failed node is refreshed before its fence":            {1000040131, "1 2 6 8 9 10"},
 		"results arrive from before a fence that only isolates":  {1000030036, "1 3"},
 		"a new DC's mirror predates a restart":                   {4564, "3 4 5 6"},
+		"a node leaves before its first probes":                  {2679, "0 1"},
 		"a DC leaves right after its election":                   {4564, "0 1 2 3 4 5 6 7"},
 		"a guest is refreshed while it shuts down":               {1000004495, "1 2 5"},
 		"a connection ends between a refresh and its probes":     {1000004893, "1 3 4"},

@@ -100,7 +100,7 @@ type barrier struct {
 	end    *graph.Action // nil until an action waits
 }
 
-// barriers are indexed by a resource or a component.
+// barriers are indexed by a resource, a component or a node.
 type barriers map[string]*barrier
 
 func (b barriers) add(key string, probe *graph.Action) {
@@ -113,16 +113,20 @@ func (b barriers) add(key string, probe *graph.Action) {
 // orderAfterProbes makes each action wait for the probes whose answers could make it wrong. An answer that the plan
 // does not expect aborts the transition. The scheduler has already ordered each start after the resource's own probes.
 func (d *Doubts) orderAfterProbes() {
-	p, all, byResource, byComponent := d.plan, &barrier{}, barriers{}, barriers{}
+	p, all, byResource, byComponent, byNode := d.plan, &barrier{}, barriers{}, barriers{}, barriers{}
 	for _, s := range p.graph.Synapses {
 		if a := s.Action; a.Resource != nil && p.probes[placeOf(a)] == a {
 			all.probes = append(all.probes, a)
 			byResource.add(livestatus.TrimInstance(a.Resource.ID), a)
+			byNode.add(a.Node, a)
 			byComponent.add(p.componentOf(a.Resource.ID), a)
 		}
 	}
 	for _, s := range p.graph.Synapses {
 		a := s.Action
+		if a.Task == graph.TaskShutdown {
+			p.orderAfter(s, byNode[a.Node])
+		}
 		if a.Kind != graph.Resource || a.Resource == nil || remote.IsConnectionAction(a) {
 			continue
 		}
