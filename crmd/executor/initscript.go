@@ -16,13 +16,14 @@ func (e *Executor) initScript(typ string) string {
 	return filepath.Join(e.cfg.InitDir, filepath.Base(typ))
 }
 
-// serviceIsUnit decides what a type of the class service is. An init script takes precedence over a unit. If there is
-// neither, it counts as a script, and its absence is then reported.
+// serviceIsUnit decides what a type of the class service is. An init script takes precedence over a unit.
+// Without a script, only systemd can tell that the service is absent: a unit can be active although it cannot be loaded
+// or D-Bus is down.
 func (e *Executor) serviceIsUnit(ctx context.Context, typ string) bool {
 	if info, err := os.Stat(e.initScript(typ)); err == nil && info.Mode().IsRegular() {
 		return false
 	}
-	return e.systemd.Known(ctx, typ)
+	return e.systemd.IsInit() || e.systemd.Known(ctx, typ)
 }
 
 // lsb runs an init script. It gets no parameters.

@@ -155,6 +155,12 @@ func (c *Client) Known(ctx context.Context, typ string) bool {
 	return err == nil && (load == "loaded" || load == "masked")
 }
 
+// IsInit reports whether systemd is this machine's init. Like sd_booted(3), it does not depend on D-Bus.
+func (c *Client) IsInit() bool {
+	_, err := os.Stat(c.o.DropIns)
+	return err == nil
+}
+
 // List names the installed units that can be resources. Services are listed without their suffix. The order ignores case.
 func (c *Client) List(ctx context.Context) ([]string, error) {
 	conn, err := c.connection(ctx)

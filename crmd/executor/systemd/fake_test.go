@@ -2,6 +2,7 @@ package systemd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -63,6 +64,8 @@ type fakeSystemd struct {
 
 type fakeUnit struct {
 	active, result string
+	load           string // "" is loaded
+	unloadable     bool   // jobs are refused as for an unknown unit
 	job            uint32
 	fails          bool // a start ends in the state failed
 	stays          bool // a stop leaves it active
@@ -105,7 +108,7 @@ func (f *fakeSystemd) job(name string, done func(*fakeUnit)) (godbus.ObjectPath,
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	u := f.units[name]
-	if u == nil {
+	if u == nil || u.unloadable {
 		return "", godbus.NewError("org.freedesktop.systemd1.NoSuchUnit", []any{"Unit " + name + " not found."})
 	}
 	if u.slow != nil {
@@ -190,13 +193,12 @@ func (o unitObjects) Get(msg godbus.Message, iface, name string) (godbus.Variant
 			unit, u = n, x
 		}
 	}
-	load := "loaded"
 	if u == nil {
-		u, load = &fakeUnit{active: "inactive"}, "not-found"
+		u = &fakeUnit{active: "inactive", load: "not-found"}
 	}
 	switch name {
 	case "LoadState":
-		return godbus.MakeVariant(load), nil
+		return godbus.MakeVariant(cmp.Or(u.load, "loaded")), nil
 	case "ActiveState":
 		return godbus.MakeVariant(u.active), nil
 	case "Result":

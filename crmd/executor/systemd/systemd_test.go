@@ -239,3 +239,37 @@ func TestUnit_StartsAndStopsWhenItsDropInCannotBeWritten(t *testing.T) {
 	wantAnswer(t, "stop", c.Stop(ctx, "web"), answerOK)
 	wantAnswer(t, "monitor stopped", c.Monitor(ctx, "web"), Answer{lrm.Done, lrm.RCNotRunning, "inactive"})
 }
+
+func TestUnit_RunningWithoutItsFileIsNotAbsent(t *testing.T) {
+	for load, stopped := range map[string]lrm.RC{"not-found": lrm.RCNotInstalled, "masked": lrm.RCNotRunning,
+		"bad-setting": lrm.RCNotRunning, "error": lrm.RCNotRunning} {
+		_, c := startFake(t, map[string]*fakeUnit{"web.service": {active: "active", load: load}})
+		ctx := within(t, time.Minute)
+		wantAnswer(t, load+": monitor", c.Monitor(ctx, "web"), answerOK)
+		wantAnswer(t, load+": stop", c.Stop(ctx, "web"), answerOK)
+		if got := c.Monitor(ctx, "web"); got.RC != stopped {
+			t.Errorf("%s: monitor after the stop: %+v", load, got)
+		}
+	}
+}
+
+func TestStop_RefusedForAnActiveUnitIsNoSuccess(t *testing.T) {
+	_, c := startFake(t, map[string]*fakeUnit{"web.service": {active: "active", load: "error", unloadable: true}})
+	wantAnswer(t, "stop", c.Stop(within(t, time.Minute), "web"),
+		Answer{lrm.Error, lrm.RCError, "systemd unit web.service: cannot load its file, but it is active"})
+}
+
+func TestMonitor_UnsettledUnitIsNotStopped(t *testing.T) {
+	units := map[string]*fakeUnit{
+		"starting.service": {active: "activating", load: "not-found"},
+		"stopping.service": {active: "deactivating", load: "not-found"},
+		"queued.service":   {active: "inactive", job: 7},
+		"future.service":   {active: "unheard-of"},
+	}
+	_, c := startFake(t, units)
+	for name := range units {
+		if got := c.Monitor(within(t, 200*time.Millisecond), name); got.Status != lrm.Timeout {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 	})
 }
 
-// Stop stops a unit and waits until it is inactive. A unit that does not exist counts as stopped.
+// Stop stops a unit and waits until it is inactive. A unit that is down needs no file for that.
 func (c *Client) Stop(ctx context.Context, typ string) Answer {
 	a := c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
 		c.removals.cancel(unit)
@@ -82,20 +83,21 @@ func (c *Client) Stop(ctx context.Context, typ string) Answer {
 }
 
 // Monitor reports whether a unit is active. While the unit changes its state, Monitor waits for the final one, until the
-// context's deadline.
+// context's deadline. A unit stays active when its file is removed, masked or invalid, so the load state counts only
+// for a unit that is down.
 func (c *Client) Monitor(ctx context.Context, typ string) Answer {
 	return c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
-		if err := exists(ctx, conn, unit); err != nil {
-			return Answer{}, err
-		}
 		state, err := settled(ctx, conn, unit)
+		if err == nil && isDown(state) { // a queued start may be waiting for other units
+			state, err = awaitJob(ctx, conn, unit)
+		}
 		if err == nil && running(state) {
 			c.takeOverFromPacemaker(ctx, conn, unit)
 		}
 		if err != nil || running(state) {
 			return answerOK, err
 		}
-		return Answer{Status: lrm.Done, RC: lrm.RCNotRunning, Reason: state}, nil
+		return Answer{Status: lrm.Done, RC: lrm.RCNotRunning, Reason: state}, exists(ctx, conn, unit)
 	})
 }
 
@@ -110,7 +112,9 @@ func (c *Client) answer(ctx context.Context, typ string, op func(*dbus.Conn, str
 	if err == nil {
 		a, err = op(conn, unit)
 	}
-	var call godbus.Error
+	if isUnknownUnit(err) {
+		err = cmp.Or(confirmDown(ctx, conn, unit), err)
+	}
 	switch {
 	case err == nil:
 		return a
@@ -120,19 +124,32 @@ func (c *Client) answer(ctx context.Context, typ string, op func(*dbus.Conn, str
 	case errors.Is(err, errNoBus), errors.Is(err, godbus.ErrClosed):
 		c.o.Log.Warn("cannot connect to systemd", "err", err)
 		return Answer{Status: lrm.Error, RC: lrm.RCError, Reason: "No DBus connection"}
-	case errors.Is(err, errNotFound), errors.As(err, &call) && unknownUnit(call.Name):
+	case isUnknownUnit(err):
 		return Answer{Status: lrm.NotInstalled, RC: lrm.RCNotInstalled, Reason: "systemd unit " + typ + " not found"}
 	default:
 		return Answer{Status: lrm.Error, RC: lrm.RCError, Reason: fmt.Sprintf("systemd unit %s: %v", unit, err)}
 	}
 }
 
-func unknownUnit(name string) bool {
-	switch strings.TrimPrefix(name, "org.freedesktop.systemd1.") {
+// confirmDown fails unless a unit that systemd cannot load is down, because "not installed" counts as stopped.
+func confirmDown(ctx context.Context, conn *dbus.Conn, unit string) error {
+	state, err := property(ctx, conn, unit, "ActiveState")
+	if err == nil && !isDown(state) {
+		return fmt.Errorf("cannot load its file, but it is %s", state)
+	}
+	return err
+}
+
+func isUnknownUnit(err error) bool {
+	var call godbus.Error
+	if !errors.As(err, &call) {
+		return errors.Is(err, errNotFound)
+	}
+	switch strings.TrimPrefix(call.Name, "org.freedesktop.systemd1.") {
 	case "NoSuchUnit", "LoadFailed":
 		return true
 	}
-	return name == "org.freedesktop.DBus.Error.InvalidName"
+	return call.Name == "org.freedesktop.DBus.Error.InvalidName"
 }
 
 func exists(ctx context.Context, conn *dbus.Conn, unit string) error {
@@ -147,8 +164,6 @@ func running(state string) bool {
 	return state == "active" || state == "reloading" || state == "refreshing"
 }
 
-func moving(state string) bool { return state == "activating" || state == "deactivating" }
-
 // job requests a start or stop, and waits until the unit has no job left and is in a final state. It polls for that.
 // go-systemd can report the end of a job, but then all operations wait for one lock while systemd does not answer.
 func (c *Client) job(ctx context.Context, conn *dbus.Conn, unit string,
@@ -156,7 +171,12 @@ func (c *Client) job(ctx context.Context, conn *dbus.Conn, unit string,
 	if _, err := ask(ctx, unit, "replace", nil); err != nil {
 		return "", err
 	}
-	err = poll(ctx, func() (bool, error) {
+	return awaitJob(ctx, conn, unit)
+}
+
+// awaitJob waits until the unit has no job, and returns its final state.
+func awaitJob(ctx context.Context, conn *dbus.Conn, unit string) (string, error) {
+	err := poll(ctx, func() (bool, error) {
 		p, err := conn.GetUnitPropertyContext(ctx, unit, "Job")
 		if err != nil {
 			return false, err
@@ -174,7 +194,7 @@ func (c *Client) job(ctx context.Context, conn *dbus.Conn, unit string,
 func settled(ctx context.Context, conn *dbus.Conn, unit string) (state string, err error) {
 	err = poll(ctx, func() (bool, error) {
 		state, err = property(ctx, conn, unit, "ActiveState")
-		return !moving(state), err
+		return running(state) || isDown(state), err
 	})
 	return state, err
 }
