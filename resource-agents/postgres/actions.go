@@ -197,6 +197,9 @@ func monitor(ctx context.Context, x *instance) error {
 		return m.state(ctx, x)
 	case m != nil:
 		return nil
+	case !running && x.call.Probe && len(x.left()) > 0: // no stop would follow "not running"
+		return ocf.Errorf(ocf.ErrGeneric, "%s has processes in %s, but postmaster.pid names none of them",
+			x.name(), x.data)
 	case !running:
 		if x.call.Probe {
 			x.publishStopped(ctx)

@@ -25,7 +25,7 @@ func withoutTools(dir, group string) ([]device, error) {
 		uuid, _ := os.ReadFile(filepath.Join(filepath.Dir(path), "uuid"))
 		rest, ours := strings.CutPrefix(strings.TrimSpace(string(name)), prefix)
 		if ours && !strings.HasPrefix(rest, "-") && strings.HasPrefix(string(uuid), "LVM-") {
-			return nil, ocf.Errorf(ocf.ErrInstalled,
+			return nil, ocf.Errorf(ocf.ErrGeneric, // a probe's ErrInstalled counts as stopped
 				"%s is active, but the LVM commands are no longer installed (package lvm2)", group)
 		}
 	}

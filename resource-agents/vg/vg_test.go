@@ -282,7 +282,8 @@ func TestWithoutTools_SeesWhatIsActive(t *testing.T) {
 		}
 	}
 	for group, active := range map[string]bool{"web-data": true, "web": false, "data": false, "cache": false} {
-		if _, err := withoutTools(dir, group); (err != nil) != active {
+		_, err := withoutTools(dir, group)
+		if failure, _ := err.(*ocf.Error); (err != nil) != active || active && failure.Code != ocf.ErrGeneric {
 			t.Errorf("%s: %v", group, err)
 		}
 	}
