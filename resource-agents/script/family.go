@@ -45,11 +45,12 @@ func (s *state) family() []proc.Process {
 	if !ok {
 		list = s.inSession()
 	}
-	if lead, ok := s.leader(); ok && !slices.ContainsFunc(list, func(p proc.Process) bool { return p.PID == lead.PID }) {
+	if lead, ok := s.leader(); ok {
 		list = append(list, lead)
 	}
+	list = append(list, s.trackDescendants()...)
 	slices.SortFunc(list, func(a, b proc.Process) int { return a.PID - b.PID })
-	return list
+	return slices.CompactFunc(list, func(a, b proc.Process) bool { return a.PID == b.PID })
 }
 
 // inCgroup lists the processes in the program's cgroup. They all belong to the program, whatever else it has done. ok is

@@ -24,7 +24,7 @@ func watch(ctx context.Context, c *ocf.Call, s *state, watched []proc.Process) e
 	if err == nil && c.Text("probe") != "" {
 		err = countSilent(ctx, c, s)
 	}
-	if *s != before {
+	if s.Stuck != before.Stuck || s.StuckPID != before.StuckPID || s.Silent != before.Silent {
 		if serr := s.save(c); serr != nil {
 			return serr
 		}

@@ -26,7 +26,8 @@ type lab struct {
 func newLab(t *testing.T, params ...string) *lab {
 	t.Helper()
 	l := &lab{t: t, dir: t.TempDir(), params: map[string]string{}}
-	l.set(append([]string{"log=" + l.dir + "/log", "settle=50ms"}, params...)...)
+	// With a directory of its own, no other process of the machine passes for a copy of the program.
+	l.set(append([]string{"log=" + l.dir + "/log", "settle=50ms", "directory=DIR"}, params...)...)
 	t.Cleanup(func() {
 		if s := l.state(); s != nil {
 			for _, p := range s.family() {

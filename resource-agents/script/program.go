@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 const look = 20 * time.Millisecond
 
 func startProgram(ctx context.Context, c *ocf.Call) error {
-	s, err := loadState(c)
+	s, err := locateProgram(c)
 	if err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func startProgram(ctx context.Context, c *ocf.Call) error {
 	if err != nil {
 		return errors.Join(err, end(ctx, c, s))
 	}
-	c.ReportService(ocf.Service{PID: s.PID, Start: s.Start})
+	s.recordRunning(c)
 	return nil
 }
 
@@ -138,7 +139,7 @@ func settled(ctx context.Context, c *ocf.Call, ended <-chan error, size int64) e
 }
 
 func stopProgram(ctx context.Context, c *ocf.Call) error {
-	s, err := loadState(c)
+	s, err := locateProgram(c)
 	if err != nil || s == nil {
 		return err
 	}
@@ -162,7 +163,7 @@ func end(ctx context.Context, c *ocf.Call, s *state) error {
 	if len(left) > 0 {
 		c.Logf("killing the processes that did not stop within %v: %v", stopTimeout(c), left)
 		for limit := time.Now().Add(killTime); len(left) > 0 && time.Now().Before(limit) && ctx.Err() == nil; {
-			if !killCgroup(s.Cgroup) {
+			if !killCgroup(s.Cgroup) || len(s.Tracked) > 0 {
 				for _, p := range left {
 					_ = signal(p, syscall.SIGKILL) // if this fails, the process is still in the list later
 				}
@@ -172,6 +173,9 @@ func end(ctx context.Context, c *ocf.Call, s *state) error {
 	}
 	if len(left) > 0 {
 		return ocf.Errorf(ocf.ErrGeneric, "these processes cannot be killed: %v", left)
+	}
+	if err := s.checkSuspects(ocf.ErrConfigured); err != nil { // this code blocks the resource without fencing
+		return err
 	}
 	removeCgroup(s.Cgroup)
 	c.ReportService(ocf.Service{})
@@ -195,7 +199,7 @@ func gone(ctx context.Context, s *state, within time.Duration) []proc.Process {
 }
 
 func monitorProgram(ctx context.Context, c *ocf.Call) error {
-	s, err := loadState(c)
+	s, err := locateProgram(c)
 	switch {
 	case err != nil:
 		return err
@@ -208,9 +212,9 @@ func monitorProgram(ctx context.Context, c *ocf.Call) error {
 			return ocf.Errorf(ocf.ErrGeneric, "the program has exited, but some of its processes are still running: %v",
 				left)
 		}
-		return ocf.ErrNotRunning
+		return cmp.Or(s.checkSuspects(ocf.ErrGeneric), ocf.ErrNotRunning)
 	}
-	c.ReportService(ocf.Service{PID: s.PID, Start: s.Start}) // an older version of the agent may have started it
+	s.recordRunning(c)
 	if c.Probe {
 		return nil
 	}

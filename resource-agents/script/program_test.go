@@ -172,7 +172,7 @@ func TestProgram_RunsAsItsUser(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("needs root to change the user")
 	}
-	l := newLab(t, "command=id -un; id -G; echo $HOME; exec sleep 600", "user=daemon")
+	l := newLab(t, "command=id -un; id -G; echo $HOME; exec sleep 600", "user=daemon", "directory=/")
 	l.want(0, "", "start")
 	log := ""
 	for end := time.Now().Add(10 * time.Second); strings.Count(log, "\n") < 3 && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {

@@ -16,7 +16,7 @@ import (
 // state is what the agent remembers from one call to the next.
 type state struct {
 	Boot  string `json:"boot"`
-	PID   int    `json:"pid,omitempty"`   // of the program, which is the leader of a session
+	PID   int    `json:"pid,omitempty"`   // of the program; it leads a session if the agent has started it
 	Start uint64 `json:"start,omitempty"` // clock ticks after boot
 	// Mark is in the environment of the program and of everything that it starts.
 	Mark   string `json:"mark,omitempty"`
@@ -30,6 +30,13 @@ type state struct {
 	Started bool `json:"started,omitempty"`
 	// Adopted is set when only the status command says so: the agent has not run the start command.
 	Adopted bool `json:"adopted,omitempty"`
+	// Seen is when the program was last seen running, in clock ticks after boot, and Args its command line then.
+	Seen uint64   `json:"seen,omitempty"`
+	Args []string `json:"args,omitempty"`
+	// Tracked are the processes of a program that was restarted by hand. They lack the mark and the cgroup.
+	Tracked []processID `json:"tracked,omitempty"`
+	// Suspects may be copies of the program. They are never signalled, and the resource is not stopped while they run.
+	Suspects []processID `json:"suspects,omitempty"`
 }
 
 // markVariable is the environment variable with state.Mark.
