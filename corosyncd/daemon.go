@@ -120,6 +120,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	config.Boot = loadBootID(d.cfg.Dirs.Run)
 	d.core = newCore(config, &d.routes)
 	sdnotify.Status("in no view yet")
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/corosyncd/engine"
 	"github.com/holdfast-ha/holdfast/corosyncd/gossip"
+	"github.com/holdfast-ha/holdfast/corosyncd/links"
 )
 
 // knock is a silent peer whose machine is asked whether corosyncd runs there.
@@ -38,15 +39,32 @@ func (d *Daemon) answerKnocks(ctx context.Context) {
 			}
 			busy[k.peer] = true
 			dials.Go(func() {
+				var announcing sync.WaitGroup
+				announcing.Go(func() { d.announceAddresses(k.from) })
 				if d.refuses(k) {
 					_, _ = d.core.give(ctx, engine.Ended{ID: k.peer})
 				}
+				announcing.Wait()
 				done <- k.peer
 			})
 		case peer := <-done:
 			delete(busy, peer)
 		case <-ctx.Done():
 			return
+		}
+	}
+}
+
+// announceAddresses repairs the ARP caches of the peers. A peer also seems silent when a second machine with this
+// node's address is getting its heartbeats, and this node would fence it.
+func (d *Daemon) announceAddresses(addrs []netip.Addr) {
+	host, ok := d.cfg.Network.(links.Host)
+	if !ok {
+		return
+	}
+	for _, addr := range addrs {
+		if err := host.Announce(addr); err != nil {
+			d.cfg.Log.Debug("cannot send a gratuitous ARP", "addr", addr, "err", err)
 		}
 	}
 }

@@ -2,10 +2,12 @@ package corosyncd
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"sync"
@@ -88,4 +90,16 @@ func (s *store) write() {
 	if err != nil {
 		s.log.Warn("cannot save the ring sequence for the next start", "err", err)
 	}
+}
+
+// loadBootID returns a random number that lasts as long as the runtime directory, so a copy of the disks lacks it. The
+// kernel's boot ID would be the same for all containers of a host.
+func loadBootID(runDir string) uint32 {
+	path := filepath.Join(runDir, "corosyncd.boot")
+	if raw, err := os.ReadFile(path); err == nil && len(raw) == 4 {
+		return binary.LittleEndian.Uint32(raw)
+	}
+	id := rand.Uint32()
+	_ = os.WriteFile(path, binary.LittleEndian.AppendUint32(nil, id), 0o600) // without it, a restart is admitted later
+	return id
 }

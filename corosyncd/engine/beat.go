@@ -48,6 +48,7 @@ func (e *Engine) beat(now time.Time) {
 			b.next = now.Add(e.cfg.Timing.Interval)
 		}
 		e.endFormer(now)
+		e.expireRefusals(now)
 		e.out = append(e.out, beatAll)
 		e.discover(now)
 	case !b.prompt.IsZero() && !b.prompt.After(now):
@@ -107,7 +108,7 @@ func (e *Engine) Fill(now time.Time, to, on int, h *frame.Heartbeat) {
 	t := &e.cfg.Timing
 	digest, seq := e.member.Proposal()
 	*h = frame.Heartbeat{
-		Incarnation: e.cfg.Incarnation, ToIncarnation: p.incarnation, Seq: l.sent,
+		Incarnation: e.cfg.Incarnation, ToIncarnation: p.incarnation, Seq: l.sent, Boot: e.cfg.Boot,
 		Sent: e.stamp(now), EchoSent: l.stamp,
 		Token: uint32(t.Token.Milliseconds()), Interval: uint32(t.Interval.Milliseconds()), Stall: uint32(e.stall(now).Milliseconds()),
 		Votes: uint16(own.Votes), QuorumFlags: uint16(own.Flags), Expected: uint32(own.Expected), Config: e.cfg.FileDigest, Keys: e.cfg.KeysDigest, Largest: uint16(l.mtu.largest),
@@ -123,6 +124,7 @@ func (e *Engine) Fill(now time.Time, to, on int, h *frame.Heartbeat) {
 	}{
 		{e.member.Leaving(), frame.Leaving}, {e.starving(now), frame.Starved}, {p.asking, frame.Answer},
 		{own.Flags&quorum.FlagQuorate != 0, frame.Quorate},
+		{e.duplicate != "", frame.Duplicate},
 	} {
 		if f.on {
 			h.Flags |= f.flag

@@ -61,6 +61,8 @@ type Config struct {
 	FileDigest uint32
 	// KeysDigest identifies the cluster keys that this node can open.
 	KeysDigest uint32
+	// Boot identifies the current boot of this machine, 0 if unknown.
+	Boot uint32
 }
 
 // Engine is the state. It belongs to one goroutine.
@@ -79,6 +81,8 @@ type Engine struct {
 	relink   relink
 	refused  []refused
 	blocked  blocked
+	// duplicate is why this node seems to be a clone of a member, or "".
+	duplicate string
 	// shared tells that this incarnation has been in a view with others.
 	shared bool
 	behind time.Time // last note about an incarnation that others take for over
@@ -97,7 +101,7 @@ type Engine struct {
 
 // peer is what the engine itself keeps of another node.
 type peer struct {
-	incarnation api.Incarnation // highest heard
+	incarnation api.Incarnation // highest admitted
 	info        quorum.Info
 	asking      bool      // wants an answer at once
 	confirmed   bool      // has answered since this node's pause
@@ -108,6 +112,7 @@ type peer struct {
 	keys        uint32 // digest of the cluster keys that it can open
 	file        uint32 // digest of its cluster file
 	relayed     relayed
+	succession  succession
 }
 
 // link is the numbering of heartbeats to and from a peer on one link.
@@ -118,6 +123,9 @@ type link struct {
 	received time.Time
 	echoed   uint64 // this node's Sent that the peer has received last
 	mtu      pathMTU
+	// addressee and addresseeEcho are ToIncarnation and EchoSent of the last heartbeat.
+	addressee     api.Incarnation
+	addresseeEcho uint64
 }
 
 // New makes an engine that is in no view. The first Step should come at once.
@@ -201,7 +209,7 @@ func (e *Engine) apply(now time.Time, cfg Config) {
 // Reconfigure takes over a changed cluster file. Cluster, Self and Incarnation must stay as they are.
 func (e *Engine) Reconfigure(now time.Time, cfg Config) []Output {
 	e.begin(now)
-	cfg.Incarnation, cfg.KeysDigest = e.cfg.Incarnation, e.cfg.KeysDigest
+	cfg.Incarnation, cfg.KeysDigest, cfg.Boot = e.cfg.Incarnation, e.cfg.KeysDigest, e.cfg.Boot
 	cfg = e.withFormer(cfg)
 	outs := e.member.Reconfigure(now, members(cfg.Nodes), memberTiming(cfg.Timing))
 	if cfg.Timing.Interval != e.cfg.Timing.Interval {

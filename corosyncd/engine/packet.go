@@ -34,6 +34,9 @@ func (e *Engine) packet(now time.Time, in *Packet) {
 	in.Link = at
 	l := &p.links[in.Link]
 	if b.Incarnation > p.incarnation {
+		if !e.admitIncarnation(now, p, in) {
+			return
+		}
 		p.incarnation = b.Incarnation
 		for k := range p.links {
 			p.links[k].seq, p.links[k].stamp = 0, 0
@@ -45,6 +48,8 @@ func (e *Engine) packet(now time.Time, in *Packet) {
 		return // overtaken by a later one, or a probe
 	}
 	l.seq, l.stamp, l.received = b.Seq, b.Sent, now
+	e.trackIncumbent(now, &p.succession, b)
+	e.detectOwnDuplicate(l, b)
 	p.file = b.Config
 	l.mtu.arrived(int(b.Largest))
 	if b.ToIncarnation != e.cfg.Incarnation {

@@ -15,6 +15,8 @@ type refused struct {
 	status api.RefusedNode
 	told   time.Time // last Refuse
 	noted  time.Time // last Note
+	// expires is set for a duplicate, whose address is that of a member.
+	expires time.Time
 }
 
 // blocked is why this node must not act although nobody has lost it.
@@ -58,11 +60,7 @@ func (e *Engine) stranger(in *Packet) string {
 
 // refuse tells the sender and the administrator why.
 func (e *Engine) refuse(now time.Time, in *Packet, why string) {
-	r := e.remember(string(in.Beat.Name), in.From, why, now)
-	if now.Sub(r.noted) >= noteEvery {
-		r.noted = now
-		e.note(true, fmt.Sprintf("refused %s at %s: %s", in.Beat.Name, in.From, why))
-	}
+	r := e.noteRefusal(now, string(in.Beat.Name), in.From, why)
 	if now.Sub(r.told) >= tellEvery {
 		r.told = now
 		e.out = append(e.out, Refuse{To: in.Sender, Link: in.Link, Addr: in.From, Refuse: frame.Refusal{
@@ -92,11 +90,23 @@ func (e *Engine) foreign(now time.Time, in Foreign) {
 		return
 	}
 	why := fmt.Sprintf("it encrypts with another cluster key (%s); every node needs the same gossip.key", in.Key)
-	r := e.remember(e.cfg.Nodes[at].Name, in.From, why, now)
+	e.noteRefusal(now, e.cfg.Nodes[at].Name, in.From, why)
+}
+
+// noteRefusal shows a refused node in the status and the log.
+func (e *Engine) noteRefusal(now time.Time, name string, from netip.Addr, why string) *refused {
+	r := e.remember(name, from, why, now)
 	if now.Sub(r.noted) >= noteEvery {
 		r.noted = now
-		e.note(true, fmt.Sprintf("refused %s at %s: %s", e.cfg.Nodes[at].Name, in.From, why))
+		e.note(true, fmt.Sprintf("refused %s at %s: %s", name, from, why))
 	}
+	return r
+}
+
+func (e *Engine) expireRefusals(now time.Time) {
+	e.refused = slices.DeleteFunc(e.refused, func(r refused) bool {
+		return !r.expires.IsZero() && now.After(r.expires)
+	})
 }
 
 // remember finds or makes the entry of a refusal.
@@ -160,10 +170,11 @@ func (e *Engine) Refused() []api.RefusedNode {
 	return list
 }
 
-// forgetRefusals drops what was held against a node that has become a member. Another machine that claims its name has
-// another address, and stays on the list.
+// forgetRefusals drops what was held against a node that has become a member. Another machine that claims its name
+// stays on the list.
 func (e *Engine) forgetRefusals(name string, addrs []string) {
 	e.refused = slices.DeleteFunc(e.refused, func(r refused) bool {
-		return slices.Contains(addrs, r.status.Addr) || r.status.Addr == "" && r.status.Name == name
+		return r.expires.IsZero() &&
+			(slices.Contains(addrs, r.status.Addr) || r.status.Addr == "" && r.status.Name == name)
 	})
 }

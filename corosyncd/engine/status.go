@@ -60,7 +60,8 @@ func (e *Engine) Links() []api.LinkStatus {
 	for i, n := range e.cfg.Nodes {
 		states := e.detector.Links(n.ID)
 		for k, addr := range n.Addrs[:len(n.Addrs)-len(e.cfg.former)] {
-			s := api.LinkStatus{Link: k, Node: n.ID, Local: own.Addrs[k].String(), Remote: addr.String(), Enabled: true}
+			s := api.LinkStatus{Link: k, Node: n.ID, Local: own.Addrs[k].String(), Remote: addr.String(),
+				Enabled: e.duplicate == ""}
 			if i == e.self {
 				s.Connected = true
 			} else if k < len(states) {

@@ -97,6 +97,8 @@ func (e *Engine) hold(now time.Time) {
 	switch {
 	case e.member.Expelled():
 		why = "another node has declared this node lost; it must be fenced, or its corosyncd restarted"
+	case e.duplicate != "":
+		why, e.blocked.until = e.duplicate, time.Time{}
 	case !e.shared && e.blocked.until.After(now):
 		why = e.blocked.why
 	default:
@@ -120,7 +122,7 @@ func (e *Engine) View(now time.Time) *api.View {
 	v := &api.View{
 		Ring: e.member.Ring(), Local: e.cfg.Self, Cluster: e.cfg.Cluster, Quorum: e.quorum.Verdict(),
 		Token: t.Token.Milliseconds(), TokenInterval: t.Interval.Milliseconds(), TwoNode: e.cfg.Quorum.TwoNode,
-		Stale: !e.late.paused.IsZero() || e.quorum.Undecided(), At: e.adopted.UnixMilli(),
+		Stale: !e.late.paused.IsZero() || e.quorum.Undecided() || e.duplicate != "", At: e.adopted.UnixMilli(),
 	}
 	if e.adopted.IsZero() {
 		v.At = now.UnixMilli()

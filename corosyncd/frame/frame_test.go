@@ -245,3 +245,14 @@ func FuzzRefusal(f *testing.F) {
 		}
 	})
 }
+
+func TestHeartbeat_UnderstandsOnesWithoutABootID(t *testing.T) {
+	want := sample()
+	want.Keys, want.Boot = 5, 7
+	raw := want.Append(nil)
+	shorter := append(append([]byte{bootOffset, 0}, raw[2:2+bootOffset]...), raw[2+fixedSize:]...)
+	got := *want
+	if want.Boot = 0; !got.Decode(shorter) || !reflect.DeepEqual(&got, want) {
+		t.Errorf("got %+v", got)
+	}
+}

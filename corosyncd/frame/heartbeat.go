@@ -18,6 +18,8 @@ const (
 	Answer
 	// Quorate says that the sender's partition may act.
 	Quorate
+	// Duplicate says that the sender has seen another machine with its identity.
+	Duplicate
 )
 
 // EntryFlags is what the sender says about one node.
@@ -89,6 +91,8 @@ type Heartbeat struct {
 	Keys uint32
 	// Largest is the size of the largest packet that has come from the receiver on this link lately.
 	Largest uint16
+	// Boot identifies the current boot of the sender's machine, 0 if unknown.
+	Boot uint32
 	// Cluster and Name are the cluster's and the sender's. Decoded, they are parts of the packet.
 	Cluster, Name []byte
 	// Table has the sender's configured nodes by ascending id.
@@ -102,7 +106,8 @@ const (
 	// leastFixed is the length of the fields before the names in the first version, fixedSize in this one. The
 	// packet says it too, so that a later version can append fields and still be understood.
 	leastFixed = 5*8 + 4*4 + 2 + 2 + 2 + 4 + 4 + 4 + 3*8 + 8
-	fixedSize  = leastFixed + 4 + 2
+	bootOffset = leastFixed + 4 + 2
+	fixedSize  = bootOffset + 4
 )
 
 // Append encodes h behind b.
@@ -130,6 +135,7 @@ func (h *Heartbeat) Append(b []byte) []byte {
 	b = le.AppendUint64(b, 0) // room for the quorum device's vote
 	b = le.AppendUint32(b, h.Keys)
 	b = le.AppendUint16(b, h.Largest)
+	b = le.AppendUint32(b, h.Boot)
 	b = appendText(b, h.Cluster)
 	b = appendText(b, h.Name)
 	b = le.AppendUint16(b, uint16(len(h.Table)))
@@ -179,9 +185,12 @@ func (h *Heartbeat) Decode(b []byte) bool {
 	h.Ring.Seq = le.Uint64(b[74:])
 	h.ProposalSeq = le.Uint64(b[82:])
 	h.ProposalDigest = le.Uint64(b[90:])
-	h.Keys, h.Largest = 0, 0
-	if fixed >= fixedSize {
+	h.Keys, h.Largest, h.Boot = 0, 0, 0
+	if fixed >= bootOffset {
 		h.Keys, h.Largest = le.Uint32(b[leastFixed:]), le.Uint16(b[leastFixed+4:])
+	}
+	if fixed >= fixedSize {
+		h.Boot = le.Uint32(b[bootOffset:])
 	}
 	var ok bool
 	if h.Cluster, b, ok = cutText(b[fixed:]); !ok {

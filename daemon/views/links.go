@@ -34,7 +34,7 @@ func meshLinks(list []api.LinkStatus) []mesh.Link {
 		local, _ := netip.ParseAddr(l.Local) // without it, the kernel chooses
 		if remote, err := netip.ParseAddr(l.Remote); err == nil && remote != local {
 			links = append(links, mesh.Link{Node: uint32(l.Node), Local: local, Remote: remote, Up: l.Connected,
-				Priority: l.Priority, LastHeard: time.UnixMilli(l.LastHeard), MTU: l.PathMTU})
+				Priority: l.Priority, LastHeard: time.UnixMilli(l.LastHeard), MTU: l.PathMTU, Disabled: !l.Enabled})
 		}
 	}
 	return links

@@ -23,6 +23,8 @@ type Link struct {
 	LastHeard     time.Time
 	// MTU is the largest IP packet that arrives, if that is less than the interface allows; otherwise 0.
 	MTU int
+	// Disabled forbids connections: this machine is a clone of a member.
+	Disabled bool
 }
 
 // Sizes of the IP and TCP headers without options.
@@ -80,6 +82,8 @@ func (t *Links) replace(links []Link) (broken []*trackedConn) {
 		switch limit := link.segmentSize(); {
 		case !known:
 			continue
+		case link.Disabled:
+			reason = "corosyncd has disabled the link"
 		case t.hasFailed(link):
 			reason = "the link is down"
 		case limit > 0 && segmentSize(c.tcp) > limit:
@@ -201,6 +205,9 @@ func (t *Links) track(tcp *net.TCPConn, wrapped net.Conn) net.Conn {
 		t.conns = map[*trackedConn]struct{}{}
 	}
 	t.conns[c] = struct{}{}
+	if link, _ := t.find(tcp.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()); link.Disabled {
+		tcp.Close() // the handshake fails
+	}
 	return c
 }
 

@@ -132,3 +132,20 @@ func TestLinks_KeepConnectionsWithinThePathMTU(t *testing.T) {
 		t.Errorf("the MSS stays at %d on a repaired path", size)
 	}
 }
+
+// A clone of a member must not take part in raft under the member's name.
+func TestLinks_DisabledOnesCarryNoConnections(t *testing.T) {
+	p := newPair(t)
+	established := p.dial()
+	disabled := links(func(l []Link) { l[0].Disabled, l[1].Disabled = true, true })
+	p.client.Update(disabled)
+	if _, err := p.dialer.Dial(t.Context(), "n2", HTTP); err == nil || !isReset(established) {
+		t.Errorf("the client still connects: %v", err)
+	}
+	p.client.Update(links(func([]Link) {}))
+	p.dial()
+	p.server.Update([]Link{{Remote: disabled[0].Local, Disabled: true}, {Remote: disabled[1].Local, Disabled: true}})
+	if _, err := p.dialer.Dial(t.Context(), "n2", HTTP); err == nil {
+		t.Error("the server still accepts")
+	}
+}

@@ -92,6 +92,7 @@ type Node struct {
 	gone       bool
 	// touched is when it was last started or resumed.
 	touched time.Time
+	crashes uint32 // of the machine
 }
 
 type arrival struct {
@@ -189,13 +190,16 @@ func (n *Node) Start() {
 	n.life++
 	n.Up, n.killed, n.paused, n.gone, n.inbox, n.View, n.touched = true, false, false, false, nil, nil, w.Now
 	n.lived = max(n.lived+1, api.Incarnation(w.Now.Add(n.Skew).UnixMicro()))
-	n.Engine = engine.New(n.config(), w.Now)
+	cfg := n.config()
+	cfg.Boot = 1 + n.crashes
+	n.Engine = engine.New(cfg, w.Now)
 	w.trace("%s starts", n.name())
 	n.step(engine.Wake{})
 }
 
 // Crash cuts the power.
 func (n *Node) Crash() {
+	n.crashes++
 	n.life++
 	n.Up, n.killed, n.View, n.inbox = false, false, nil, nil
 	n.world.trace("%s crashes", n.name())
@@ -205,7 +209,7 @@ func (n *Node) Crash() {
 func (n *Node) Kill() {
 	if n.Up {
 		n.Crash()
-		n.killed = true
+		n.killed, n.crashes = true, n.crashes-1
 	}
 }
 
