@@ -60,6 +60,10 @@ simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on (
 planted: ## mistakes that are planted in simulated clusters, and by which seed each one is found
 	SIMULATE_PLANTED=1 $(SUITE) -v planted -timeout 4h -run 'TestPlanted$$' ./tests/cluster
 
+.PHONY: guards
+guards: ## each safety guard of the real daemons is removed in turn, and its test must fail; GUARD=pattern selects rows
+	HOLDFAST_GUARDS=1 $(RELEASE) $(SUITE) -v guards -timeout 1h -run 'TestGuards/$(GUARD)' ./tests/guards
+
 soak: DAYS ?= 24
 soak: MINUTES ?= 120
 soak: deps ## nothing grows in DAYS=24 simulated days of changes and faults, nor in MINUTES=120 of real daemons

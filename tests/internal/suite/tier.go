@@ -20,7 +20,8 @@ type stage struct {
 
 // simulations are the packages below tests/ that need no lab, so that they belong to the unit tests.
 var simulations = []string{
-	"tests/access", "tests/arch", "tests/cluster", "tests/internal/suite", "tests/lab/journal", "tests/simnet",
+	"tests/access", "tests/arch", "tests/cluster", "tests/guards", "tests/internal/suite", "tests/lab/journal",
+	"tests/simnet",
 }
 
 // slowest are the packages whose unit tests take longest. They start first, so that the run does not end with them.
