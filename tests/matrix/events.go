@@ -95,14 +95,8 @@ func killDaemon(d daemon) action {
 	}
 }
 
-// restartDaemon justifies a fence only if it interrupts a stop, which may then count as failed.
 func restartDaemon(d daemon) action {
-	return func(r *rig, n *lab.Node) {
-		if d == crmd && fileExists(r.locateGate("stop", n)) {
-			r.harm(n)
-		}
-		r.replaceDaemon(n, d, syscall.SIGTERM)
-	}
+	return func(r *rig, n *lab.Node) { r.replaceDaemon(n, d, syscall.SIGTERM) }
 }
 
 // upgradePackages restarts the daemons as the package's postinstall script does, node by node.
