@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/schema"
+	"github.com/holdfast-ha/holdfast/internal/clusteropt"
 )
 
 // Cluster options are in sets of this name. The set with this id comes before all others.
@@ -18,28 +19,19 @@ const (
 	BootstrapOptions = "cib-bootstrap-options"
 )
 
-// renamed are the cluster options that Pacemaker 3 calls by another name, with their old and their new one.
-var renamed = [][2]string{
-	{"stonith-enabled", "fencing-enabled"},
-	{"stonith-action", "fencing-action"},
-	{"stonith-timeout", "fencing-timeout"},
-	{"stonith-max-attempts", "fencing-max-attempts"},
-	{"stonith-watchdog-timeout", "fencing-watchdog-timeout"},
-	{"fence-reaction", "fencing-reaction"},
-}
-
 // RenamedOptions are the cluster options that Pacemaker 3 calls by another name. Each entry has the old and the new name.
-func RenamedOptions() [][2]string { return slices.Clone(renamed) }
-
-// OptionNames are all names of the cluster option that has this name. The first one that is set counts, which is the newest.
-func OptionNames(name string) []string {
-	for _, r := range renamed {
-		if name == r[0] || name == r[1] {
-			return []string{r[1], r[0]}
+func RenamedOptions() [][2]string {
+	var renamed [][2]string
+	for _, o := range clusteropt.All {
+		if o.UpgradeRenames {
+			renamed = append(renamed, [2]string{o.Name, o.Alias})
 		}
 	}
-	return []string{name}
+	return renamed
 }
+
+// OptionNames are all names of the cluster option that has this name. The first one that is set counts, which is the newest.
+func OptionNames(name string) []string { return clusteropt.ListNames(name) }
 
 // Agreement begins the names of the properties in which agents keep what the members of a replicated service have agreed.
 const Agreement = "replication-"

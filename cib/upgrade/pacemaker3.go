@@ -121,12 +121,8 @@ func toPacemaker3(doc *cibxml.Element) error {
 // toPacemaker2 gives options the names that Pacemaker 2 knows.
 func toPacemaker2(doc *cibxml.Element) {
 	rename(doc, func(name string) string {
-		for _, r := range cib.RenamedOptions() {
-			if name == r[1] {
-				return r[0]
-			}
-		}
-		return name
+		names := cib.OptionNames(name)
+		return names[len(names)-1]
 	})
 	for set := range doc.Child("configuration").Child("crm_config").Tags(cib.OptionSet) {
 		if p := pair(set, "no-quorum-policy"); p != nil && p.Get("value") == "fence" {

@@ -10,19 +10,20 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/clusteropt"
 )
 
 // Kind is the type of an option's value.
 type Kind uint8
 
 const (
-	Text Kind = iota
-	Boolean
-	Integer
-	Score // a number up to INFINITY
-	Span  // a time span; a number without a unit is in seconds
-	Percentage
-	Word // one of Values; upper and lower case are the same
+	Text       = Kind(clusteropt.Text)
+	Boolean    = Kind(clusteropt.Boolean)
+	Integer    = Kind(clusteropt.Integer)
+	Score      = Kind(clusteropt.Score) // a number up to INFINITY
+	Span       = Kind(clusteropt.Span)  // a time span; a number without a unit is in seconds
+	Percentage = Kind(clusteropt.Percentage)
+	Word       = Kind(clusteropt.Word) // one of Values; upper and lower case are the same
 )
 
 // Option is one option.
@@ -130,16 +131,17 @@ func (t Table) Names() []string {
 
 // renamed has the names that other versions of Pacemaker use for options in these tables.
 var renamed = map[string]string{
-	"fencing-enabled": "stonith-enabled", "fencing-action": "stonith-action", "fencing-timeout": "stonith-timeout",
-	"fencing-max-attempts": "stonith-max-attempts", "fencing-watchdog-timeout": "stonith-watchdog-timeout",
-	"fencing-reaction": "fence-reaction", "default-resource-stickiness": "resource-stickiness",
-	"master-max": "promoted-max", "master-node-max": "promoted-node-max", "ordered_set": "ordered",
+	"default-resource-stickiness": "resource-stickiness",
+	"master-max":                  "promoted-max", "master-node-max": "promoted-node-max", "ordered_set": "ordered",
 	"stickiness": "resource-stickiness", "managed": "is-managed", "failure_timeout": "failure-timeout",
-	"stop-removed-resources": "stop-orphan-resources", "stop-removed-actions": "stop-orphan-actions",
+	"stop-removed-actions": "stop-orphan-actions",
 }
 
 // Suggest returns the name that was probably meant, or "" when none is similar.
 func (t Table) Suggest(name string) string {
+	if o := clusteropt.Find(name); o != nil && t.Find(o.Name) != nil {
+		return o.Name
+	}
 	if new, ok := renamed[name]; ok && t.Find(new) != nil {
 		return new
 	}

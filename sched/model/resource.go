@@ -241,3 +241,12 @@ func (r *Resource) Primitives(visit func(*Resource)) {
 		}
 	})
 }
+
+// Lineage returns the XML of the resource, and then that of its ancestors.
+func (r *Resource) Lineage() []*cibxml.Element {
+	lineage := make([]*cibxml.Element, 0, 3)
+	for ; r != nil; r = r.Parent {
+		lineage = append(lineage, r.XML)
+	}
+	return lineage
+}

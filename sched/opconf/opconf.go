@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/isotime"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/pairs"
@@ -80,12 +81,7 @@ func Find(r *model.Resource, name string, intervalMs int64, disabledToo bool) *c
 }
 
 func find(r *model.Resource, name string, intervalMs int64, disabledToo bool) *cibxml.Element {
-	for e := range r.Ops.Tags("op") {
-		if strings.EqualFold(e.Get("name"), name) && (disabledToo || Enabled(e)) && Interval(e) == intervalMs {
-			return e
-		}
-	}
-	return nil
+	return effective.FindOperation(r.Ops, rule.Operation{Name: name, IntervalMs: intervalMs}, disabledToo)
 }
 
 // ownTimeout reports whether a parameter of the resource sets the timeout of an operation, such as pcmk_monitor_timeout of
@@ -95,16 +91,10 @@ func ownTimeout(r *model.Resource, name string, intervalMs int64) bool {
 }
 
 // Interval is an op element's interval in milliseconds.
-func Interval(op *cibxml.Element) int64 {
-	ms, _ := isotime.ParseInterval(op.Get("interval"))
-	return ms
-}
+func Interval(op *cibxml.Element) int64 { return effective.ReadInterval(op) }
 
 // Enabled reports whether an op element is in use.
-func Enabled(op *cibxml.Element) bool {
-	v, ok := op.Lookup("enabled")
-	return !ok || scalar.IsTrue(v)
-}
+func Enabled(op *cibxml.Element) bool { return effective.IsEnabled(op) }
 
 // IsProbe reports whether an operation only looks whether the resource is active.
 func IsProbe(name string, intervalMs int64) bool {
@@ -113,23 +103,8 @@ func IsProbe(name string, intervalMs int64) bool {
 
 func (v *Resolver) build(r *model.Resource, name string, intervalMs int64, op *cibxml.Element, n *model.Node) *Conf {
 	c := &Conf{Name: name, IntervalMs: intervalMs, XML: op}
-	ctx := &rule.Context{World: v.World, Agent: &r.Agent, Op: &rule.Operation{Name: name, IntervalMs: intervalMs}}
-	c.Meta = ctx.Blocks(nil, v.m.OpDefaults, "meta_attributes", "", rule.Keep)
-	probe := IsProbe(name, intervalMs)
-	if probe {
-		if mon := fastestMonitor(r); mon != nil {
-			if t, ok := mon.Lookup("timeout"); ok {
-				c.Meta.Set("timeout", t)
-			}
-		}
-	}
-	if c.XML != nil {
-		c.Meta = ctx.Blocks(c.Meta, c.XML, "meta_attributes", "", rule.Replace)
-		for _, a := range c.XML.Attrs {
-			c.Meta.Set(a.Name, a.Value)
-		}
-	}
-	c.Meta.Remove("id")
+	key := rule.Operation{Name: name, IntervalMs: intervalMs}
+	c.Meta = effective.ReadOperationMeta(v.World, r.Agent, key, op, r.Ops, v.m.OpDefaults)
 	if intervalMs > 0 {
 		c.Meta.Set("interval", strconv.FormatInt(intervalMs, 10))
 	} else {
@@ -160,21 +135,6 @@ func needs(r *model.Resource, name string) model.Needs {
 		return model.NeedsQuorum
 	}
 	return model.NeedsNothing
-}
-
-// fastestMonitor is the enabled recurring monitor with the smallest interval, nil when there is none.
-func fastestMonitor(r *model.Resource) *cibxml.Element {
-	var best *cibxml.Element
-	var least int64
-	for e := range r.Ops.Tags("op") {
-		if !Enabled(e) || !strings.EqualFold(e.Get("name"), "monitor") {
-			continue
-		}
-		if ms := Interval(e); ms > 0 && (best == nil || ms < least) {
-			best, least = e, ms
-		}
-	}
-	return best
 }
 
 // startDelay normalises start-delay. With an origin, it computes the delay so that the operation runs at multiples of its

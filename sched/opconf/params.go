@@ -1,7 +1,7 @@
 package opconf
 
 import (
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/pairs"
 	"github.com/holdfast-ha/holdfast/sched/rule"
@@ -60,17 +60,9 @@ func (v *Resolver) hasRules(r *model.Resource) bool {
 }
 
 func (v *Resolver) evaluate(r *model.Resource, n *model.Node) pairs.Table {
-	ctx := &rule.Context{World: v.World}
+	var node effective.Node
 	if n != nil {
-		ctx.Node, ctx.HasNode = n.Attrs, true
+		node = effective.Node(n.Attrs)
 	}
-	var table pairs.Table
-	add := func(e *cibxml.Element) {
-		table = ctx.Blocks(table, e, "instance_attributes", "", rule.Keep)
-	}
-	for p := r; p != nil; p = p.Parent {
-		add(p.XML)
-	}
-	add(v.m.RscDefaults)
-	return table
+	return effective.ReadParams(v.World, r.Lineage(), v.m.RscDefaults, node)
 }

@@ -1,38 +1,45 @@
 package rule
 
-import "github.com/holdfast-ha/holdfast/cib/cibxml"
+import (
+	"sync"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+)
 
 // Library finds the elements of a document to which id-ref attributes refer. It is built when it is first needed.
 type Library struct {
-	root  *cibxml.Element
-	index map[key]*cibxml.Element
+	index func() map[key]*cibxml.Element
 }
 
 type key struct{ name, id string }
 
 // NewLibrary makes the library of a document.
-func NewLibrary(root *cibxml.Element) *Library { return &Library{root: root} }
+func NewLibrary(root *cibxml.Element) *Library {
+	return &Library{index: sync.OnceValue(func() map[key]*cibxml.Element { return indexElements(root) })}
+}
+
+func indexElements(root *cibxml.Element) map[key]*cibxml.Element {
+	index := map[key]*cibxml.Element{}
+	root.Walk(func(e *cibxml.Element) bool {
+		if v, ok := e.Lookup("id"); ok && e.Kind == cibxml.Tag {
+			k := key{e.Name, v}
+			if _, twice := index[k]; twice {
+				index[k] = nil
+			} else {
+				index[k] = e
+			}
+		}
+		return true
+	})
+	return index
+}
 
 // Find returns the only element with that name and id. It returns nil when there is none or more than one.
 func (l *Library) Find(name, id string) *cibxml.Element {
-	if l == nil {
+	if l == nil || l.index == nil {
 		return nil
 	}
-	if l.index == nil {
-		l.index = map[key]*cibxml.Element{}
-		l.root.Walk(func(e *cibxml.Element) bool {
-			if v, ok := e.Lookup("id"); ok && e.Kind == cibxml.Tag {
-				k := key{e.Name, v}
-				if _, twice := l.index[k]; twice {
-					l.index[k] = nil
-				} else {
-					l.index[k] = e
-				}
-			}
-			return true
-		})
-	}
-	return l.index[key{name, id}]
+	return l.index()[key{name, id}]
 }
 
 // Resolve returns the element for which e stands. That is e itself, or the element to which its id-ref refers. It returns

@@ -2,6 +2,7 @@
 package rule
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -31,6 +32,8 @@ type World struct {
 	// Recheck is the earliest time at which the result of a date rule changes, in seconds since the epoch. It is 0 when
 	// none changes.
 	Recheck int64
+	// Undated is set if the time is unknown. Date expressions are false then.
+	Undated bool
 }
 
 // At records that something changes at that time.
@@ -53,10 +56,21 @@ type Context struct {
 	Source func(source, name string) (string, bool)
 	// Expand replaces %0 to %9 in attribute names by the parts of a matched pattern.
 	Expand func(name string) string
+
+	// following has the references to rules that are being evaluated.
+	following []string
 }
 
 // Passes reports whether a rule element is fulfilled.
 func (c *Context) Passes(r *cibxml.Element) bool {
+	if ref := r.Get("id-ref"); ref != "" {
+		if slices.Contains(c.following, ref) {
+			c.Log.ConfigError("Invalid Rule %s: it refers to itself", ref)
+			return false
+		}
+		c.following = append(c.following, ref)
+		defer func() { c.following = c.following[:len(c.following)-1] }()
+	}
 	r = c.Lib.Resolve(r)
 	if r == nil {
 		return false
@@ -97,7 +111,7 @@ func (c *Context) expression(e *cibxml.Element) bool {
 		}
 		return c.HasNode && c.attribute(e)
 	case "date_expression":
-		return c.date(e)
+		return !c.Undated && c.date(e)
 	case "rsc_expression":
 		return c.Agent != nil && c.Agent.matches(e)
 	case "op_expression":

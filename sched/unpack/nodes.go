@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/pairs"
 	"github.com/holdfast-ha/holdfast/sched/rule"
@@ -75,32 +76,12 @@ func (b *Builder) startupFencing(n *model.Node) {
 
 // NodeAttributes adds the permanent or transient attributes of a node, and those that every node has.
 func (b *Builder) NodeAttributes(n *model.Node, e *cibxml.Element, how rule.Overwrite) {
-	o := &b.m.Options
-	n.Attrs.Set("#uname", n.Name)
-	n.Attrs.Set("#id", n.ID)
 	if strings.EqualFold(n.ID, b.m.DCUUID) {
 		n.DC = true
 		b.m.DC = n
 	}
-	dc := "false"
-	if n.DC {
-		dc = "true"
-	}
-	n.Attrs.Set("#is_dc", dc)
-	if o.ClusterName != "" {
-		n.Attrs.Set("#cluster-name", o.ClusterName)
-	}
-	ctx := b.context()
-	n.Attrs = ctx.Blocks(n.Attrs, e, "instance_attributes", "", how)
-	if !n.Attrs.Has("#site-name") {
-		site := n.Attrs.Get("site-name")
-		if site == "" {
-			site = o.ClusterName
-		}
-		if site != "" {
-			n.Attrs.Set("#site-name", site)
-		}
-	}
+	id := effective.Identity{Name: n.Name, ID: n.ID, Cluster: b.m.Options.ClusterName, IsDC: n.DC}
+	n.Attrs = effective.AddNodeAttributes(b.world, n.Attrs, id, e, how)
 	n.NoteFailures()
 }
 

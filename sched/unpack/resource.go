@@ -6,9 +6,11 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/isotime"
 	"github.com/holdfast-ha/holdfast/sched/mergesort"
 	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/pairs"
 	"github.com/holdfast-ha/holdfast/sched/rule"
 	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
@@ -68,7 +70,7 @@ func (b *Builder) resource(e *cibxml.Element, parent *model.Resource) (*model.Re
 		b.log.ConfigError("Ignoring <%s> configuration without id", e.Name)
 		return nil, false
 	}
-	full, ok := b.fillTemplate(e)
+	full, ok := effective.ExpandTemplate(b.log, b.templates, e)
 	if !ok {
 		return nil, false
 	}
@@ -88,7 +90,7 @@ func (b *Builder) resource(e *cibxml.Element, parent *model.Resource) (*model.Re
 	}
 	b.m.All = append(b.m.All, r)
 	b.st.Rscs = append(b.st.Rscs, model.RscState{Role: model.Stopped, Managed: true})
-	r.Agent = rule.Agent{Class: full.Get("class"), Provider: full.Get("provider"), Type: full.Get("type")}
+	r.Agent = effective.ReadAgent(full)
 	b.metaAttributes(r)
 	b.fields(r)
 	if !b.structure(r) {
@@ -106,21 +108,11 @@ func (b *Builder) resource(e *cibxml.Element, parent *model.Resource) (*model.Re
 
 // metaAttributes collects the meta attributes. If a name is set more than once, the first value counts.
 func (b *Builder) metaAttributes(r *model.Resource) {
-	for _, a := range r.XML.Attrs {
-		if !strings.EqualFold(a.Value, "#default") {
-			r.Meta.Add(a.Name, a.Value)
-		}
-	}
-	ctx := b.context()
-	ctx.Agent = &r.Agent
-	r.Meta = ctx.Blocks(r.Meta, r.XML, "meta_attributes", "", rule.Keep)
-	for p := r.Parent; p != nil; p = p.Parent {
-		r.Meta = ctx.Blocks(r.Meta, p.XML, "meta_attributes", "", rule.Keep)
-	}
-	r.Meta = ctx.Blocks(r.Meta, b.defaults, "meta_attributes", "", rule.Keep)
+	var inherited pairs.Table
 	if r.Parent != nil {
-		r.Meta.AddAll(r.Parent.Meta)
+		inherited = r.Parent.Meta
 	}
+	r.Meta = effective.AddMeta(b.world, r.Meta, r.Lineage(), b.defaults, inherited)
 }
 
 // fields reads the settings that every kind of resource has.
@@ -263,12 +255,7 @@ func (b *Builder) requiresByDefault(r *model.Resource) string {
 
 // reconnect reads the pause between attempts to connect. It is also the time for which a failure counts.
 func (b *Builder) reconnect(r *model.Resource, st *model.RscState) {
-	ctx := b.context()
-	params := ctx.Blocks(nil, r.XML, "instance_attributes", "", rule.Keep)
-	for p := r.Parent; p != nil; p = p.Parent {
-		params = ctx.Blocks(params, p.XML, "instance_attributes", "", rule.Keep)
-	}
-	params = ctx.Blocks(params, b.defaults, "instance_attributes", "", rule.Keep)
+	params := effective.ReadParams(b.world, r.Lineage(), b.defaults, nil)
 	if v, ok := params.Lookup("reconnect_interval"); ok {
 		r.ReconnectMs, _ = isotime.ParseInterval(v)
 		// the failure must be forgotten before the next attempt

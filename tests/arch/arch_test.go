@@ -2,6 +2,7 @@ package arch
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"go/ast"
@@ -74,7 +75,7 @@ func imports(all []pkg, do func(from, to string)) {
 
 func folder(path string) string {
 	top, _, _ := strings.Cut(path, "/")
-	return top
+	return cmp.Or(placed[path], top)
 }
 
 func isPure(path string) bool {

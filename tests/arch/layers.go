@@ -46,7 +46,9 @@ var pure = []string{
 	"hcs/state",
 	"hcs/supervisor/policy",
 	"internal/charset",
+	"internal/clusteropt",
 	"internal/deadline",
+	"internal/effective",
 	"internal/exitcode",
 	"internal/exposition",
 	"internal/pgsettings",
@@ -103,6 +105,9 @@ var order = []string{
 	"tests", // see everything; nothing imports them
 }
 
+// placed are packages that have the position of another folder. They are below internal only to stay out of the Go API.
+var placed = map[string]string{"internal/effective": "sched"}
+
 // daemons know each other only as api structs. Their shells are put together by the daemon's own package, so that none
 // imports another one that is not below it.
 var daemons = []string{"corosyncd", "crmd", "fenced"}
@@ -128,6 +133,8 @@ var rules = []rule{
 	{"cib/lrm", []string{"cib/cibxml"}, "operation history is XML and nothing else"},
 	{"cib/metadata", []string{"cib/cibxml", "cib/value"}, "what agents say of themselves is XML and nothing else"},
 	{"cib/schema", []string{"cib/cibxml"}, "a schema looks at XML only"},
+	{"internal/effective", []string{"cib", "internal/clusteropt", "sched/isotime", "sched/pairs", "sched/report",
+		"sched/rule", "sched/scalar"}, "evaluates a configuration without the scheduler's model"},
 	{"sched/graph", []string{"cib"}, "the last stage's output, without its writer's inputs"},
 	{"crmd/transition", []string{"cib", "api", "sched/graph", "internal/deadline"}, "runs a graph, does not make one"},
 	{"crmd/controller", []string{"cib", "api", "crmd", "sched/graph", "vitals", "internal/deadline"}, "decides, and is fed the scheduler's result"},

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/internal/clusteropt"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 	"github.com/holdfast-ha/holdfast/tools/output"
 	"github.com/holdfast-ha/holdfast/tools/program"
@@ -33,12 +34,7 @@ var descriptions = []description{
 		"dc-deadtime", "cluster-recheck-interval", "load-threshold", "node-action-limit", "fence-reaction", "election-timeout",
 		"shutdown-escalation", "join-integration-timeout", "join-finalization-timeout", "transition-delay", "stonith-watchdog-timeout",
 		"stonith-max-attempts", "no-quorum-policy", "shutdown-lock"}, ""},
-	{"pacemaker-schedulerd", "Options of the cluster's scheduler", option.Cluster, []string{"no-quorum-policy", "symmetric-cluster",
-		"maintenance-mode", "start-failure-is-fatal", "enable-startup-probes", "shutdown-lock", "shutdown-lock-limit", "stonith-enabled",
-		"stonith-action", "stonith-timeout", "have-watchdog", "concurrent-fencing", "startup-fencing", "priority-fencing-delay",
-		"cluster-delay", "batch-limit", "migration-limit", "stop-all-resources", "stop-orphan-resources", "stop-orphan-actions",
-		"remove-after-stop", "pe-error-series-max", "pe-warn-series-max", "pe-input-series-max", "node-health-strategy",
-		"node-health-base", "node-health-green", "node-health-yellow", "node-health-red", "placement-strategy"}, ""},
+	{"pacemaker-schedulerd", "Options of the cluster's scheduler", option.Cluster, clusteropt.Scheduler, ""},
 	{"pacemaker-fenced", "Parameters that every fence device has", option.Fence, []string{"pcmk_host_argument", "pcmk_host_map",
 		"pcmk_host_list", "pcmk_host_check", "pcmk_delay_max", "pcmk_delay_base"}, "pcmk_"},
 }

@@ -4,9 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
 
@@ -23,6 +25,7 @@ func TestDescriptions_HaveTheOptionsOfPacemakers(t *testing.T) {
 		if !theirs.known {
 			t.Skipf("%s is not Pacemaker's", name)
 		}
+		theirs.addNewer()
 		mine := parameters(t, exec.Command(filepath.Join(ours, "holdfast-tools"), name, "metadata"))
 		if d := cmp.Diff(theirs.list, mine.list); d != "" {
 			t.Errorf("%s (-Pacemaker +Holdfast)\n%s", name, d)
@@ -38,6 +41,17 @@ type described struct {
 	known bool
 	list  map[string]string // type, default and words by name
 	order []string
+}
+
+// addNewer adds what Pacemaker has gained since 2.1.5.
+func (d *described) addNewer() {
+	if _, ok := d.list["no-quorum-policy"]; ok {
+		d.list["no-quorum-policy"] += " fence"
+	}
+	if at := slices.Index(d.order, "cluster-delay"); at >= 0 {
+		d.order = slices.Insert(d.order, at, "node-pending-timeout", "fence-remote-without-quorum")
+		d.list["node-pending-timeout"], d.list["fence-remote-without-quorum"] = "time 0", "boolean false"
+	}
 }
 
 func parameters(t *testing.T, cmd *exec.Cmd) described {

@@ -1,24 +1,26 @@
-package unpack
+package effective
 
 import (
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/report"
 )
 
-// fillTemplate returns the resource together with the content of its template. All attributes except the id come from the
-// template. The resource's own blocks come after those of the template, so that they have precedence.
-func (b *Builder) fillTemplate(e *cibxml.Element) (*cibxml.Element, bool) {
+// ExpandTemplate returns a resource together with the content of its template, which is in the section resources. All
+// attributes except the id come from the template. The resource's own sets come last, so that they have precedence.
+func ExpandTemplate(log *report.Log, resources, e *cibxml.Element) (*cibxml.Element, bool) {
 	ref, ok := e.Lookup("template")
 	if !ok {
 		return e, true
 	}
 	if ref == e.ID() {
-		b.log.ConfigError("The resource object '%s' should not reference itself", ref)
+		log.ConfigError("The resource object '%s' should not reference itself", ref)
 		return nil, false
 	}
-	t := b.templates.Find("template", ref)
+	t := resources.Find("template", ref)
 	if t == nil {
-		b.log.ConfigError("No template named '%s'", ref)
+		log.ConfigError("No template named '%s'", ref)
 		return nil, false
 	}
 	full := t.WithAttr("id", e.ID())
@@ -43,13 +45,13 @@ func (b *Builder) fillTemplate(e *cibxml.Element) (*cibxml.Element, bool) {
 	return full, true
 }
 
-// mergeOperations adds those operations of the template that the resource does not define itself. Operations are compared
-// only by name and role.
+// mergeOperations adds those operations of the template that the resource does not define itself. Operations are
+// compared only by name and role.
 func mergeOperations(ours, theirs *cibxml.Element) *cibxml.Element {
 	key := func(op *cibxml.Element) string {
 		role := op.Get("role")
-		switch model.ParseRole(role) {
-		case model.Started, model.Unpromoted:
+		switch strings.ToLower(role) {
+		case "started", "unpromoted", "slave":
 			role = ""
 		}
 		if role == "" {
