@@ -43,6 +43,8 @@ type Departed struct {
 	How         Departure   `json:"how"`
 	// Reason is for a person, such as "silent for 1003 ms on 1 of 1 links".
 	Reason string `json:"reason"`
+	// Code classifies the Reason of a loss. It is "" for plain silence, and from an older corosyncd.
+	Code EvidenceCode `json:"code,omitempty" older:"omit"`
 	// LastHeard is when the node last gave a sign of life, Unix ms on the observer's clock.
 	LastHeard int64 `json:"last_heard"`
 	// BrokenPath is set if gossip showed that the node was alive when it was lost.
@@ -67,6 +69,8 @@ type Quorum struct {
 	// Undecided tells that the word of the quorum device is awaited and decides: Quorate is still the verdict of
 	// the view before, and the view is Stale.
 	Undecided bool `json:"undecided,omitempty"`
+	// WaitsForAll is set if Reason is that wait_for_all has not seen every node yet.
+	WaitsForAll bool `json:"waits_for_all,omitempty" older:"omit"`
 	// Device is the quorum device, without votes when there is none.
 	Device QuorumDevice `json:"device,omitzero"`
 	// Flags in the order in which corosync-quorumtool prints them: 2Node Quorate WaitForAll ...

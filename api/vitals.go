@@ -346,6 +346,8 @@ type Alarm struct {
 	Subject  string `json:"subject,omitempty"` // disk, link, process, zone; "" is the node
 	Severity string `json:"severity"`
 	Summary  string `json:"summary"`
+	// Code tells the findings of one detector apart, where programs need that.
+	Code AlarmCode `json:"code,omitempty" older:"omit"`
 	// Raised is when it was found, Cleared when it ended (0 while it lasts), Updated the last evidence.
 	Raised   int64      `json:"raised"`
 	Cleared  int64      `json:"cleared,omitempty"`
@@ -353,6 +355,12 @@ type Alarm struct {
 	Evidence []Evidence `json:"evidence,omitempty"`
 	Advice   []string   `json:"advice,omitempty"`
 }
+
+// AlarmCode classifies the summary of an alarm.
+type AlarmCode string
+
+// AlarmLinkDown is a link that carries no heartbeats at all.
+const AlarmLinkDown AlarmCode = "link-down"
 
 // Evidence is one measured fact, with the limit that it passed where there is one.
 type Evidence struct {

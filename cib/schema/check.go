@@ -16,6 +16,8 @@ type Problem struct {
 	Element string
 	// Msg says what is wrong and what would be right.
 	Msg string
+	// Dangling is set for a reference to an id that does not exist.
+	Dangling bool
 }
 
 func (p Problem) String() string { return p.Element + ": " + p.Msg }
@@ -73,11 +75,17 @@ type checker struct {
 }
 
 func (c *checker) report(format string, args ...any) {
+	c.addProblem(Problem{Msg: fmt.Sprintf(format, args...)})
+}
+
+// addProblem records a problem of the current element.
+func (c *checker) addProblem(p Problem) {
 	if len(c.problems) >= maxProblems {
 		return
 	}
 	e := c.path[len(c.path)-1]
-	c.problems = append(c.problems, Problem{cibxml.Location(c.path), label(e), fmt.Sprintf(format, args...)})
+	p.Path, p.Element = cibxml.Location(c.path), label(e)
+	c.problems = append(c.problems, p)
 }
 
 func label(e *cibxml.Element) string {

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"fmt"
+
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
 
@@ -85,7 +87,8 @@ func (c *checker) crossReferences(doc *cibxml.Element) {
 	for _, r := range refs {
 		if !ids[r.value] {
 			c.path = r.path
-			c.report("attribute %s refers to %q, which is the id of nothing", r.attr, r.value)
+			c.addProblem(Problem{Dangling: true,
+				Msg: fmt.Sprintf("attribute %s refers to %q, which is the id of nothing", r.attr, r.value)})
 		}
 	}
 }

@@ -146,7 +146,7 @@ func least(doc *cibxml.Element) (problems []schema.Problem) {
 		found := schema.Check(nil, doc.WithAttr("validate-with", name))
 		misfits := 0
 		for _, p := range found {
-			if !strings.Contains(p.Msg, " refers to ") {
+			if !p.Dangling {
 				misfits++
 			}
 		}

@@ -198,13 +198,15 @@ func (e *Engine) silent(now time.Time, o detector.Silent) {
 	}
 	links := len(e.detector.Links(o.Peer))
 	why := fmt.Sprintf("silent for %d ms on %d of %d links", o.For.Milliseconds(), links, links)
+	var code api.EvidenceCode
 	switch {
 	case o.Ended:
+		code = api.LossDaemonDown
 		why += "; its machine answers, but corosyncd does not run there"
 	case o.Graced:
 		why += ", after it had reported a stall"
 	}
-	e.membership(now, member.Silent{Node: e.member.Index(o.Peer), LastHeard: o.LastHeard, Why: why})
+	e.membership(now, member.Silent{Node: e.member.Index(o.Peer), LastHeard: o.LastHeard, Why: why, Code: code})
 }
 
 func (e *Engine) nodeName(id api.NodeID) string {

@@ -76,26 +76,26 @@ func (m *Machine) departed(p *peer, incarnation api.Incarnation) departure {
 	case !p.alive && p.quiet.incarnation == incarnation:
 		d.silence, d.own = p.quiet, true
 	case p.said.mark(m.self, m.cfg.Incarnation) == frame.MarkOut:
-		d.why = "it has declared this node lost"
+		d.why, d.code = "it has declared this node lost", api.LossOneWay
 	case !p.alive:
 		d.why = "its heartbeats are missing"
 	default:
-		d.why = m.disconnected(p)
+		d.why, d.code = m.disconnected(p)
 	}
 	return d
 }
 
 // disconnected says why a node that is heard here is not in the view.
-func (m *Machine) disconnected(p *peer) string {
+func (m *Machine) disconnected(p *peer) (string, api.EvidenceCode) {
 	for i := range m.proposal.All() {
 		switch {
 		case p.accused.Has(i):
-			return fmt.Sprintf("it does not hear %s", m.name(i))
+			return fmt.Sprintf("it does not hear %s", m.name(i)), api.LossOneWay
 		case m.peers[i].accused.Has(m.indexOf(p)):
-			return fmt.Sprintf("%s does not hear it", m.name(i))
+			return fmt.Sprintf("%s does not hear it", m.name(i)), api.LossOneWay
 		}
 	}
-	return fmt.Sprintf("it did not agree on a view within %d ms", m.cfg.Timing.Consensus.Milliseconds())
+	return fmt.Sprintf("it did not agree on a view within %d ms", m.cfg.Timing.Consensus.Milliseconds()), ""
 }
 
 func (m *Machine) indexOf(p *peer) int {

@@ -80,6 +80,7 @@ type Silent struct {
 	Node      int
 	LastHeard time.Time
 	Why       string
+	Code      api.EvidenceCode
 }
 
 // Fenced says that a node is dead for certain; incarnation 0 is the last one known.

@@ -31,6 +31,7 @@ type peer struct {
 type silence struct {
 	incarnation api.Incarnation
 	why         string
+	code        api.EvidenceCode
 	heard       time.Time // last sign of life
 	since       time.Time // when it was found silent
 }
@@ -102,7 +103,7 @@ func (m *Machine) silent(now time.Time, in Silent) {
 	}
 	p.alive, p.suspect = false, false
 	p.accusing, p.accused = time.Time{}, Set{}
-	p.quiet = silence{incarnation: p.said.Incarnation, why: in.Why, heard: in.LastHeard, since: now}
+	p.quiet = silence{incarnation: p.said.Incarnation, why: in.Why, code: in.Code, heard: in.LastHeard, since: now}
 	m.changed()
 }
 
@@ -173,6 +174,9 @@ func (m *Machine) Departed(i int) (how api.Departure, incarnation api.Incarnatio
 	}
 	return g.how, g.incarnation, g.why, g.heard
 }
+
+// LossCode classifies the reason of a node that Departed reports as lost.
+func (m *Machine) LossCode(i int) api.EvidenceCode { return m.peers[i].gone.code }
 
 // Mark is what heartbeats say about the end of a node.
 func (m *Machine) Mark(i int) (frame.Mark, api.Incarnation) {

@@ -341,6 +341,7 @@ func (m *Machine) Verdict() api.Quorum {
 	case m.device.undecided:
 		q.Reason = fmt.Sprintf("waiting for the quorum device: %d of %d votes without it, %d needed", m.total, m.expected, m.quorum)
 	case m.waiting && m.cfg.WaitForAll && len(m.members) > 0 && !m.complete():
+		q.WaitsForAll = true
 		q.Reason = fmt.Sprintf("waiting for all nodes: %d of %d votes are here", m.nodeVotes(), m.awaited())
 	case m.quorate && m.cfg.AutoTieBreaker && m.total < m.quorum:
 		q.Reason = fmt.Sprintf("%d of %d votes: this half wins the tie-breaker", m.total, m.expected)

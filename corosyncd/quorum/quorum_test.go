@@ -298,7 +298,7 @@ func TestHold_BlocksWhateverTheVotes(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	m.Step(w.now, Hold{})
-	if v := m.Verdict(); v.Quorate || !strings.HasPrefix(v.Reason, "waiting for all nodes") {
+	if v := m.Verdict(); v.Quorate || !v.WaitsForAll || !strings.HasPrefix(v.Reason, "waiting for all nodes") {
 		t.Errorf("%+v", v)
 	}
 }

@@ -249,9 +249,14 @@ func observed(in *api.Incident, node string) (list []sign) {
 		if a == nil || a.Node == node || a.Name != "heartbeat.network" && a.Name != "link.flap" || !strings.HasSuffix(a.Subject, " to "+node) {
 			continue
 		}
-		if old := in.Started-a.Raised > recent.Milliseconds(); !old || !strings.HasSuffix(a.Summary, " is down") {
+		if old := in.Started-a.Raised > recent.Milliseconds(); !old || !isLinkDown(a) {
 			list = append(list, sign{a.Name, a.Node, a.Severity, a.Subject, a.Raised, max(a.Raised, a.Updated), a.Summary, a.Advice})
 		}
 	}
 	return list
+}
+
+// isLinkDown also knows the summary, because older nodes and stored incidents have no code.
+func isLinkDown(a *api.Alarm) bool {
+	return a.Code == api.AlarmLinkDown || a.Code == "" && strings.HasSuffix(a.Summary, " is down")
 }

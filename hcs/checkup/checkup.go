@@ -159,8 +159,12 @@ func (c *checker) quorate() bool { return c.Corosync == nil || c.Corosync.View.Q
 // waits reports whether only wait_for_all keeps this partition from deciding: it has the votes, but has not seen
 // every node.
 func (c *checker) waits() bool {
-	return !c.quorate() && c.Corosync.View.Quorum.Votes >= c.Corosync.View.Quorum.Needed &&
-		strings.HasPrefix(c.Corosync.View.Quorum.Reason, "waiting for all nodes") && len(c.missing()) > 0
+	if c.quorate() {
+		return false
+	}
+	q := c.Corosync.View.Quorum
+	isWaiting := q.WaitsForAll || strings.HasPrefix(q.Reason, "waiting for all nodes") // the text of an older corosyncd
+	return isWaiting && q.Votes >= q.Needed && len(c.missing()) > 0
 }
 
 // missing are the nodes that are not members.

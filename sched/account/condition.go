@@ -259,9 +259,9 @@ func (j *judge) down(p *model.Resource, c *Condition) {
 		for _, n := range j.Log.Notes {
 			if n.Subject == p.ID && n.Stage == stageScore {
 				c.Why = "it " + n.Why
-				withoutTicket(c.Obstacles, n.Why)
 			}
 		}
+		blameTicket(c.Obstacles, j.Log.TicketBans, p)
 	}
 }
 

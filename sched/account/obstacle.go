@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/report"
 	"github.com/holdfast-ha/holdfast/sched/score"
 )
 
@@ -70,14 +71,13 @@ func obstacles(r *sched.Result, p *model.Resource) []Obstacle {
 	return list
 }
 
-// withoutTicket puts the lack of a ticket in the place of what else each node has against a resource: nothing else counts then.
-func withoutTicket(list []Obstacle, why string) {
-	text, is := strings.CutPrefix(why, "may not run on any node: ticket ")
-	if !is {
-		return
+// blameTicket replaces the obstacles of a resource that lacks a ticket, because no other one counts then.
+func blameTicket(list []Obstacle, bans []report.TicketBan, p *model.Resource) {
+	for _, ban := range bans {
+		if ban.Resource == p.ID {
+			ungranted(list, ban.Ticket, ban.Why)
+		}
 	}
-	id, _, _ := strings.Cut(text, " ")
-	ungranted(list, id, "ticket "+text)
 }
 
 func ungranted(list []Obstacle, ticket, why string) {
@@ -101,18 +101,17 @@ func constrained(r *sched.Result, p *model.Resource, n *model.Node) (Hindrance, 
 		if c.Node != n.Name || c.Score >= 0 {
 			continue
 		}
-		if is, id := byConstraint(c.Why); is != "" {
+		if is, id := byConstraint(c.Constraint); is != "" {
 			return is, id
 		}
 	}
 	return "", ""
 }
 
-// byConstraint finds the constraint in the reason for a score.
-func byConstraint(why string) (Hindrance, string) {
-	_, id, ok := strings.Cut(why, "location constraint ")
+// byConstraint classifies a location constraint by its id, which is "" for none.
+func byConstraint(id string) (Hindrance, string) {
 	switch {
-	case !ok:
+	case id == "":
 		return "", ""
 	case strings.HasPrefix(id, "cli-ban-"):
 		return Banned, id

@@ -128,7 +128,7 @@ func (j *judge) unpromotable(clone *model.Resource, n *model.Node) Obstacle {
 			against := func(s constraint.NodeScore) bool { return s.Node == n && s.Score < 0 }
 			if l.Role == model.Promoted && slices.ContainsFunc(l.Nodes, against) {
 				o.Why = l.Reason
-				o.Is, o.About = byConstraint(l.Reason)
+				o.Is, o.About = byConstraint(l.Constraint)
 				return o
 			}
 		}

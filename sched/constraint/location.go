@@ -129,7 +129,7 @@ func (r *reader) locate(e *cibxml.Element, id string, x *model.Resource, o overr
 		return
 	}
 	l := &Location{ID: e.ID(), Rsc: x, Mode: r.discovery(e), Nodes: []NodeScore{{n, r.world.Health.ParseScore(score)}},
-		Reason: "location constraint " + e.ID()}
+		Constraint: e.ID(), Reason: "location constraint " + e.ID()}
 	r.addLocation(l)
 	role, ok := e.Lookup("role")
 	if o.role != nil {
@@ -179,7 +179,8 @@ func (r *reader) rules(e *cibxml.Element, x *model.Resource, m *match) {
 }
 
 func (r *reader) rule(e, ru *cibxml.Element, x *model.Resource, m *match) {
-	l := &Location{ID: ru.ID(), Rsc: x, Mode: r.discovery(e), Reason: "rule " + ru.ID() + " of location constraint " + e.ID()}
+	l := &Location{ID: ru.ID(), Rsc: x, Mode: r.discovery(e), Constraint: e.ID(),
+		Reason: "rule " + ru.ID() + " of location constraint " + e.ID()}
 	if role, ok := ru.Lookup("role"); ok {
 		if l.Role = model.ParseRole(role); l.Role == model.RoleUnknown {
 			r.log.Error("Bad role specified for %s: %s", ru.ID(), role)

@@ -46,6 +46,8 @@ type Location struct {
 	Nodes  []NodeScore
 	Mode   model.Discovery
 	Reason string // where it comes from, for notes
+	// Constraint is the id of the rsc_location element, "" for an implicit preference.
+	Constraint string
 }
 
 // NodeScore is a score for a node.

@@ -1,10 +1,12 @@
 package constraint
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/report"
 )
 
 func (r *reader) ticket(e *cibxml.Element) {
@@ -106,6 +108,7 @@ func (r *reader) lose(x *model.Resource, c *Ticket) {
 }
 
 func (r *reader) ban(x *model.Resource, c *Ticket, why string) {
-	r.log.Note("score", x.ID, "may not run on any node: ticket %s %s (constraint %s)", c.Ticket.ID, why, c.ID)
+	r.log.AddTicketBan(report.TicketBan{Resource: x.ID, Ticket: c.Ticket.ID,
+		Why: fmt.Sprintf("ticket %s %s (constraint %s)", c.Ticket.ID, why, c.ID)})
 	r.s.BanAll(r.m, x)
 }

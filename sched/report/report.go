@@ -37,8 +37,9 @@ type Problem struct {
 
 // Log collects problems and notes in the order in which they are found. A nil Log ignores them.
 type Log struct {
-	Problems []Problem
-	Notes    []api.Note
+	Problems   []Problem
+	Notes      []api.Note
+	TicketBans []TicketBan
 	// Scores are the preferences that were added up. They are collected only when Explain is set.
 	Scores  []Contribution
 	Explain bool
@@ -87,16 +88,34 @@ type Contribution struct {
 	Resource, Node string
 	Score          scalar.Score
 	Why            string
+	// Constraint is the id of the location constraint behind the score, "" for other reasons.
+	Constraint string
+}
+
+// TicketBan says that a resource may run nowhere for lack of a ticket.
+type TicketBan struct{ Resource, Ticket, Why string }
+
+// AddTicketBan records a ban with its note.
+func (l *Log) AddTicketBan(b TicketBan) {
+	if l != nil {
+		l.TicketBans = append(l.TicketBans, b)
+		l.Note("score", b.Resource, "may not run on any node: %s", b.Why)
+	}
 }
 
 // Scored records a contribution to a score.
 func (l *Log) Scored(rsc, node string, score scalar.Score, why string) {
+	l.AddContribution(Contribution{Resource: rsc, Node: node, Score: score, Why: why})
+}
+
+// AddContribution is Scored with all fields.
+func (l *Log) AddContribution(c Contribution) {
 	if l != nil && l.Explain {
 		if l.scoreIndex == nil {
 			l.scoreIndex = map[string][]int{}
 		}
-		l.scoreIndex[rsc] = append(l.scoreIndex[rsc], len(l.Scores))
-		l.Scores = append(l.Scores, Contribution{rsc, node, score, why})
+		l.scoreIndex[c.Resource] = append(l.scoreIndex[c.Resource], len(l.Scores))
+		l.Scores = append(l.Scores, c)
 	}
 }
 

@@ -151,7 +151,8 @@ func (c *scorer) prefer(r *model.Resource, l *constraint.Location, nodes []const
 			e.Score = scalar.Add(e.Score, ns.Score)
 		}
 		if ns.Score != 0 {
-			c.log.Scored(r.ID, ns.Node.Name, ns.Score, l.Reason)
+			c.log.AddContribution(report.Contribution{Resource: r.ID, Node: ns.Node.Name, Score: ns.Score,
+				Why: l.Reason, Constraint: l.Constraint})
 		}
 		if e.Mode < l.Mode {
 			e.Mode = l.Mode

@@ -87,7 +87,7 @@ func TestCut_OneWayBetweenTwoOfThreeKeepsALargestSet(t *testing.T) {
 	if w.Nodes[2].View.Quorum.Quorate {
 		t.Error("n3 may act")
 	}
-	if d := departure(w.Nodes[1], 3); d.Reason != "it does not hear n1" {
+	if d := departure(w.Nodes[1], 3); d.Reason != "it does not hear n1" || d.Code != api.LossOneWay {
 		t.Errorf("n2 says %+v", d)
 	}
 	expectSound(t, w)

@@ -31,6 +31,7 @@ type Finding struct {
 	Subject  string // disk, link, process, ...; "" is the node
 	Level    Level
 	Summary  string
+	Code     api.AlarmCode
 	Evidence []api.Evidence
 	// Event tells that something happened in this sample rather than lasts: the alarm is raised at once.
 	Event bool

@@ -263,7 +263,7 @@ func lookNetwork(l *look) []Finding {
 		f := Finding{Subject: name, Level: level(false, !k.Up || loss >= l.limit("loss"), loss >= l.limit("loss")/2)}
 		f.Summary = fmt.Sprintf("%s loses %s of its heartbeats", name, pct(loss))
 		if !k.Up {
-			f.Summary = name + " is down"
+			f.Summary, f.Code = name+" is down", api.AlarmLinkDown
 		}
 		f.Evidence = []api.Evidence{fact("loss in 10 s", fmt.Sprintf("%s, %d of %d", pct(loss), lost, lost+got), pct(l.limit("loss"))), fact("silent", ms(k.Silent), ""),
 			fact("round trip", fmt.Sprintf("%d us", k.RTT), ""), fact("local scheduling delay",

@@ -77,7 +77,7 @@ func (m *Machine) raise(now time.Time, k key, set Setting, f Finding) {
 	at := now.UnixMilli()
 	r := &rules[k.rule]
 	a := &api.Alarm{Name: r.Name, Node: m.node, Subject: f.Subject, Severity: set.severity(f.Level), Summary: f.Summary, Raised: at,
-		Updated: at, Evidence: f.Evidence, Advice: r.Advice}
+		Updated: at, Code: f.Code, Evidence: f.Evidence, Advice: r.Advice}
 	m.states[k].alarm = a
 	m.out = append(m.out, Raised{*a})
 	m.act(*a, set, "", true)
@@ -93,6 +93,7 @@ func (m *Machine) renew(now time.Time, s *state, set Setting, f Finding) {
 		return
 	}
 	was := a.Severity
+	a.Code = f.Code
 	if worse {
 		a.Severity = set.severity(f.Level)
 	}

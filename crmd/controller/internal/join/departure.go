@@ -97,6 +97,9 @@ func classifyLoss(d api.Departed) api.EvidenceCode {
 	switch {
 	case d.How == api.DepartureLeft:
 		return api.LossUnannounced
+	case d.Code != "":
+		return d.Code
+	// An older corosyncd sends only these texts.
 	case strings.Contains(d.Reason, "corosyncd does not run there"):
 		return api.LossDaemonDown
 	case strings.Contains(d.Reason, "does not hear"), strings.Contains(d.Reason, "has declared this node lost"):
