@@ -71,8 +71,11 @@ func weekDate(y, w, d int) (Time, bool) {
 	return t.AddDays(8 - jan1), true
 }
 
-// parseClock reads the time of the day and its offset, which is set apart by a blank or is the letter Z.
+// parseClock reads the time of the day and its offset, which begins with a blank, a sign or the letter Z.
 func parseClock(s string, date Time, local int) (Time, bool) {
+	if sign := strings.IndexAny(s, "+-"); sign > 0 && s[sign-1] >= '0' && s[sign-1] <= '9' {
+		s = s[:sign] + " " + s[sign:]
+	}
 	sec, ok := parseSeconds(s)
 	if !ok && strings.Trim(s, " ") != "" { // nothing after the date is midnight
 		return date, false

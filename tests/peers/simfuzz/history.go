@@ -25,7 +25,7 @@ func (j *Judge) Random(ctx context.Context, seed uint64) (Input, error) {
 	}
 	at := present
 	if r.Chance(10) {
-		at = gen.One(r, "2026-01-01T12:20:00+01:00", "2026-02-28 23:59:59Z", "2027-01-03", "2026-W10-1T00:00:00Z")
+		at = gen.One(r, "2026-01-01T12:20:00 +01:00", "2026-02-28 23:59:59Z", "2027-01-03", "2026-W10-1T00:00:00Z")
 	}
 	in.Args = append([]string{"-t", at}, gen.Events(in.Doc, r, gen.One(r, 0, 0, 0, 1, 1, 2))...)
 	in.Args = append(in.Args, gen.Views(r)...)
