@@ -3,49 +3,83 @@ package fencer
 import (
 	"context"
 	"net/http"
+	"reflect"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // CIB is the present document, nil while there is none, with a channel that is closed when there may be a newer one.
 type CIB func() (doc *cibxml.Element, next <-chan struct{})
 
-// PushDevices keeps fenced's devices those of the CIB until ctx ends. It sends them when the configuration changes and when
-// fenced has restarted. banned tells which devices location constraints keep away from this node.
+// PushDevices keeps fenced's devices those of the CIB until ctx ends. It sends them when the configuration or the
+// result of a rule changes, and when fenced has restarted. banned tells which devices location constraints keep away
+// from this node.
 func (f *Fencer) PushDevices(ctx context.Context, now CIB, banned func(doc *cibxml.Element) func(device string) bool) {
-	var sent *cibxml.Element
-	var version cib.Version // fenced waits for the one that a request is about
+	var last pushed
 	for {
 		doc, next := now()
-		var retry <-chan time.Time
-		if conf := doc.Child("configuration"); conf != nil && (conf != sent || !version.SameConfiguration(cib.VersionOf(doc))) {
-			if err := f.push(ctx, doc, banned); err == nil {
-				sent, version = conf, cib.VersionOf(doc)
-			} else {
-				retry = time.After(retryPause)
+		var again <-chan time.Time
+		if doc.Child("configuration") != nil {
+			var err error
+			if last, err = f.push(ctx, last, doc, banned); err != nil {
+				again = time.After(retryPause)
+			} else if at := last.view.NextChange(); !at.IsZero() {
+				again = time.After(min(time.Until(at), clockCheckInterval))
 			}
 		}
 		select {
 		case <-next:
-		case <-retry:
+		case <-again:
 		case <-f.wake:
-			sent = nil
+			last = pushed{}
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (f *Fencer) push(ctx context.Context, doc *cibxml.Element, banned func(doc *cibxml.Element) func(device string) bool) error {
-	var away func(string) bool
+// clockCheckInterval bounds the wait for a date rule, because a timer does not follow a step of the wall clock.
+const clockCheckInterval = time.Minute
+
+// pushed is what fenced has, and what that was derived from. The zero value means that this is unknown.
+type pushed struct {
+	view    *effective.Config
+	node    effective.Node  // nil if no rule depends on it
+	version cib.Version     // fenced waits for the one that a request is about
+	config  api.FenceConfig // without bans
+}
+
+// push sends the devices, unless fenced has them already.
+func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element,
+	banned func(doc *cibxml.Element) func(device string) bool) (pushed, error) {
+	now := time.Now()
+	next := pushed{view: last.view.Refresh(doc, now), version: cib.VersionOf(doc)}
+	if next.view.DependsOnNode() {
+		next.node = next.view.Node(f.Node, doc)
+	}
+	isSame := last.view.IsViewOf(doc) && last.version.SameConfiguration(next.version)
+	if isSame && next.view == last.view && slices.Equal(next.node, last.node) {
+		return last, nil
+	}
+	config := devices.ReadForNode(doc, now, f.Node, nil)
+	next.config = config
+	next.config.Version = "" // it also counts changes of the status
+	if isSame && reflect.DeepEqual(next.config, last.config) {
+		return next, nil
+	}
 	if devices.HasLocations(doc) {
-		away = banned(doc)
+		config = devices.ReadForNode(doc, now, f.Node, banned(doc))
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return f.client.Call(ctx, http.MethodPut, api.PathFenceConfig, devices.From(doc, away), nil)
+	if err := f.client.Call(ctx, http.MethodPut, api.PathFenceConfig, config, nil); err != nil {
+		return pushed{}, err
+	}
+	return next, nil
 }

@@ -18,6 +18,9 @@ import (
 
 // Fencer is the connection.
 type Fencer struct {
+	// Node is the node for which PushDevices evaluates rules. Set it before that call.
+	Node string
+
 	client *ipc.Client
 	log    *slog.Logger
 	wake   chan struct{} // capacity 1: fenced may need its configuration

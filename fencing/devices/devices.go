@@ -5,114 +5,55 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
 
-// From reads a CIB. banned says which devices location constraints keep away from this node.
+// From reads a CIB without a clock, so sets with a date rule do not apply. banned says which devices location
+// constraints keep away from this node.
 func From(doc *cibxml.Element, banned func(device string) bool) api.FenceConfig {
-	conf := doc.Child("configuration")
-	option := func(name string) string { return cib.Option(conf.Child("crm_config"), name) }
-	c := api.FenceConfig{Version: cib.VersionOf(doc).String(), Enabled: true, Action: "reboot", Timeout: 60000, NodeAttrs: nodeAttrs(conf)}
-	if b, err := value.Bool(option("stonith-enabled")); err == nil {
-		c.Enabled = b
+	return ReadForNode(doc, time.Time{}, "", banned)
+}
+
+// Read is ReadForNode for reports about the whole cluster. doc may also be a configuration element.
+func Read(doc *cibxml.Element, now time.Time) api.FenceConfig { return ReadForNode(doc, now, "", nil) }
+
+// ReadForNode returns what the fenced of a node needs; "" stands for the first node. A device has the parameters that
+// the scheduler gives its start and monitor on that node. banned may be nil.
+func ReadForNode(doc *cibxml.Element, now time.Time, node string, banned func(device string) bool) api.FenceConfig {
+	config := effective.New(doc, now)
+	o := config.Options()
+	c := api.FenceConfig{Version: cib.VersionOf(doc).String(), Enabled: o.FencingEnabled, Action: o.FenceAction,
+		Timeout: o.FenceTimeout.Milliseconds(), WatchdogTimeout: o.WatchdogTimeout.Milliseconds(),
+		PriorityDelay: o.PriorityDelay.Milliseconds(), NodeAttrs: nodeAttrs(config),
+		Levels: levels(config.Section("fencing-topology"))}
+	here := config.DefaultNode()
+	if node != "" {
+		here = config.Node(node, doc)
 	}
-	if option("stonith-action") == "off" || option("stonith-action") == "poweroff" {
-		c.Action = "off"
-	}
-	if ms, err := value.Duration(option("stonith-timeout")); err == nil && ms > 0 {
-		c.Timeout = ms
-	}
-	if s := option("stonith-watchdog-timeout"); s != "" {
-		if ms, err := value.Duration(s); err == nil {
-			c.WatchdogTimeout = ms
-		} else if strings.HasPrefix(s, "-") {
-			c.WatchdogTimeout = -1
+	for _, r := range config.FenceDevices() {
+		if !r.IsDisabled() && !r.Top().IsBundle() {
+			d := readDevice(r, here)
+			d.Banned = banned != nil && banned(r.ID)
+			c.Devices = append(c.Devices, d)
 		}
 	}
-	if ms, err := value.Duration(option("priority-fencing-delay")); err == nil && ms > 0 {
-		c.PriorityDelay = ms
-	}
-	r := reader{conf: conf, banned: banned}
-	for e := range conf.Child("resources").Tags() {
-		r.resource(e, false)
-	}
-	c.Devices = r.found
-	c.Levels = levels(conf.Child("fencing-topology"))
 	return c
 }
 
-type reader struct {
-	conf   *cibxml.Element
-	banned func(string) bool
-	found  []api.FenceDevice
-}
-
-// resource collects the devices of a resource and of what it contains; a target-role of Stopped around a
-// device disables it too.
-func (r *reader) resource(e *cibxml.Element, stopped bool) {
-	stopped = stopped || r.stoppedRole(e)
-	switch e.Name {
-	case "group", "clone", "master":
-		for c := range e.Tags("primitive", "group") {
-			r.resource(c, stopped)
-		}
-	case "primitive":
-		template := r.template(e)
-		if stopped || cmp.Or(e.Get("class"), template.Get("class")) != "stonith" {
-			return
-		}
-		d := api.FenceDevice{ID: e.ID(), Agent: cmp.Or(e.Get("type"), template.Get("type")), Params: make(map[string]string),
-			Banned: r.banned != nil && r.banned(e.ID())}
-		for _, from := range []*cibxml.Element{template, e} {
-			for n, v := range r.values(from, "instance_attributes") {
-				d.Params[n] = v
-			}
-		}
-		meta := r.values(e, "meta_attributes")
-		provides := cmp.Or(meta["provides"], d.Params["provides"])
-		d.Unfencing = strings.EqualFold(provides, "unfencing")
-		d.Driver = cmp.Or(meta["driver"], d.Params["holdfast_driver"])
-		delete(d.Params, "holdfast_driver")
-		if verify, err := value.Bool(meta["verify-mapping"]); err == nil {
-			d.SkipVerify = !verify
-		}
-		r.found = append(r.found, d)
-	}
-}
-
-func (r *reader) template(e *cibxml.Element) *cibxml.Element {
-	if id := e.Get("template"); id != "" {
-		return r.conf.Child("resources").Find("template", id)
-	}
-	return nil
-}
-
-func (r *reader) stoppedRole(e *cibxml.Element) bool {
-	return strings.EqualFold(r.values(e, "meta_attributes")["target-role"], "Stopped")
-}
-
-// values are the pairs in the sets of an element. A set can be a reference to the set of another resource.
-func (r *reader) values(e *cibxml.Element, tag string) map[string]string {
-	for set := range e.Tags(tag) {
-		if id := set.Get("id-ref"); id != "" {
-			e = e.WithChild(set, r.set(tag, id))
-		}
-	}
-	return cib.Values(e, tag)
-}
-
-func (r *reader) set(tag, id string) (found *cibxml.Element) {
-	r.conf.Child("resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag(tag) && e.ID() == id {
-			found = e
-		}
-		return found == nil
-	})
-	return found
+func readDevice(r *effective.Resource, node effective.Node) api.FenceDevice {
+	d := api.FenceDevice{ID: r.ID, Agent: r.Agent.Type, Params: r.Params(node).Map()}
+	meta := r.Meta()
+	d.Unfencing = strings.EqualFold(cmp.Or(meta.Get("provides"), d.Params["provides"]), "unfencing")
+	d.Driver = cmp.Or(meta.Get("driver"), d.Params["holdfast_driver"])
+	delete(d.Params, "holdfast_driver")
+	d.SkipVerify = scalar.IsFalse(meta.Get("verify-mapping"))
+	return d
 }
 
 func levels(topology *cibxml.Element) []api.FenceLevel {
@@ -134,11 +75,11 @@ func levels(topology *cibxml.Element) []api.FenceLevel {
 	return out
 }
 
-func nodeAttrs(conf *cibxml.Element) map[string]map[string]string {
+func nodeAttrs(config *effective.Config) map[string]map[string]string {
 	out := make(map[string]map[string]string)
-	for n := range conf.Child("nodes").Tags("node") {
-		if attrs := cib.Values(n, "instance_attributes"); len(attrs) > 0 {
-			out[n.Get("uname")] = attrs
+	for n := range config.Section("nodes").Tags("node") {
+		if attrs := config.Attributes(n, "instance_attributes"); len(attrs) > 0 {
+			out[n.Get("uname")] = attrs.Map()
 		}
 	}
 	return out

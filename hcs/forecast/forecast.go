@@ -2,6 +2,7 @@
 package forecast
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -64,7 +65,8 @@ func blockUnfenceable(f *session.Forecast, d *whatif.Decision) {
 		if e.Verb != "Fence" || !d.Model.State.Node(d.Model.NodeNamed(e.From)).Unclean || d.IsGuest(e.From) {
 			continue
 		}
-		coverage := devices.Coverage{Config: devices.From(d.Input.Doc, nil), Excludes: d.Excludes}
+		now := time.Unix(d.Input.Now, 0).In(cmp.Or(d.Input.Zone, time.UTC))
+		coverage := devices.Coverage{Config: devices.Read(d.Input.Doc, now), Excludes: d.Excludes}
 		survivors := slices.DeleteFunc(d.Online(), func(n string) bool { return n == e.From })
 		route := coverage.Router(d.IsRemote)(e.From, survivors, d.Model.Quorum)
 		if route.Problem == "" || len(survivors) == 0 { // the last node fences itself

@@ -22,8 +22,7 @@ func (s *Session) VerifyDevices(ctx context.Context, before, after *cibxml.Eleme
 	if s.CIBFile != "" {
 		return nil, nil
 	}
-	read := func(conf *cibxml.Element) api.FenceConfig { return devices.From(cibxml.New("cib").Append(conf), nil) }
-	old, next := read(before), read(after)
+	old, next := devices.Read(before, s.Now()), devices.Read(after, s.Now())
 	req := api.FenceVerify{Config: &next, Timeout: verifyTimeout.Milliseconds()}
 	for _, d := range next.Devices {
 		if !slices.ContainsFunc(old.Devices, func(o api.FenceDevice) bool { return reflect.DeepEqual(o, d) }) {

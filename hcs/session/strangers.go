@@ -13,9 +13,8 @@ import (
 // strangers warns of names in fence devices that a change has brought in and that no node has. Nobody notices a mistyped one before the
 // node that was meant is lost and cannot be fenced.
 func (s *Session) strangers(e *Edited) {
-	free := func(string) bool { return false }
-	was := devices.From(e.Before, free).Devices
-	for _, d := range devices.From(e.After, free).Devices {
+	was := devices.Read(e.Before, s.Now()).Devices
+	for _, d := range devices.Read(e.After, s.Now()).Devices {
 		var old []string
 		if i := slices.IndexFunc(was, func(x api.FenceDevice) bool { return x.ID == d.ID }); i >= 0 {
 			old = devices.Hosts(was[i])

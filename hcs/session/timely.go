@@ -43,7 +43,7 @@ func (s *Session) Timely(ctx context.Context, force bool, change func(conf *cibx
 func (s *Session) contradictions(ctx context.Context, conf *cibxml.Element) ([]string, bool) {
 	fencer := s.Fencer()
 	defer fencer.Close()
-	config := devices.From(cibxml.New("cib").Append(conf), func(string) bool { return false })
+	config := devices.Read(conf, s.Now())
 	var b api.FenceBudget
 	if err := fencer.Call(ctx, http.MethodPost, api.PathFenceBudget, config, &b); err != nil {
 		return nil, false

@@ -49,7 +49,7 @@ func readModel(m *model.Model, doc *cibxml.Element, now time.Time) *Cluster {
 	for _, o := range m.Failures {
 		c.Failures = append(c.Failures, r.failure(o))
 	}
-	if c.Fencing && c.FenceDevices && !m.Options.Watchdog && len(devices.From(doc, nil).Devices) == 0 {
+	if c.Fencing && c.FenceDevices && !m.Options.Watchdog && len(devices.Read(doc, now).Devices) == 0 {
 		c.Primitives(func(r *Resource) {
 			if r.Kind == "fence" {
 				c.DisabledFencers = append(c.DisabledFencers, r.ID)

@@ -51,7 +51,8 @@ With --check the exit status is 1 when a service would be lost or the node could
 			in := sched.Input{Doc: doc, Now: s.Now().Unix(), Zone: s.Now().Location()}
 			f := whatif.NewForecaster(whatif.Input{Input: in, NoQuorum: noQuorum})
 			facts := fetchFacts(ctx, s)
-			coverage := devices.Coverage{Config: devices.From(f.Base.Input.Doc, nil), Excludes: f.Base.Excludes, Facts: facts}
+			coverage := devices.Coverage{Config: devices.Read(f.Base.Input.Doc, s.Now()), Excludes: f.Base.Excludes,
+				Facts: facts}
 			f.Use(&whatif.Live{Facts: facts, Route: coverage.Router(f.Base.IsRemote)})
 			forecasts, err := foresee(f, nodes)
 			if err != nil {

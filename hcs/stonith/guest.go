@@ -26,7 +26,7 @@ func findDevicelessGuest(ctx context.Context, s *session.Session, name string) *
 	if !ok {
 		return nil
 	}
-	for _, d := range devices.From(doc, nil).Devices {
+	for _, d := range devices.Read(doc, s.Now()).Devices {
 		if slices.ContainsFunc(devices.Hosts(d), func(host string) bool { return strings.EqualFold(host, name) }) {
 			return nil
 		}

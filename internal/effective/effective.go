@@ -44,9 +44,14 @@ func New(doc *cibxml.Element, now time.Time) *Config {
 // rule can change, such as the agent of a resource.
 func NewUndated(doc *cibxml.Element) *Config { return New(doc, time.Time{}) }
 
+// IsViewOf reports whether c was made of the very configuration element of doc. c may be nil.
+func (c *Config) IsViewOf(doc *cibxml.Element) bool {
+	return c != nil && c.conf == findConfiguration(doc) && c.schema == doc.Get("validate-with")
+}
+
 // Refresh returns c if it is still the view of doc at that time, and otherwise a new view. c may be nil.
 func (c *Config) Refresh(doc *cibxml.Element, now time.Time) *Config {
-	if c == nil || c.conf != findConfiguration(doc) || c.schema != doc.Get("validate-with") {
+	if !c.IsViewOf(doc) {
 		return New(doc, now)
 	}
 	// Rules follow the wall clock, which may be set back.

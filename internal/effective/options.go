@@ -101,7 +101,9 @@ func ReadOptions(w *rule.World, section *cibxml.Element, schemaName string) *Opt
 		o.FenceAction = "off"
 	}
 	o.FenceAttempts = int(o.readScore("stonith-max-attempts"))
-	o.FenceTimeout = o.readDuration("stonith-timeout")
+	if o.FenceTimeout = o.readDuration("stonith-timeout"); o.FenceTimeout == 0 { // no fence could succeed
+		o.FenceTimeout = parseInterval(clusteropt.Find("stonith-timeout").Default)
+	}
 	o.PriorityDelay = o.readDuration("priority-fencing-delay")
 	o.PendingTimeout = o.readDuration("node-pending-timeout")
 	o.ShutdownLockLimit = o.readDuration("shutdown-lock-limit")

@@ -72,3 +72,12 @@ func (t Table) Sorted() Table {
 	slices.SortFunc(out, func(a, b cibxml.Attr) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
+
+// Map returns the pairs as a new map.
+func (t Table) Map() map[string]string {
+	m := make(map[string]string, len(t))
+	for _, p := range t {
+		m[p.Name] = p.Value
+	}
+	return m
+}

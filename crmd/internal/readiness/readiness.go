@@ -48,7 +48,7 @@ func Evaluate(in Input) (api.Readiness, bool) {
 	c := &checker{Input: &in, forecaster: f, model: f.Base.Model, online: f.Base.Online(),
 		report: api.Readiness{Findings: []api.Finding{}, Scenarios: []api.Scenario{}, Unchecked: []string{},
 			Facts: in.Facts}}
-	c.coverage = devices.Coverage{Config: devices.From(f.Base.Input.Doc, nil), Excludes: f.Base.Excludes,
+	c.coverage = devices.Coverage{Config: devices.Read(f.Base.Input.Doc, in.Now), Excludes: f.Base.Excludes,
 		Facts: &in.Facts}
 	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.coverage.Router(f.Base.IsRemote)})
 	c.services = slices.DeleteFunc(primitivesOf(c.model), func(r *model.Resource) bool {

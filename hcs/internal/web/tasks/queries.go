@@ -105,7 +105,7 @@ func (h *helper) listFenceRoutes(ctx context.Context, c *state.Cluster) []api.Fe
 	if !c.Fencing || h.s.Blind(h.secrets.doc) {
 		return routes
 	}
-	coverage := devices.Coverage{Config: devices.From(h.secrets.doc, nil), Facts: &api.ReadinessFacts{}}
+	coverage := devices.Coverage{Config: devices.Read(h.secrets.doc, h.s.Now()), Facts: &api.ReadinessFacts{}}
 	health, unhealthy := get[api.FenceHealth](ctx, h.s.Fencer(), api.PathFenceHealth)
 	fencer, _ := get[api.FenceStatus](ctx, h.s.Fencer(), api.PathFenceStatus) // only says whose watchdog is armed
 	var online []string
