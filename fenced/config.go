@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/sbd/sbdconf"
 )
 
@@ -91,7 +92,7 @@ func (d *Daemon) configure(now time.Time, c api.FenceConfig) {
 // splitWatchdog returns the real devices, and the nodes that the watchdog device names.
 func splitWatchdog(all []api.FenceDevice) (found []api.FenceDevice, hosts []string) {
 	for _, dev := range all {
-		if dev.ID == watchdogDevice || dev.Agent == watchdogAgent {
+		if dev.ID == watchdogDevice || fencekind.Classify(dev.Agent) == fencekind.Watchdog {
 			hosts = append(hosts, devices.Hosts(dev)...)
 		} else {
 			found = append(found, dev)
@@ -104,10 +105,7 @@ func splitWatchdog(all []api.FenceDevice) (found []api.FenceDevice, hosts []stri
 var ioFence = map[string]plan.IOFence{clusterfile.IOFenceOff: plan.IOAsConfigured, clusterfile.IOFenceFirst: plan.IOFirst, clusterfile.IOFenceSufficient: plan.IOSufficient}
 
 // The watchdog is configured like a device, but is the target's own.
-const (
-	watchdogDevice = "watchdog"
-	watchdogAgent  = "fence_watchdog"
-)
+const watchdogDevice = "watchdog"
 
 // isSaved reports whether config.json has a configuration, apart from its version. Every change of the CIB brings a new
 // version, and to flush the file for that would slow down raft on the same disk. crmd resends it after a restart.

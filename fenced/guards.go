@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 const (
@@ -141,7 +142,9 @@ func (d *Daemon) reportIsStale(ctx context.Context, asked time.Time) bool {
 	yes, err := query(ctx, d, func() bool {
 		c := &d.state.config
 		return c.WatchdogTimeout != 0 || asked.Before(d.state.configuredAt.Add(guardEvery)) ||
-			slices.ContainsFunc(c.Devices, func(dev api.FenceDevice) bool { return dev.Agent == "fence_sbd" })
+			slices.ContainsFunc(c.Devices, func(dev api.FenceDevice) bool {
+				return fencekind.Classify(dev.Agent) == fencekind.SBD
+			})
 	})
 	return err == nil && yes
 }

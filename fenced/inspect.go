@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -78,7 +79,7 @@ type inspection struct {
 func (in inspection) run(ctx context.Context, nodes []string) {
 	var list device.Result
 	listed := false
-	if in.device.Lists && in.device.Kind == mapping.Other {
+	if in.device.Lists && in.device.Kind.HasPlugs() {
 		list = in.ask(ctx, device.List, "", device.Verification{Inspect: true})
 		listed = list.Status == lrm.Done && list.RC == 0
 	}
@@ -118,7 +119,7 @@ func (in inspection) gather(ctx context.Context, node string) (e mapping.Evidenc
 		return e, false
 	}
 	// The target looks first: a key that it sees registered must be visible from here afterwards.
-	if in.device.Kind == mapping.SCSI {
+	if in.device.Kind.IsReservation() {
 		e.Remote = in.remoteDisks(ctx, node)
 	}
 	e.Result = in.ask(ctx, device.Status, node, v)
@@ -182,7 +183,7 @@ func (d *Daemon) ownDisks(ctx context.Context, dev api.FenceDevice) *api.FenceOb
 func (d *Daemon) servePeerInspect(w http.ResponseWriter, r *http.Request) {
 	var dev api.FenceDevice
 	err := ipc.Read(r, &dev)
-	if err == nil && mapping.NewDevice(dev, nil).Kind != mapping.SCSI {
+	if err == nil && !fencekind.Classify(dev.Agent).IsReservation() {
 		err = ipc.Errorf(api.CodeInvalidParam, "cannot inspect %s: agent %s does not use SCSI disks", dev.ID, dev.Agent)
 	}
 	if err != nil {
@@ -194,12 +195,12 @@ func (d *Daemon) servePeerInspect(w http.ResponseWriter, r *http.Request) {
 
 // inspectNatively has disks inspected by Holdfast's own drivers, also where an external agent fences with them.
 func inspectNatively(c device.Call) device.Call {
-	switch {
+	switch kind := fencekind.Classify(c.Agent); {
 	case !c.Verification.Inspect:
-	case c.Agent == "fence_mpath":
-		c.Agent, c.Driver, c.Action = "fence_scsi", driver.Native, device.Status
+	case kind == fencekind.Multipath:
+		c.Agent, c.Driver, c.Action = fencekind.SCSI.Agents()[0], driver.Native, device.Status
 		c.Params = slices.DeleteFunc(slices.Clone(c.Params), func(p device.Param) bool { return p.Name != "devices" })
-	case c.Agent == "fence_scsi" || c.Agent == "fence_sbd":
+	case kind == fencekind.SCSI || kind == fencekind.SBD:
 		c.Driver, c.Action = driver.Native, device.Status
 	}
 	return c

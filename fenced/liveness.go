@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 )
@@ -53,7 +52,7 @@ func (d *Daemon) preempted(disk string) {
 		v, book := d.view.Load(), d.state.mappings.book
 		usesSCSI := func(dev api.FenceDevice) bool {
 			x := book.Device(dev.ID)
-			return x != nil && x.Kind == mapping.SCSI
+			return x != nil && x.Kind.IsReservation()
 		}
 		if v == nil || !slices.ContainsFunc(d.state.config.Devices, usesSCSI) {
 			return

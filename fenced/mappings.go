@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // mappings is what the loop knows about which device reaches which node.
@@ -120,7 +121,8 @@ func (d *Daemon) ways() []api.FenceWay {
 		}
 	}
 	if problem := d.mappingProblem(mapping.WatchdogDevice); problem != "" {
-		ways = append(ways, api.FenceWay{Device: mapping.WatchdogDevice, Agent: watchdogAgent, Problem: problem})
+		ways = append(ways, api.FenceWay{Device: mapping.WatchdogDevice, Agent: fencekind.Watchdog.Agents()[0],
+			Problem: problem})
 	}
 	return ways
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fencing/budget"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/sbd/sbdconf"
 	"github.com/holdfast-ha/holdfast/sbd/sbddisk"
@@ -30,7 +31,7 @@ func (d *Daemon) budget(ctx context.Context, config api.FenceConfig) budget.Clus
 	}
 	disks := sbdDevices()
 	for _, dev := range config.Devices {
-		if dev.Agent == "fence_sbd" {
+		if fencekind.Classify(dev.Agent) == fencekind.SBD {
 			disks = append(disks, strings.FieldsFunc(dev.Params["devices"], func(r rune) bool { return r == ',' || r == ' ' })...)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -73,7 +74,7 @@ func (d *Daemon) verify(ctx context.Context, req api.FenceVerify) (api.FenceVerd
 // watcher, whereas other devices answer one request at a time.
 func splitTargets(dev *mapping.Device, nodes []string, only string) [][]string {
 	nodes = slices.DeleteFunc(nodes, func(n string) bool { return only != "" && !strings.EqualFold(n, only) })
-	if dev.Kind == mapping.SBD {
+	if dev.Kind == fencekind.SBD {
 		return slices.Collect(slices.Chunk(nodes, 1))
 	}
 	return [][]string{nodes}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Finding is a remark about a parameter. Name is "" when it concerns no single parameter.
@@ -93,7 +94,9 @@ func fits(kind, text string) bool {
 // FilledIn reports whether a parameter does not have to be set. The cluster sets some parameters for each action of a fence
 // agent, and a node knows others itself, such as its SBD_DEVICE.
 func FilledIn(ref Ref, param string) bool {
-	return ref.Class == "stonith" && (slices.Contains([]string{"action", "port", "plug", "nodename", "nodeid"}, param) || ref.Type == "fence_sbd" && param == "devices")
+	isPerAction := slices.Contains([]string{"action", "port", "plug", "nodename", "nodeid"}, param)
+	return ref.Class == "stonith" && (isPerAction ||
+		fencekind.Classify(ref.Type) == fencekind.SBD && param == "devices")
 }
 
 // replacedBy reports whether p is the old name of a parameter that is set, or that is reported as missing itself.

@@ -3,19 +3,16 @@ package budget
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
-// kinds are the agents of which more is known than their timeout.
-var kinds = map[string]Kind{
-	"fence_sbd": Disk, "fence_scsi": Reservation, "fence_mpath": Reservation, "fence_redfish": Card, "fence_ipmilan": Card, "fence_ipmilanplus": Card,
-	"fence_ilo3": Card, "fence_ilo4": Card, "fence_ilo5": Card, "fence_idrac": Card, "fence_imm": Card,
-}
+// kinds are the methods of which more is known than their timeout.
+var kinds = map[fencekind.Method]Kind{fencekind.BMC: Card, fencekind.Message: Disk, fencekind.Reservation: Reservation}
 
 // Add takes what the fencer is told into the cluster.
 func (c Cluster) Add(f api.FenceConfig) Cluster {
@@ -59,7 +56,8 @@ func understand(d api.FenceDevice) Device {
 		}
 		return 0
 	}
-	x := Device{ID: d.ID, Kind: kinds[d.Agent], Hosts: devices.Hosts(d), AgentDelay: span("delay"), PowerWait: span("power_wait")}
+	x := Device{ID: d.ID, Kind: kinds[fencekind.Classify(d.Agent).Method()], Hosts: devices.Hosts(d),
+		AgentDelay: span("delay"), PowerWait: span("power_wait")}
 	// Agents that a cluster runs heed their own time limits only if they are told to.
 	if heed, err := value.Bool(d.Params["disable_timeout"]); err == nil && !heed {
 		x.Login, x.Shell, x.Power = span("login_timeout"), span("shell_timeout"), span("power_timeout")
@@ -69,22 +67,9 @@ func understand(d api.FenceDevice) Device {
 			x.Timeout = t
 		}
 	}
-	x.Delay = max(span("pcmk_delay_max"), baseDelay(d.Params["pcmk_delay_base"]))
+	base, _ := devices.ParseBaseDelay(d)
+	x.Delay = max(span("pcmk_delay_max"), base.Longest())
 	return x
-}
-
-// baseDelay is the longest of a delay that may be a map by node.
-func baseDelay(text string) time.Duration {
-	longest := time.Duration(0)
-	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("; \t\n", r) }) {
-		if i := strings.LastIndexAny(part, ":="); i >= 0 {
-			part = part[i+1:]
-		}
-		if v, err := value.Duration(part); err == nil {
-			longest = max(longest, ms(v))
-		}
-	}
-	return longest
 }
 
 // Report is what Check finds, as it crosses a socket.

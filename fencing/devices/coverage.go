@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Watchdog stands for a node's own watchdog in routes and fencing levels.
@@ -165,14 +165,8 @@ func fenceTime(h *api.FenceHealth, device string) int64 {
 
 // baseDelay is a device's pcmk_delay_base for a target, in ms.
 func baseDelay(d api.FenceDevice, target string) int64 {
-	text := d.Params["pcmk_delay_base"]
-	for _, h := range ParseMap(text) {
-		if strings.EqualFold(h.Name, target) {
-			text = h.Value
-		}
-	}
-	ms, _ := value.Duration(text) // 0 when it is not set for the target
-	return max(ms, 0)
+	delay, _ := ParseBaseDelay(d) // fenced reports what is invalid
+	return delay.For(target).Milliseconds()
 }
 
 func (c Coverage) trustsWatchdog(target string) bool {
@@ -216,7 +210,9 @@ func (c Coverage) factsOf(node string) *api.NodeFacts {
 	return c.Facts.Node(node)
 }
 
-func isWatchdog(d api.FenceDevice) bool { return d.ID == Watchdog || d.Agent == "fence_watchdog" }
+func isWatchdog(d api.FenceDevice) bool {
+	return d.ID == Watchdog || fencekind.Classify(d.Agent) == fencekind.Watchdog
+}
 
 // isStatic reports whether a device fences only the hosts that its parameters name.
 func isStatic(d api.FenceDevice) bool {

@@ -19,6 +19,8 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/forecast"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 )
 
@@ -135,8 +137,9 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 	if err != nil {
 		return nil, err
 	}
-	kind := e.Get("type")
-	if e.Get("class") != "stonith" || kind != "fence_scsi" && kind != "fence_mpath" {
+	r := effective.NewUndated(doc).Resource(e.ID())
+	kind := fencekind.Classify(r.Agent.Type)
+	if !r.IsFenceDevice() || !kind.IsReservation() {
 		return nil, session.Fail(api.CodeUsage, "%s is not a fence_scsi or fence_mpath device", device)
 	}
 	if r := state.Read(doc, s.Now()).Find(device); r == nil || len(r.Active) == 0 {
@@ -149,7 +152,7 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 		return nil, err
 	}
 	for _, x := range list {
-		if x.ID == device && kind == "fence_scsi" && x.Driver == "legacy" {
+		if x.ID == device && kind == fencekind.SCSI && x.Driver == "legacy" {
 			return nil, session.Fail(api.CodeUnsafe, "cannot change the disks of %s safely: the program fence_scsi "+
 				"may briefly revoke a node's access while unfencing it, so writes could fail. Switch to Holdfast's "+
 				"driver first, if it supports all the parameters: hcs stonith meta %s driver=native", device, device)

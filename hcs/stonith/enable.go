@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // defaults are what enable sets where nothing else is said, as pcs does.
@@ -182,8 +183,8 @@ func next(s *session.Session, conf *cibxml.Element, w *wanted, list []api.Guard)
 	disks := list[0].Devices
 	switch {
 	case len(disks) > 0 && len(overDisks(conf)) == 0:
-		s.Say("When sbd runs on every node, create the fence device that uses the disks: hcs stonith create sbd " +
-			"fence_sbd")
+		s.Say("When sbd runs on every node, create the fence device that uses the disks: " +
+			"hcs stonith create sbd fence_sbd")
 	case len(disks) == 0 && cib.Option(conf.Child("crm_config"), watchdogTimeout) == "":
 		s.Say("When sbd runs on every node, set the time after which a lost node counts as fenced to twice the "+
 			"watchdog timeout: hcs property set %s=%ds", watchdogTimeout, 2*list[0].Timeout/1000)
@@ -200,7 +201,7 @@ func overDisks(conf *cibxml.Element) []string {
 	}
 	var ids []string
 	for _, d := range devices.From(cibxml.New("cib").Append(conf), nil).Devices {
-		if d.Agent == "fence_sbd" {
+		if fencekind.Classify(d.Agent) == fencekind.SBD {
 			ids = append(ids, d.ID)
 		}
 	}

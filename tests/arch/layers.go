@@ -51,6 +51,7 @@ var pure = []string{
 	"internal/effective",
 	"internal/exitcode",
 	"internal/exposition",
+	"internal/fencekind",
 	"internal/pgsettings",
 	"internal/redact",
 	"qdevice/arbiter",

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Policy is what the cluster's configuration says about partitions.
@@ -21,15 +22,11 @@ type Policy struct {
 	IgnoreQuorum bool
 }
 
-// fabricAgents cut a node off from storage or a network, even if their device does not provide unfencing.
-var fabricAgents = []string{"fence_scsi", "fence_mpath", "fence_ifmib", "fence_brocade", "fence_cisco_mds",
-	"fence_sanbox2", "fence_aws_vpc_net"}
-
 // PolicyOf reads the policy of a CIB.
 func PolicyOf(doc *cibxml.Element) Policy {
 	f := devices.From(doc, nil)
 	fabric := slices.ContainsFunc(f.Devices, func(d api.FenceDevice) bool {
-		return d.Unfencing || slices.Contains(fabricAgents, d.Agent)
+		return d.Unfencing || fencekind.Classify(d.Agent).IsFabric()
 	})
 	noQuorum := cib.Option(doc.Child("configuration").Child("crm_config"), "no-quorum-policy")
 	return Policy{Fencing: f.Enabled, PowerFencing: f.Enabled && !fabric,

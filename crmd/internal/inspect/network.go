@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 )
 
@@ -99,7 +100,7 @@ func (i *Inspector) testDevice(ctx context.Context, id string) func(*api.NodeFac
 			case way.Device != id || miswired:
 			case !r.Proven():
 				way.OK, way.Problem = false, cmp.Or(r.Reason, "monitor: "+status.String())
-			case way.Agent != "fence_scsi" && way.Agent != "fence_mpath": // these also report lost keys here
+			case !fencekind.Classify(way.Agent).IsReservation(): // these also report lost keys here
 				way.OK, way.Problem = true, ""
 			}
 		}

@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/fenced/driver/param"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // names are the agents, with what their default for lanplus is: the boards of the others have known nothing
 // older for fifteen years.
-var names = []string{"fence_ipmilan", "fence_ilo3", "fence_ilo4", "fence_ilo5", "fence_idrac", "fence_imm", "fence_ipmilanplus"}
+var names = fencekind.IPMI.Agents()
 
 // IPMINames are the names of the agents that the IPMI driver serves.
 func IPMINames() []string { return slices.Clone(names) }

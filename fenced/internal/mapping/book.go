@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fenced/internal/identity"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Config is the part of the configuration that mappings depend on.
@@ -206,7 +207,9 @@ func (b *Book) Due(now time.Time, d *Device, members []string, every time.Durati
 }
 
 // Inspectable reports whether the device can tell anything about a target without fencing it.
-func (d *Device) Inspectable() bool { return d.Kind == SBD || d.Kind == SCSI || d.ShowsPower }
+func (d *Device) Inspectable() bool {
+	return d.Kind == fencekind.SBD || d.Kind.IsReservation() || d.ShowsPower
+}
 
 // current returns the finding about a route if the node has reported nothing new since.
 func (b *Book) current(d *Device, node string) Finding {
@@ -221,7 +224,7 @@ func (b *Book) current(d *Device, node string) Finding {
 func (b *Book) Inspection(d *Device, node string, thorough bool) device.Verification {
 	v := b.expectation(d, node)
 	v.Inspect = true
-	v.TestMessage = d.Kind == SBD && (thorough || !b.current(d, node).MessageRead)
+	v.TestMessage = d.Kind == fencekind.SBD && (thorough || !b.current(d, node).MessageRead)
 	return v
 }
 
@@ -231,10 +234,10 @@ func (b *Book) expectation(d *Device, node string) device.Verification {
 	}
 	isOther := func(host string) bool { return !strings.EqualFold(host, node) }
 	v := device.Verification{Shared: slices.ContainsFunc(d.hosts, isOther)}
-	switch d.Kind {
-	case IPMI, Redfish:
+	switch d.Kind.Method() {
+	case fencekind.BMC:
 		v.Machine = b.machine(node)
-	case SBD:
+	case fencekind.Message:
 		v.Watcher = b.target(node).Watcher
 	}
 	return v

@@ -13,28 +13,16 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
-	"github.com/holdfast-ha/holdfast/fenced/driver/catalogue"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
-)
-
-// Kind says how a device's mapping can be checked.
-type Kind uint8
-
-// The kinds of devices.
-const (
-	Other Kind = iota // at most by its status action
-	IPMI
-	Redfish
-	SBD
-	SCSI
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Device is a configured fence device.
 type Device struct {
 	api.FenceDevice
 	device.Traits
-	Kind Kind
+	Kind fencekind.Kind
 	// Usable is set when this node may use the device and knows its agent.
 	Usable bool
 
@@ -45,29 +33,13 @@ type Device struct {
 
 // NewDevice describes a device. caps is nil while its agent's metadata is unknown.
 func NewDevice(config api.FenceDevice, caps *device.Capabilities) *Device {
-	d := &Device{FenceDevice: config, Traits: device.Describe(config, caps), Kind: kindOf(config.Agent),
+	d := &Device{FenceDevice: config, Traits: device.Describe(config, caps), Kind: fencekind.Classify(config.Agent),
 		Usable: caps != nil && !config.Banned, digest: digest(config), hosts: devices.Hosts(config),
 		plugs: map[string]string{}}
 	for _, h := range devices.ParseMap(config.Params["pcmk_host_map"]) {
 		d.plugs[strings.ToLower(h.Name)] = h.Value
 	}
 	return d
-}
-
-var ipmiAgents = catalogue.IPMINames()
-
-func kindOf(name string) Kind {
-	switch {
-	case slices.Contains(ipmiAgents, name):
-		return IPMI
-	case name == "fence_redfish":
-		return Redfish
-	case name == "fence_sbd":
-		return SBD
-	case name == "fence_scsi" || name == "fence_mpath":
-		return SCSI
-	}
-	return Other
 }
 
 func digest[T api.FenceDevice | Target](v T) string {
@@ -118,10 +90,10 @@ type outlet struct{ key, label string }
 // outletOf returns the outlet for a node; the zero value when it is unknown. observed is the driver's own answer.
 func (d *Device) outletOf(node, observed string) outlet {
 	switch d.Kind {
-	case IPMI:
+	case fencekind.IPMI:
 		bmc := d.bmcAddress(node, "623")
 		return outlet{"ipmi " + bmc + " " + d.param("target"), "the BMC " + bmc}
-	case Redfish:
+	case fencekind.Redfish:
 		bmc := d.bmcAddress(node, "443")
 		system := cmp.Or(observed, strings.TrimSuffix(d.param("systems_uri", "systems-uri"), "/"))
 		if system == "" && d.Driver != "legacy" { // the external agent takes the first system, whatever the plug is
@@ -129,9 +101,9 @@ func (d *Device) outletOf(node, observed string) outlet {
 		}
 		return outlet{"redfish " + bmc + " " + strings.ToLower(system),
 			strings.TrimSpace("the BMC " + bmc + " " + system)}
-	case SBD:
+	case fencekind.SBD:
 		return outlet{"sbd " + d.param("devices") + " " + strings.ToLower(d.Plug(node)), "the sbd slot " + d.Plug(node)}
-	case SCSI:
+	case fencekind.SCSI, fencekind.Multipath:
 		key := strings.ToLower(cmp.Or(d.param("key"), observed, d.Plug(node)))
 		return outlet{"scsi " + d.param("devices") + " " + strings.TrimPrefix(key, "0x"), "the SCSI key " + key}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/fenced/internal/identity"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Evidence is the outcome of one inspection of a device for a node that was running throughout.
@@ -89,9 +90,9 @@ func (b *Book) conclude(d *Device, node string, e *Evidence, earlier Finding) Fi
 		return earlier // silence does not clear a device
 	case !answered:
 		f = unreachable(cmp.Or(r.Reason, r.Status.String()))
-	case d.Kind == SBD:
+	case d.Kind == fencekind.SBD:
 		f = concludeSBD(d.Plug(node), o, b.target(node), earlier)
-	case d.Kind == SCSI:
+	case d.Kind.IsReservation():
 		f = concludeSCSI(d, node, o, e.Remote)
 	case e.ReadsOff(d):
 		f = disproved("the device reads off while %s is running, so it controls another machine; "+
@@ -186,7 +187,7 @@ func concludeSCSI(d *Device, node string, own, remote *api.FenceObservation) Fin
 				identity.ListDisks([]api.FenceDisk{theirs}), identity.ListDisks(own.Disks))
 		}
 	}
-	if d.Agent != "fence_scsi" {
+	if d.Kind != fencekind.SCSI {
 		return unverified("the disks are the same on both nodes; the keys of %s are not checked", d.Agent)
 	}
 	missing := func(disk api.FenceDisk) bool { return !disk.Registered }

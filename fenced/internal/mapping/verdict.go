@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // WatchdogDevice stands for the nodes' own watchdogs in a Verdict.
@@ -97,9 +98,9 @@ func (b *Book) judgeRoute(d *Device, node string, f Finding, past effect) Verdic
 		v.Detail = "the checks are disabled (verify-mapping=false)"
 	case f.Blocks:
 		v.block(f.Detail)
-	case d.Kind == SBD && t.Reported && t.Watcher == nil && !b.current(d, node).MessageRead:
+	case d.Kind == fencekind.SBD && t.Reported && t.Watcher == nil && !b.current(d, node).MessageRead:
 		v.block(noWatcher)
-	case past.at != 0 && v.State == api.MappingUnverified && !f.Unreachable && d.Kind != SBD:
+	case past.at != 0 && v.State == api.MappingUnverified && !f.Unreachable && d.Kind != fencekind.SBD:
 		v.State, v.identified = api.MappingVerified, true
 		v.Detail = "the node went silent when it was fenced (" + when + ")"
 	case v.Checked != 0:
@@ -144,11 +145,11 @@ func areOnDifferentHosts(x, y *Device) bool {
 // claim ranks the reasons to believe that an outlet is the node's. A SCSI key is no node's when two register it.
 func (v *Verdict) claim() int {
 	switch d := v.device; {
-	case d.Kind == SCSI:
+	case d.Kind.IsReservation():
 		return 0
 	case v.identified:
 		return 3
-	case d.Kind != IPMI && d.Kind != Redfish && strings.EqualFold(d.Plug(v.Node), v.Node):
+	case d.Kind.Method() != fencekind.BMC && strings.EqualFold(d.Plug(v.Node), v.Node):
 		return 2
 	case d.lists(v.Node):
 		return 1
@@ -162,7 +163,7 @@ func sharedOutletText(v, other *Verdict) string {
 		text += " (by " + other.Device + ")"
 	}
 	switch {
-	case v.device.Kind == SCSI:
+	case v.device.Kind.IsReservation():
 		return text + "; remove the parameter key, so that each node has its own"
 	case v.device.lists(v.Node):
 		return text + "; give each node its own device, or its own plug in pcmk_host_map"
@@ -222,9 +223,9 @@ func Harm(before, after []Verdict, changed []string) []string {
 			if v.Blocked() && !wasBlocked {
 				text = fmt.Sprintf("%s could no longer fence %s: %s", v.Device, v.Node, v.Detail)
 			}
-		case v.device.Kind == SCSI && v.Unreachable:
+		case v.device.Kind.IsReservation() && v.Unreachable:
 			text = fmt.Sprintf("%s cannot unfence the nodes, so every resource would stop: %s", v.Device, v.Detail)
-		case v.device.Kind == SCSI && v.Blocked():
+		case v.device.Kind.IsReservation() && v.Blocked():
 			text = fmt.Sprintf("%s cannot fence %s: %s", v.Device, v.Node, v.Detail)
 		}
 		if text != "" && !slices.Contains(list, text) {

@@ -77,8 +77,7 @@ type definition struct {
 	ports      map[string]string // by lower-case node name
 	check      string            // "" when not set
 	hostArg    string            // pcmk_host_argument
-	delayBase  time.Duration
-	delayFor   map[string]time.Duration // pcmk_delay_base as a map, by lower-case node name
+	delayBase  devices.BaseDelay
 	delayMax   time.Duration
 	limit      int // -1 unlimited, 0 not set
 	actions    map[string]substitute
@@ -138,7 +137,7 @@ func Delays(devices []api.FenceDevice) map[string]time.Duration {
 		for _, host := range def.hosts {
 			delays[strings.ToLower(host)] = 0
 		}
-		for host := range def.delayFor {
+		for host := range def.delayBase {
 			delays[host] = 0
 		}
 	}
@@ -168,20 +167,13 @@ func (d *definition) defineCheck(complain func(string, error)) {
 }
 
 func (d *definition) defineDelays(complain func(string, error)) {
-	var err error
-	if v := d.config.Params["pcmk_delay_base"]; strings.ContainsAny(v, ":=") {
-		d.delayFor = map[string]time.Duration{}
-		for _, m := range devices.ParseMap(v) {
-			delay, err := duration(m.Value)
-			if err != nil {
-				complain("pcmk_delay_base", err)
-			}
-			d.delayFor[strings.ToLower(m.Name)] = delay
-		}
-	} else if d.delayBase, err = duration(v); err != nil && v != "" {
+	var errs []error
+	d.delayBase, errs = devices.ParseBaseDelay(d.config)
+	for _, err := range errs {
 		complain("pcmk_delay_base", err)
 	}
 	if v, ok := d.config.Params["pcmk_delay_max"]; ok {
+		var err error
 		if d.delayMax, err = duration(v); err != nil {
 			complain("pcmk_delay_max", err)
 		}
@@ -268,10 +260,7 @@ func (d *definition) port(target string) string {
 // ownDelay is the device's delay before it fences target: base plus a random part below (max - base).
 // fraction is in [0, 1).
 func (d *definition) ownDelay(target string, fraction float64) time.Duration {
-	base := d.delayBase
-	if d.delayFor != nil {
-		base = d.delayFor[strings.ToLower(target)]
-	}
+	base := d.delayBase.For(target)
 	if d.delayMax <= base {
 		if d.delayMax > 0 {
 			return d.delayMax

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // glancePause lies between the first two looks at a target that has power. Each further one is twice as long: some devices
@@ -77,7 +78,8 @@ func (e *Executor) waitsForSlow(now time.Time, order *job) bool {
 // showsPower reports whether the device's status tells that the target has no power. That of a message in a slot, or of
 // access to a disk, says nothing about what the target does.
 func (d *device) showsPower(caps *Capabilities) bool {
-	return caps.has(Status) && d.def.actions[Status].name == Status && !d.unfences(caps) && !caps.OnTarget && d.def.config.Agent != "fence_sbd"
+	return caps.has(Status) && d.def.actions[Status].name == Status && !d.unfences(caps) && !caps.OnTarget &&
+		fencekind.Classify(d.def.config.Agent) != fencekind.SBD
 }
 
 // glance looks whether the target of a waiting order still has power: the order waits for the target's own shot, and who has no

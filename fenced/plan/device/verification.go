@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	agentinfo "github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Route is a device together with one target, whose name is in lower case.
@@ -105,5 +106,5 @@ func (d *definition) fingerprint() string {
 // endsNode reports whether a successful fence stops the target's heartbeats. A heuristics agent only decides whether
 // the other devices of its level are used.
 func (d *device) endsNode(caps *Capabilities) bool {
-	return !d.unfences(caps) && !caps.OnTarget && !strings.HasPrefix(d.def.config.Agent, "fence_heuristics")
+	return !d.unfences(caps) && !caps.OnTarget && fencekind.Classify(d.def.config.Agent) != fencekind.Heuristic
 }

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/corosyncconf"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // CheckSCSIKeys finds fence_scsi devices whose keys would change with the stack. By default fence_scsi derives a key
@@ -25,14 +26,11 @@ func CheckSCSIKeys(doc *cibxml.Element, conf []corosyncconf.Option) (found []Fin
 	if position == len(ids) {
 		return nil
 	}
-	cib.Section(doc, "resources").Walk(func(e *cibxml.Element) bool {
-		if e.Get("class") != "stonith" || e.Get("type") != "fence_scsi" {
-			return true
-		}
-		params := cib.Values(e, "instance_attributes")
-		if params["key"] == "" && params["key_value"] != "hash" {
+	for _, r := range effective.NewUndated(doc).FenceDevices() {
+		if fencekind.Classify(r.Agent.Type) == fencekind.SCSI &&
+			r.Param("key") == "" && r.Param("key_value") != "hash" {
 			found = append(found, Finding{
-				Subject: e.ID(),
+				Subject: r.ID,
 				Text: fmt.Sprintf("the SCSI reservation keys would change while the disks are in use: "+
 					"fence_scsi derives them from positions in corosync.conf and Holdfast from node ids, "+
 					"and node id %s is at position %d", ids[position].Value, position+1),
@@ -40,7 +38,6 @@ func CheckSCSIKeys(doc *cibxml.Element, conf []corosyncconf.Option) (found []Fin
 					"resources may restart",
 			})
 		}
-		return true
-	})
+	}
 	return found
 }

@@ -1,0 +1,45 @@
+package devices
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/value"
+)
+
+// BaseDelay is pcmk_delay_base: the delay by lower-case target name, or under "" the one for all targets.
+type BaseDelay map[string]time.Duration
+
+// ParseBaseDelay reads a device's pcmk_delay_base. Each invalid duration counts as 0, and has an error.
+func ParseBaseDelay(d api.FenceDevice) (delay BaseDelay, errs []error) {
+	text := d.Params["pcmk_delay_base"]
+	if text == "" {
+		return nil, nil
+	}
+	hosts := []Host{{Value: text}}
+	if strings.ContainsAny(text, ":=") {
+		hosts = ParseMap(text)
+	}
+	delay = BaseDelay{}
+	for _, h := range hosts {
+		ms, err := value.Duration(h.Value)
+		if err != nil {
+			errs = append(errs, err)
+		}
+		delay[strings.ToLower(h.Name)] = time.Duration(ms) * time.Millisecond
+	}
+	return delay, errs
+}
+
+// For returns the delay before a target is fenced.
+func (b BaseDelay) For(target string) time.Duration { return cmp.Or(b[strings.ToLower(target)], b[""]) }
+
+// Longest returns the longest delay of any target.
+func (b BaseDelay) Longest() (longest time.Duration) {
+	for _, delay := range b {
+		longest = max(longest, delay)
+	}
+	return longest
+}
