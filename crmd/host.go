@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/timing"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/internal/cores"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/vitals"
 	"github.com/holdfast-ha/holdfast/vitals/detect"
 	"github.com/holdfast-ha/holdfast/vitals/observer"
@@ -59,21 +60,23 @@ func observed(file *config, stateDir string, limits throttle.Config) observer.Se
 // tuned is what the settings were made of.
 type tuned struct {
 	file *config
-	conf *cibxml.Element
+	view *effective.Config
 }
 
-// tune takes new settings when the cluster file or the configuration has changed. Only the loop calls it.
+// tune takes new settings when the cluster file or the effective configuration has changed. Only the loop calls it.
 func (h *host) tune(doc *cibxml.Element) {
-	now := tuned{h.file.load(), doc.Child("configuration")}
+	conf := doc.Child("configuration")
+	now := tuned{h.file.load(), h.tuned.view.Refresh(conf, time.Now())}
 	if h.tuned == now {
 		return
 	}
 	h.tuned = now
 	settings := observed(now.file, h.stateDir, h.control.machine.ThrottleOf(h.node))
-	settings.Timeouts = timing.Problems(now.conf, now.file.Totem.Effective().Milliseconds(), now.file.Totem.StallGrace.Milliseconds())
+	settings.Timeouts = timing.FindProblems(conf, time.Now(),
+		now.file.Totem.Effective().Milliseconds(), now.file.Totem.StallGrace.Milliseconds())
 	h.observer.Configure(settings)
 	h.confirm.Step(time.Now(), confirm.Configured{Config: now.file.watch.Monitor})
-	h.agents.Configure(now.conf)
+	h.agents.Configure(conf)
 	h.actions.Configure(now.file.watch.Detect)
 }
 

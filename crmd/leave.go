@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/notify"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
@@ -53,7 +53,8 @@ type departure struct {
 
 // inOrder leaves the cluster after the resources of this node were stopped. Only the loop calls it.
 func (d *departure) inOrder() {
-	device := func(rsc string) bool { return isFenceDevice(d.snaps.doc(), rsc) }
+	config := effective.NewUndated(d.snaps.doc())
+	device := func(rsc string) bool { return config.Resource(rsc).IsFenceDevice() } // which does not "run" anywhere
 	if active := slices.DeleteFunc(d.worker.Active(), device); len(active) > 0 {
 		d.log.Warn("leaving the cluster although resources are active here", "resources", active)
 	}
@@ -134,14 +135,4 @@ func (d *departure) goodbye(ctx context.Context) {
 	if err := d.corosync.Call(ctx, "POST", api.PathLeave, nil, nil); err != nil {
 		d.log.Warn("corosyncd did not send its leave message; the other nodes will treat this node as lost", "err", err)
 	}
-}
-
-// isFenceDevice reports whether a resource is a fence device, which does not "run" anywhere.
-func isFenceDevice(doc *cibxml.Element, rsc string) bool {
-	found := false
-	doc.Child("configuration").Child("resources").Walk(func(e *cibxml.Element) bool {
-		found = found || e.IsTag("primitive") && e.ID() == rsc && e.Get("class") == "stonith"
-		return !found
-	})
-	return found
 }

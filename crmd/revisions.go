@@ -36,7 +36,8 @@ func (d *Daemon) privateParams(ctx context.Context, tree *cibxml.Element) (names
 			names = append(names, e.Get("name"))
 		}
 		ref := [2]string{e.Get("provider"), e.Get("type")}
-		if e.Get("class") != "ocf" || asked[ref] || e.Child("instance_attributes") == nil {
+		hasParams := e.IsTag("template") || e.Child("instance_attributes") != nil // a template's users may have some
+		if e.Get("class") != "ocf" || asked[ref] || !hasParams {
 			return true
 		}
 		asked[ref] = true

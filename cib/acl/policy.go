@@ -45,22 +45,22 @@ func PolicyOf(doc *cibxml.Element) Policy {
 			Name: nameOf(entry), Group: entry.Name == "acl_group",
 			Reads: set&(1<<Readable|1<<Writable) != 0, Writes: set&(1<<Writable) != 0, Barred: set&(1<<Denied) != 0,
 			Denies: slices.ContainsFunc(a.permissions, func(p permission) bool { return p.kind == Denied }),
-			Hidden: all.hidden(doc, false),
+			Hidden: all.hidden(cib.Section(doc, "resources"), doc, false),
 		})
 	}
 	return p
 }
 
 // hidden are the fence devices in an element that are denied. denied is what holds for its parent.
-func (m marks) hidden(e *cibxml.Element, denied bool) (ids []string) {
+func (m marks) hidden(resources, e *cibxml.Element, denied bool) (ids []string) {
 	if set := m[e]; set != 0 {
 		denied = set&(1<<Denied) != 0
 	}
-	if e.IsTag("primitive") && e.Get("class") == "stonith" && denied {
+	if denied && e.IsTag("primitive") && findAgent(resources, e).Get("class") == "stonith" {
 		return []string{e.ID()}
 	}
 	for k := range e.Tags() {
-		ids = append(ids, m.hidden(k, denied)...)
+		ids = append(ids, m.hidden(resources, k, denied)...)
 	}
 	return ids
 }
@@ -96,4 +96,12 @@ func (p Policy) sum(user string, groups []string) Holder {
 		}
 	}
 	return all
+}
+
+// findAgent returns the element that names the agent of a primitive.
+func findAgent(resources, primitive *cibxml.Element) *cibxml.Element {
+	if id := primitive.Get("template"); id != "" {
+		return resources.Find("template", id)
+	}
+	return primitive
 }

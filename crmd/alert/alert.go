@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Kinds of events, as CRM_alert_kind has them. Alarm is ours; an agent gets it when its meta attribute alarms
@@ -58,13 +59,23 @@ const (
 	defaultFormat  = "%H:%M:%S.%06N"
 )
 
-// Parse reads the section alerts. Without recipients an alert has one agent, with an empty one.
+// Parse is Read for the section alerts alone and without a clock, so sets with a date rule do not apply.
 func Parse(alerts *cibxml.Element) []Agent {
+	if alerts == nil {
+		return nil
+	}
+	return Read(cibxml.New("configuration").Append(alerts), time.Time{})
+}
+
+// Read returns the agents of a CIB or of its configuration element. Without recipients an alert has one agent, with an
+// empty one.
+func Read(doc *cibxml.Element, now time.Time) []Agent {
 	var out []Agent
-	for e := range alerts.Tags("alert") {
+	config := effective.New(doc, now)
+	for e := range config.Section("alerts").Tags("alert") {
 		base := Agent{ID: e.ID(), Path: e.Get("path"), Timeout: defaultTimeout, Format: defaultFormat}
 		base.selection(e)
-		if !base.describe(e) {
+		if !base.describe(config, e) {
 			continue
 		}
 		any := false
@@ -72,7 +83,7 @@ func Parse(alerts *cibxml.Element) []Agent {
 			any = true
 			a := base
 			a.ID, a.Recipient, a.Env, a.kinds = r.ID(), r.Get("value"), slices.Clone(base.Env), slices.Clone(base.kinds)
-			if a.describe(r) {
+			if a.describe(config, r) {
 				out = append(out, a)
 			}
 		}
@@ -84,34 +95,29 @@ func Parse(alerts *cibxml.Element) []Agent {
 }
 
 // describe takes the attribute sets of an alert or a recipient; false is switched off.
-func (a *Agent) describe(e *cibxml.Element) bool {
-	for set := range e.Tags("meta_attributes") {
-		for nv := range set.Tags("nvpair") {
-			v := nv.Get("value")
-			switch nv.Get("name") {
-			case "timeout":
-				if ms, err := value.Duration(v); err == nil && ms > 0 {
-					a.Timeout = time.Duration(ms) * time.Millisecond
-				}
-			case "timestamp-format":
-				a.Format = v
-			case "enabled":
-				if on, err := value.Bool(v); err == nil && !on {
-					return false
-				}
-			case "alarms":
-				a.kinds = slices.DeleteFunc(a.kinds, func(k string) bool { return k == Alarm })
-				if on, err := value.Bool(v); err == nil && on {
-					a.kinds = append(a.kinds, Alarm)
-				}
+func (a *Agent) describe(config *effective.Config, e *cibxml.Element) bool {
+	for _, p := range config.Attributes(e, "meta_attributes") {
+		switch v := p.Value; p.Name {
+		case "timeout":
+			if ms, err := value.Duration(v); err == nil && ms > 0 {
+				a.Timeout = time.Duration(ms) * time.Millisecond
+			}
+		case "timestamp-format":
+			a.Format = v
+		case "enabled":
+			if on, err := value.Bool(v); err == nil && !on {
+				return false
+			}
+		case "alarms":
+			a.kinds = slices.DeleteFunc(a.kinds, func(k string) bool { return k == Alarm })
+			if on, err := value.Bool(v); err == nil && on {
+				a.kinds = append(a.kinds, Alarm)
 			}
 		}
 	}
-	for set := range e.Tags("instance_attributes") {
-		for nv := range set.Tags("nvpair") {
-			a.Env = slices.DeleteFunc(a.Env, func(x cibxml.Attr) bool { return x.Name == nv.Get("name") })
-			a.Env = append(a.Env, cibxml.Attr{Name: nv.Get("name"), Value: nv.Get("value")})
-		}
+	for _, p := range config.Attributes(e, "instance_attributes") {
+		a.Env = slices.DeleteFunc(a.Env, func(x cibxml.Attr) bool { return x.Name == p.Name })
+		a.Env = append(a.Env, cibxml.Attr{Name: p.Name, Value: p.Value})
 	}
 	return true
 }

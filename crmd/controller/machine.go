@@ -103,7 +103,7 @@ func tell[I any](m *Machine, p part[I], in I) {
 
 // Step takes an input and returns what has to be done.
 func (m *Machine) Step(now time.Time, in Input) []Output {
-	m.now, m.out = now, nil
+	m.now, m.cluster.Now, m.out = now, now, nil
 	m.routeInput(in)
 	m.trackTickets(in)
 	m.advance()

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/alert"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
 )
 
@@ -40,6 +41,8 @@ type Agents struct {
 	dropped func()
 
 	mu       sync.Mutex
+	conf     *cibxml.Element
+	view     *effective.Config // of conf, when agents were read
 	agents   []alert.Agent
 	queue    []call
 	workers  int // goroutines that run agents
@@ -55,16 +58,24 @@ func NewAgents(cfg Config, dropped func()) *Agents {
 
 // Configure takes the agents of a configuration.
 func (a *Agents) Configure(conf *cibxml.Element) {
-	list := alert.Parse(conf.Child("alerts"))
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.agents = list
+	a.conf = conf
+}
+
+// refreshAgents reads the agents again if the configuration or a date rule has changed. The caller holds mu.
+func (a *Agents) refreshAgents() {
+	now := time.Now()
+	if view := a.view.Refresh(a.conf, now); view != a.view {
+		a.view, a.agents = view, alert.Read(a.conf, now)
+	}
 }
 
 // wanted reports whether any agent hears of events of that kind.
 func (a *Agents) wanted(kind string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.refreshAgents()
 	for i := range a.agents {
 		if a.agents[i].Wants(&alert.Event{Kind: kind}) || kind == alert.Attribute && len(a.agents) > 0 {
 			return true
@@ -77,6 +88,7 @@ func (a *Agents) wanted(kind string) bool {
 func (a *Agents) Tell(ev alert.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.refreshAgents()
 	for i := range a.agents {
 		agent := a.agents[i]
 		if !agent.Wants(&ev) {

@@ -53,7 +53,7 @@ func (a *Agents) work(ctx context.Context) {
 func (a *Agents) Finish(ctx context.Context) {
 	for {
 		a.mu.Lock()
-		a.agents = nil
+		a.conf = nil
 		workers, queued := a.workers, len(a.queue)
 		a.mu.Unlock()
 		if workers == 0 {

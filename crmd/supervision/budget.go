@@ -3,13 +3,12 @@ package supervision
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/vitals/detect"
 	"github.com/holdfast-ha/holdfast/vitals/supervise"
 )
@@ -32,7 +31,7 @@ func (s *Supervisor) Report(ctx context.Context) ([]api.Supervision, error) {
 	s.mu.Lock()
 	active := s.active
 	s.mu.Unlock()
-	primitives, sampled := indexPrimitives(doc), make(map[string][]api.ProcessVitals)
+	config, sampled := effective.New(doc, time.Now()), make(map[string][]api.ProcessVitals)
 	if v := s.cfg.Last(); v != nil {
 		for _, p := range v.Processes {
 			sampled[p.Resource] = append(sampled[p.Resource], p)
@@ -43,9 +42,10 @@ func (s *Supervisor) Report(ctx context.Context) ([]api.Supervision, error) {
 		x := api.Supervision{Resource: r.ID, Processes: []api.ProcessVitals{}, OnHang: string(c.OnHang), Monitored: facts[r.ID].monitored,
 			Spared: s.spared(&verdict, facts[r.ID])}
 		x.Processes = append(x.Processes, sampled[r.ID]...)
-		p := primitives[r.ID]
-		t := supervise.Timeouts{Demote: timeoutOf(p, "demote"), Stop: timeoutOf(p, "stop"), Start: timeoutOf(p, "start"),
-			Promote: timeoutOf(p, "promote"), Promoted: facts[r.ID].promoted, Fencing: fencing(doc)}
+		id, _, _ := strings.Cut(r.ID, ":") // an instance of a unique clone has a number
+		p := config.Resource(id)
+		t := supervise.Timeouts{Demote: p.Timeout("demote"), Stop: p.Timeout("stop"), Start: p.Timeout("start"),
+			Promote: p.Timeout("promote"), Promoted: facts[r.ID].promoted, Fencing: config.Options().FencingEnabled}
 		t.Noticed, t.How = noticed(limits, c)
 		for _, b := range c.Budget(t) {
 			x.Budget = append(x.Budget, api.BudgetStage{Name: b.Name, Max: b.Max.Milliseconds()})
@@ -73,33 +73,4 @@ func noticed(limits map[string]float64, c supervise.Config) (time.Duration, stri
 		}
 	}
 	return longest, how
-}
-
-// fencing reports whether nodes are fenced.
-func fencing(doc *cibxml.Element) bool {
-	on, err := value.Bool(cib.Option(cib.Section(doc, "crm_config"), "stonith-enabled"))
-	return err != nil || on // as the scheduler takes it
-}
-
-// indexPrimitives returns the configured primitives by id.
-func indexPrimitives(doc *cibxml.Element) map[string]*cibxml.Element {
-	byID := make(map[string]*cibxml.Element)
-	doc.Child("configuration").Child("resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("primitive") {
-			byID[e.ID()] = e
-		}
-		return true
-	})
-	return byID
-}
-
-// timeoutOf is the configured timeout of an operation, the scheduler's default where there is none.
-func timeoutOf(primitive *cibxml.Element, task string) time.Duration {
-	timeout := 20 * time.Second
-	for op := range primitive.Child("operations").Tags("op") {
-		if ms, err := value.Duration(op.Get("timeout")); err == nil && op.Get("name") == task && ms > 0 {
-			timeout = time.Duration(ms) * time.Millisecond
-		}
-	}
-	return timeout
 }

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/supervision/processes"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/vitals/detect"
 	"github.com/holdfast-ha/holdfast/vitals/supervise"
@@ -94,7 +96,8 @@ func (s *Supervisor) perform(ctx context.Context, o supervise.Output, reason str
 		if ctx.Err() != nil {
 			return
 		}
-		limit := s.cfg.Settings().Supervise.Of(o.Resource).StopLimit(promoted, fencing(s.cfg.Doc()))
+		fencing := effective.New(s.cfg.Doc(), time.Now()).Options().FencingEnabled
+		limit := s.cfg.Settings().Supervise.Of(o.Resource).StopLimit(promoted, fencing)
 		s.cfg.Fail(worker.Hang{Resource: o.Resource, Fatal: o.Leave, Hang: s.cfg.Hang(reason, state), StopLimit: limit.Milliseconds()})
 	}
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
@@ -26,33 +26,22 @@ type configuration struct {
 	others        []string // the members of that
 }
 
+// fetchSection returns a view of one section of the cluster's configuration.
+func fetchSection(ctx context.Context, s stack, section string) (*effective.Config, error) {
+	return effective.Fetch(section, time.Now(), func(xpath string) (string, error) { return s.query(ctx, xpath) })
+}
+
 // configured reads the cluster's properties. A record of another database counts for none.
 func (x *instance) configured(ctx context.Context) (configuration, error) {
-	out, err := x.stack.query(ctx, "/cib/configuration/crm_config")
+	config, err := fetchSection(ctx, x.stack, "crm_config")
 	if err != nil {
 		return configuration{}, fmt.Errorf("cannot read the cluster's configuration: %w", err)
 	}
-	c := configuration{fencing: true}
-	section, err := cibxml.Parse(out)
-	if err != nil {
-		return configuration{}, fmt.Errorf("cannot read the cluster's configuration: %w", err)
-	}
-	for set := range section.Tags("cluster_property_set") {
-		for nv := range set.Tags("nvpair") {
-			switch value := nv.Get("value"); nv.Get("name") {
-			case "stonith-enabled", "fencing-enabled":
-				c.fencing = !slices.Contains([]string{"false", "no", "off", "0", "n"}, strings.ToLower(value))
-			case arbitration.Property(x.rsc):
-				c.text = value
-			case arbitration.PausedProperty(x.rsc):
-				c.paused = value == "true"
-			case arbitration.ReleasedProperty(x.rsc):
-				c.released = value == "true"
-			case arbitration.HistoryProperty(x.rsc):
-				c.history = value
-			}
-		}
-	}
+	o := config.Options()
+	c := configuration{fencing: o.FencingEnabled, text: o.Configured(arbitration.Property(x.rsc)),
+		paused:   o.Configured(arbitration.PausedProperty(x.rsc)) == "true",
+		released: o.Configured(arbitration.ReleasedProperty(x.rsc)) == "true",
+		history:  o.Configured(arbitration.HistoryProperty(x.rsc))}
 	if c.text != "" {
 		r, system, err := arbitration.ParseRecord(c.text)
 		if err != nil {

@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -12,16 +11,14 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // site is where this node stands, and the place of that in the order of sites.
 func (x *instance) site(ctx context.Context) (string, int) {
-	text, _ := x.stack.query(ctx, fmt.Sprintf(`/cib/configuration/nodes/node[@uname="%s"]/instance_attributes/nvpair[@name="site"]`, x.node))
 	site, order := "", strings.Fields(x.call.Text("sites"))
-	if nv, err := cibxml.Parse(text); err == nil {
-		site = word(nv.Get("value"))
+	if config, err := fetchSection(ctx, x.stack, "nodes"); err == nil {
+		site = word(config.NodeAttributes(x.node).Get("site"))
 	}
 	for i := range order {
 		order[i] = word(order[i])

@@ -1,7 +1,6 @@
 package guard
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -12,8 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 )
@@ -32,7 +30,7 @@ type Stack struct {
 	togetherOnce bool
 	// quorateOnce, policy and policyAt belong to Manager.
 	quorateOnce bool
-	policy      string
+	policy      effective.QuorumPolicy
 	policyAt    time.Time
 }
 
@@ -126,8 +124,9 @@ func (s *Stack) Manager(ctx context.Context) Verdict {
 	case !s.quorateOnce:
 		return Verdict{State: Healthy}
 	}
-	if policy := s.noQuorumPolicy(ctx); policy == "suicide" {
-		return Verdict{Unhealthy, fmt.Sprintf("no quorum (%s), and no-quorum-policy is %s", c.View.Quorum.Reason, policy)}
+	if s.noQuorumPolicy(ctx) == effective.QuorumFence {
+		return Verdict{Unhealthy, fmt.Sprintf("no quorum (%s), and no-quorum-policy is fence (suicide)",
+			c.View.Quorum.Reason)}
 	}
 	return Verdict{Unknown, "no quorum: " + c.View.Quorum.Reason}
 }
@@ -153,19 +152,19 @@ func (s *Stack) condemned(ctx context.Context, c *api.CRMStatus) string {
 
 // noQuorumPolicy is the cluster option, read again now and then. One that cannot be read stays what it was; the
 // default is stop.
-func (s *Stack) noQuorumPolicy(ctx context.Context) string {
+func (s *Stack) noQuorumPolicy(ctx context.Context) effective.QuorumPolicy {
 	if s.policy != "" && time.Since(s.policyAt) < s.Watchdog/2 {
 		return s.policy
 	}
-	var r api.CIBReply
-	req := api.CIBRequest{Op: "query", Section: "crm_config", Local: true, Client: "sbd"}
-	if err := s.manager.Call(ctx, http.MethodPost, api.PathCIB, req, &r); err != nil {
-		return s.policy
-	}
-	doc, err := cibxml.Parse(r.XML)
+	config, err := effective.Fetch("crm_config", time.Now(), func(xpath string) (string, error) {
+		var r api.CIBReply
+		req := api.CIBRequest{Op: "query", XPath: xpath, Local: true, Client: "sbd"}
+		err := s.manager.Call(ctx, http.MethodPost, api.PathCIB, req, &r)
+		return r.XML, err
+	})
 	if err != nil {
 		return s.policy
 	}
-	s.policy, s.policyAt = cmp.Or(cib.Option(doc, "no-quorum-policy"), "stop"), time.Now()
+	s.policy, s.policyAt = config.Options().NoQuorum, time.Now()
 	return s.policy
 }

@@ -210,6 +210,7 @@ func TestStack_ManagerVerdicts(t *testing.T) {
 		{"quorum lost, stop", false, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, policy("stop"), Unknown, "no quorum"},
 		{"quorum lost, default", false, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, "<crm_config/>", Unknown, "no quorum"},
 		{"quorum lost, suicide", false, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, policy("suicide"), Unhealthy, "suicide"},
+		{"quorum lost, fence", false, true, api.CRMStatus{DC: "n1", View: lost}, policy("Fence"), Unhealthy, "fence"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			st := serve(t, &stack{crm: c.crm, config: c.config})

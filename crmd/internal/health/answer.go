@@ -7,16 +7,17 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Facts is the state of this node at one moment after the request arrived.
 type Facts struct {
 	Node   string
 	Doc    *cibxml.Element
+	Config *effective.Config // of Doc
 	Policy Policy
 	View   *api.View // nil before the first one
 	Fenced bool
@@ -137,10 +138,5 @@ func (f *Facts) checkTags(r Request) string {
 
 // nodeAttributes are the permanent attributes of this node.
 func (f *Facts) nodeAttributes() map[string]string {
-	for n := range f.Doc.Child("configuration").Child("nodes").Tags("node") {
-		if n.Get("uname") == f.Node {
-			return cib.Values(n, "instance_attributes")
-		}
-	}
-	return nil
+	return f.Config.NodeAttributes(f.Node).Map()
 }

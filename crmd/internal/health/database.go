@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -25,7 +24,7 @@ func (f *Facts) database(t Target) *database {
 		return nil
 	}
 	db := &database{probe: f.Probe}
-	text := cib.Option(f.Doc.Child("configuration").Child("crm_config"), arbitration.Property(t.Database))
+	text := f.Config.Options().Configured(arbitration.Property(t.Database))
 	if record, _, err := arbitration.ParseRecord(text); err == nil { // without a record, no node is the primary
 		db.record = record
 	}

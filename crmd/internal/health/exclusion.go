@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
@@ -23,14 +23,14 @@ type Policy struct {
 }
 
 // PolicyOf reads the policy of a CIB.
-func PolicyOf(doc *cibxml.Element) Policy {
-	f := devices.From(doc, nil)
+func PolicyOf(doc *cibxml.Element, now time.Time) Policy {
+	f := devices.Read(doc, now)
 	fabric := slices.ContainsFunc(f.Devices, func(d api.FenceDevice) bool {
 		return d.Unfencing || fencekind.Classify(d.Agent).IsFabric()
 	})
-	noQuorum := cib.Option(doc.Child("configuration").Child("crm_config"), "no-quorum-policy")
+	noQuorum := effective.New(doc, now).Options().NoQuorum
 	return Policy{Fencing: f.Enabled, PowerFencing: f.Enabled && !fabric,
-		IgnoreQuorum: strings.EqualFold(noQuorum, "ignore")}
+		IgnoreQuorum: noQuorum == effective.QuorumIgnore}
 }
 
 // Rejoin tracks whether this node has caught up with the cluster since crmd started, or since it was without quorum.

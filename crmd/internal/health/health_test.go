@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/history"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 const configuration = `<cib><configuration><crm_config><cluster_property_set id="o">
@@ -111,14 +112,15 @@ func (s *scene) get(t *testing.T, target string) string {
 		t.Fatal(err)
 	}
 	s.Doc = s.doc(t)
-	s.Policy, s.Instances = PolicyOf(s.Doc), map[string][]worker.Instance{}
+	s.Config = effective.New(s.Doc, now)
+	s.Policy, s.Instances = PolicyOf(s.Doc, now), map[string][]worker.Instance{}
 	for _, rsc := range s.histories["n1"].Known() {
 		s.Instances[rsc] = []worker.Instance{{History: s.histories["n1"].Element(rsc), Pending: s.pending}}
 	}
 	var found Target
 	r, refusal := ParseRequest(u.Path, u.Query())
 	if refusal == nil {
-		found, refusal = FindTarget(s.Doc, r.Resource)
+		found, refusal = FindTarget(s.Config, r.Resource)
 	}
 	if refusal == nil {
 		refusal = found.Validate(r)

@@ -2,12 +2,9 @@ package health
 
 import (
 	"cmp"
-	"strconv"
-	"strings"
 
-	"github.com/holdfast-ha/holdfast/cib"
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
 
 // Target is the resource that a request refers to.
@@ -22,19 +19,15 @@ type Target struct {
 	MaxPrimaries int
 }
 
-// FindTarget looks up a primitive, group or clone in a CIB. With "" it is the only promotable clone.
-func FindTarget(doc *cibxml.Element, id string) (Target, *Refusal) {
-	resources := doc.Child("configuration").Child("resources")
+// FindTarget looks up a primitive, group or clone in a configuration. With "" it is the only promotable clone.
+func FindTarget(config *effective.Config, id string) (Target, *Refusal) {
+	if r := config.Resource(id); r != nil && !r.Top().IsBundle() {
+		return newTarget(r), nil
+	}
 	var promotable []Target
-	for top := range resources.Tags("primitive", "group", "clone", "master") {
-		if id == "" {
-			if !top.IsTag("primitive") && !top.IsTag("group") {
-				if t := newTarget(doc, top, top); t.Promotable {
-					promotable = append(promotable, t)
-				}
-			}
-		} else if e := findResource(top, id); e != nil {
-			return newTarget(doc, top, e), nil
+	for _, top := range config.Resources() {
+		if top.IsPromotable() {
+			promotable = append(promotable, newTarget(top))
 		}
 	}
 	switch {
@@ -47,42 +40,19 @@ func FindTarget(doc *cibxml.Element, id string) (Target, *Refusal) {
 	return promotable[0], nil
 }
 
-func findResource(e *cibxml.Element, id string) *cibxml.Element {
-	if e.ID() == id {
-		return e
-	}
-	for child := range e.Tags("primitive", "group") {
-		if found := findResource(child, id); found != nil {
-			return found
-		}
-	}
-	return nil
-}
-
-// newTarget describes e, which is the top-level resource top or a part of it.
-func newTarget(doc, top, e *cibxml.Element) Target {
-	t := Target{ID: e.ID(), MaxPrimaries: 1, Cloned: top.IsTag("clone") || top.IsTag("master")}
+func newTarget(r *effective.Resource) Target {
+	top := r.Top()
+	t := Target{ID: r.ID, MaxPrimaries: 1, Cloned: top.IsClone(), Promotable: top.IsPromotable()}
 	if t.Cloned {
-		meta := cib.CloneMeta(doc, top)
-		t.Promotable = top.IsTag("master") || value.IsTrue(meta["promotable"])
-		if n, err := strconv.Atoi(strings.TrimSpace(cmp.Or(meta["promoted-max"], meta["master-max"]))); err == nil {
-			t.MaxPrimaries = max(n, 1)
+		meta := top.Meta()
+		t.MaxPrimaries = scalar.MinInt(cmp.Or(meta.Get("promoted-max"), meta.Get("master-max")), 1)
+	}
+	for _, p := range r.Primitives {
+		t.Primitives = append(t.Primitives, p.ID)
+		if p.Agent.Provider == "holdfast" && p.Agent.Type == "postgres" {
+			t.Database = p.ID
 		}
 	}
-	e.Walk(func(p *cibxml.Element) bool {
-		if !p.IsTag("primitive") {
-			return true
-		}
-		t.Primitives = append(t.Primitives, p.ID())
-		agent := p
-		if template := p.Get("template"); template != "" {
-			agent = doc.Child("configuration").Child("resources").Find("template", template)
-		}
-		if agent.Get("provider") == "holdfast" && agent.Get("type") == "postgres" {
-			t.Database = p.ID()
-		}
-		return true
-	})
 	return t
 }
 

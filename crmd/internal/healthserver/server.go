@@ -2,6 +2,7 @@
 package healthserver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/internal/health"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Config connects a server with crmd.
@@ -42,8 +44,8 @@ type Server struct {
 }
 
 type cachedPolicy struct {
-	configuration *cibxml.Element
-	policy        health.Policy
+	view   *effective.Config
+	policy health.Policy
 }
 
 const (
@@ -164,7 +166,8 @@ func (s *Server) answer(ctx context.Context, r *http.Request) (out api.HealthChe
 	if refusal != nil {
 		return out, refusal
 	}
-	facts.Policy, facts.Probe = s.policyOf(facts.Doc), s.probes.latest(target.Database, facts)
+	config := s.readConfig(facts.Doc)
+	facts.Config, facts.Policy, facts.Probe = config.view, config.policy, s.probes.latest(target.Database, facts)
 	return health.Answer(time.Now(), request, target, facts), nil
 }
 
@@ -177,7 +180,7 @@ func (s *Server) findTarget(r health.Request) (health.Target, *health.Refusal) {
 	if r.Resource == "" {
 		_, r.Resource = s.cfg.Settings()
 	}
-	target, refusal := health.FindTarget(doc, r.Resource)
+	target, refusal := health.FindTarget(s.readConfig(doc).view, r.Resource)
 	if refusal == nil {
 		refusal = target.Validate(r)
 	}
@@ -198,12 +201,12 @@ func (s *Server) sample(ctx context.Context, t health.Target) (health.Facts, *he
 	return health.Facts{}, &health.Refusal{Status: http.StatusServiceUnavailable, Reason: "crmd is not responding"}
 }
 
-// policyOf reads the policy once for each configuration.
-func (s *Server) policyOf(doc *cibxml.Element) health.Policy {
-	cached := s.policy.Load()
-	if configuration := doc.Child("configuration"); cached == nil || cached.configuration != configuration {
-		cached = &cachedPolicy{configuration, health.PolicyOf(doc)}
+// readConfig evaluates a configuration once, and again when a date rule changes its result.
+func (s *Server) readConfig(doc *cibxml.Element) *cachedPolicy {
+	now, cached := time.Now(), cmp.Or(s.policy.Load(), &cachedPolicy{})
+	if view := cached.view.Refresh(doc, now); view != cached.view {
+		cached = &cachedPolicy{view, health.PolicyOf(doc, now)}
 		s.policy.Store(cached)
 	}
-	return cached.policy
+	return cached
 }

@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/constraint"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -17,8 +19,10 @@ import (
 
 // ListBoothConfigs returns the configurations that the booth-site resources of a CIB use.
 func ListBoothConfigs(doc *cibxml.Element) (configs []string) {
-	for _, site := range cib.ListBoothSites(doc.Child("configuration")) {
-		configs = appendOnce(configs, site.Config)
+	for _, r := range effective.NewUndated(doc).Primitives() {
+		if r.Agent.Type == "booth-site" {
+			configs = appendOnce(configs, cmp.Or(r.Param("config"), "booth"))
+		}
 	}
 	return configs
 }

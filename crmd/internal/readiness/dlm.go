@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
 // checkDLM checks the quorum policy and the start order of a cluster that runs the distributed lock manager.
 func (c *checker) checkDLM() {
-	i := slices.IndexFunc(c.services, func(r *model.Resource) bool { return r.XML.Get("type") == "controld" })
+	i := slices.IndexFunc(c.services, func(r *model.Resource) bool { return r.Agent.Type == "controld" })
 	if i < 0 {
 		return
 	}
@@ -20,21 +21,17 @@ func (c *checker) checkDLM() {
 	}
 	after := c.listStartedAfter(dlm)
 	for _, r := range c.services {
-		if usesDLM(r.XML) && !slices.ContainsFunc(listAncestry(r), func(id string) bool { return after[id] }) {
+		if usesDLM(c.config.Resource(r.XMLID)) &&
+			!slices.ContainsFunc(listAncestry(r), func(id string) bool { return after[id] }) {
 			c.fail("dlm-order", r.XMLID, r.XMLID+" may start before "+dlm.XMLID+", and stop after it",
 				"hcs constraint order "+dlm.Top().XMLID+" then "+r.Top().XMLID, "no group or constraint orders them")
 		}
 	}
 }
 
-func usesDLM(primitive *cibxml.Element) bool {
-	uses := primitive.Get("type") == "lvmlockd"
-	primitive.Walk(func(e *cibxml.Element) bool {
-		uses = uses || slices.Contains([]string{"fstype=gfs2", "fstype=ocfs2", "vg_access_mode=lvmlockd"},
-			e.Get("name")+"="+e.Get("value"))
-		return true
-	})
-	return uses
+func usesDLM(r *effective.Resource) bool {
+	return r != nil && (r.Agent.Type == "lvmlockd" || r.Param("vg_access_mode") == "lvmlockd" ||
+		slices.Contains([]string{"gfs2", "ocfs2"}, r.Param("fstype")))
 }
 
 func listAncestry(r *model.Resource) (ids []string) {

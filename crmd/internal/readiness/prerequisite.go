@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/alert"
@@ -58,7 +59,8 @@ func ListNeeds(m *model.Model, node string) (needs []Need, unchecked []string) {
 			l.addBundle(r)
 		}
 	}
-	for _, a := range alert.Parse(m.Doc.Child("configuration").Child("alerts")) {
+	now := time.Unix(m.NowUnix, 0).In(time.FixedZone("", m.Now.Offset))
+	for _, a := range alert.Read(m.Doc, now) {
 		need := Need{Prerequisite: api.Prerequisite{Kind: api.NeedsAlert, Owner: "alert " + a.ID, Name: a.Path}}
 		if !slices.ContainsFunc(l.needs, func(x Need) bool { return x.Kind == need.Kind && x.Name == need.Name }) {
 			l.needs = append(l.needs, need)

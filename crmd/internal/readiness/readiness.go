@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/whatif"
@@ -33,6 +34,7 @@ type checker struct {
 	*Input
 	forecaster *whatif.Forecaster
 	model      *model.Model
+	config     *effective.Config
 	coverage   devices.Coverage
 	online     []string
 	// services are the primitives that are no fence devices, one instance of each.
@@ -48,6 +50,7 @@ func Evaluate(in Input) (api.Readiness, bool) {
 	c := &checker{Input: &in, forecaster: f, model: f.Base.Model, online: f.Base.Online(),
 		report: api.Readiness{Findings: []api.Finding{}, Scenarios: []api.Scenario{}, Unchecked: []string{},
 			Facts: in.Facts}}
+	c.config = effective.New(in.Doc, in.Now)
 	c.coverage = devices.Coverage{Config: devices.Read(f.Base.Input.Doc, in.Now), Excludes: f.Base.Excludes,
 		Facts: &in.Facts}
 	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.coverage.Router(f.Base.IsRemote)})

@@ -41,7 +41,7 @@ func (m *Machine) countFailure(now time.Time, in Failed) {
 	op, count := in.Op.Recorded(), "value++"
 	injected := op.Transition.Transition < 0
 	switch {
-	case op.Task == "start" && m.c.BoolOption("start-failure-is-fatal", true), op.Task == "stop", in.Fatal:
+	case op.Task == "start" && m.c.Options().StartFailureIsFatal, op.Task == "stop", in.Fatal:
 		count = "INFINITY"
 	case op.Task == "start", op.Task == "promote", op.Task == "demote", op.IntervalMs > 0, injected:
 	default:

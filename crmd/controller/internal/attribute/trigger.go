@@ -6,9 +6,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // explainChange names the cause that a changed attribute stands for.
@@ -35,7 +34,7 @@ func (m *Machine) explainChange(e attrs.Entry, was string) {
 	case strings.HasPrefix(name, "master-"):
 		m.out.Trigger(api.CausePromotionScore, e.Node, "the promotion score "+text)
 	default:
-		if check := findConnectivityCheck(m.c.Section("resources"), name); check != "" {
+		if check := findConnectivityCheck(m.c.Effective(), name); check != "" {
 			m.out.Trigger(api.CauseConnectivity, e.Node, text+", which the resource "+check+" measures")
 		} else {
 			m.out.Trigger(api.CauseAttribute, e.Node, "the node attribute "+text)
@@ -44,22 +43,18 @@ func (m *Machine) explainChange(e attrs.Entry, was string) {
 }
 
 // findConnectivityCheck returns the resource that writes its view of the network to an attribute, "" for none.
-func findConnectivityCheck(resources *cibxml.Element, attribute string) (id string) {
-	resources.Walk(func(e *cibxml.Element) bool {
-		if !e.IsTag("primitive") {
-			return true
-		}
-		switch e.Get("type") {
+func findConnectivityCheck(config *effective.Config, attribute string) (id string) {
+	for _, r := range config.Primitives() {
+		switch r.Agent.Type {
 		case "ping", "pingd":
-			if cmp.Or(cib.Values(e, "instance_attributes")["name"], "pingd") == attribute {
-				id = e.ID()
+			if cmp.Or(r.Param("name"), "pingd") == attribute {
+				id = r.ID
 			}
 		case "ethmonitor":
-			if p := cib.Values(e, "instance_attributes"); cmp.Or(p["name"], "ethmonitor-"+p["interface"]) == attribute {
-				id = e.ID()
+			if cmp.Or(r.Param("name"), "ethmonitor-"+r.Param("interface")) == attribute {
+				id = r.ID
 			}
 		}
-		return false
-	})
+	}
 	return id
 }

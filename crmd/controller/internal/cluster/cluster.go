@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/status"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -31,11 +31,14 @@ type State struct {
 	View   api.View
 	Raft   Raft
 	Config *cibxml.Element // committed; nil until there is one
+	Now    time.Time       // of the current step
 
 	// Status is changed by every part on the DC, and mirrored by the other nodes.
 	Status *livestatus.Section
 	// Transition is the number of the last transition. Package plan counts it.
 	Transition int
+
+	view *effective.Config // of Config; see Effective
 }
 
 // Raft is the state of the replicated log.
@@ -149,7 +152,7 @@ func (s *State) IsUnclean(name string) bool {
 	case s.Section("nodes").Find("node", key.ID) == nil:
 		return false
 	case st.Expected == "":
-		return s.IsConfigured(name) && s.BoolOption("startup-fencing", true)
+		return s.IsConfigured(name) && s.Options().StartupFencing
 	default:
 		return st.Expected == livestatus.Member || len(n.ListActive()) > 0
 	}
@@ -176,41 +179,17 @@ func (s *State) Section(name string) *cibxml.Element {
 	return s.Config.Child("configuration").Child(name)
 }
 
-// Option returns the value of a cluster option, "" if it is not set.
-func (s *State) Option(name string) string { return cib.Option(s.Section("crm_config"), name) }
-
-// DurationOption returns a cluster option, or the fallback if it is missing or invalid. So do the next two.
-func (s *State) DurationOption(name string, fallback time.Duration) time.Duration {
-	if text := s.Option(name); text != "" {
-		if ms, err := value.Duration(text); err == nil {
-			return time.Duration(ms) * time.Millisecond
-		}
-	}
-	return fallback
+// Effective returns the committed configuration as it applies now.
+func (s *State) Effective() *effective.Config {
+	s.view = s.view.Refresh(s.Config, s.Now)
+	return s.view
 }
 
-// IntOption is DurationOption for a number.
-func (s *State) IntOption(name string, fallback int) int {
-	if text := s.Option(name); text != "" {
-		if n, err := strconv.Atoi(text); err == nil {
-			return n
-		}
-	}
-	return fallback
-}
-
-// BoolOption is DurationOption for a boolean.
-func (s *State) BoolOption(name string, fallback bool) bool {
-	if text := s.Option(name); text != "" {
-		if b, err := value.Bool(text); err == nil {
-			return b
-		}
-	}
-	return fallback
-}
+// Options returns the cluster options.
+func (s *State) Options() *effective.Options { return s.Effective().Options() }
 
 // IsFencingEnabled returns stonith-enabled.
-func (s *State) IsFencingEnabled() bool { return s.BoolOption("stonith-enabled", true) }
+func (s *State) IsFencingEnabled() bool { return s.Options().FencingEnabled }
 
 // BootTimeout is how long a cold start waits for nodes that are still booting: dc-deadtime.
-func (s *State) BootTimeout() time.Duration { return s.DurationOption("dc-deadtime", 20*time.Second) }
+func (s *State) BootTimeout() time.Duration { return s.Options().DCDeadtime }

@@ -63,7 +63,7 @@ func (m *Machine) ExplainReadOnly() string {
 	case m.MayLackWrites():
 		return "the configuration is read-only until one of the missing nodes is back (" +
 			strings.Join(c.VotersOutside(&c.View), ", ") + "): it may have newer changes"
-	case c.BoolOption("maintenance-mode", false):
+	case c.Options().Maintenance:
 		return "the configuration is read-only until the missing nodes are fenced or back. Maintenance mode " +
 			"suspends this fencing: run `hcs stonith fence NODE`"
 	}

@@ -8,7 +8,6 @@ package evidence
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -75,7 +75,7 @@ func (d *Doubts) findUnfenced() {
 	c := d.from.Cluster
 	d.unfenced = slices.DeleteFunc(d.from.Remotes.ListUnconfirmed(),
 		func(node string) bool { return !d.from.Remotes.ConfigOf(node).Maintenance })
-	if !c.View.Quorum.Quorate && !strings.EqualFold(c.Option("no-quorum-policy"), "ignore") {
+	if !c.View.Quorum.Quorate && c.Options().NoQuorum != effective.QuorumIgnore {
 		return // only resources start that are configured to need neither quorum nor fencing
 	}
 	for _, n := range c.View.Nodes {

@@ -83,7 +83,7 @@ func (m *Machine) backOff(now time.Time, r *request, result api.FenceResult) {
 	b.failures++
 	b.reason = cmp.Or(result.Reason, lrm.Status(result.Status).String())
 	pause := min(m.timeouts.MaxBackoff, firstBackoff<<min(b.failures-1, 10))
-	if b.failures >= m.c.IntOption("stonith-max-attempts", 10) {
+	if b.failures >= m.c.Options().FenceAttempts {
 		pause = m.timeouts.MaxBackoff
 	}
 	b.until = now.Add(pause)

@@ -86,7 +86,7 @@ func (m *Machine) leaveIfFenced() []effect.Output {
 	}
 	m.left = true
 	var out effect.List
-	reset := m.c.Option("fence-reaction") == "panic"
+	reset := m.c.Options().PanicWhenFenced
 	if reset {
 		out.Warnf("fenced", m.c.Node,
 			"%s was fenced but is still running: resetting it, as set by fence-reaction", m.c.Node)

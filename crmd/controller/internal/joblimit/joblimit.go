@@ -4,8 +4,6 @@ package joblimit
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -31,14 +29,12 @@ func (p *Policy) Settings(node string) throttle.Config {
 	if !own {
 		c = p.All
 	}
-	if !c.OwnActionLimit && c.NodeActionLimit == p.All.NodeActionLimit {
-		c.NodeActionLimit = p.Cluster.IntOption("node-action-limit", c.NodeActionLimit)
+	o := p.Cluster.Options()
+	if !c.OwnActionLimit && c.NodeActionLimit == p.All.NodeActionLimit && o.Has("node-action-limit") {
+		c.NodeActionLimit = o.NodeActionLimit
 	}
-	if s := p.Cluster.Option("load-threshold"); s != "" && !c.OwnLoadThreshold &&
-		c.LoadThreshold == p.All.LoadThreshold {
-		if percent, err := strconv.ParseFloat(strings.TrimSuffix(s, "%"), 64); err == nil {
-			c.LoadThreshold = percent / 100
-		}
+	if !c.OwnLoadThreshold && c.LoadThreshold == p.All.LoadThreshold && o.Has("load-threshold") {
+		c.LoadThreshold = o.LoadThreshold
 	}
 	return c
 }

@@ -63,7 +63,7 @@ func (m *Machine) markAbsent(node api.ConfiguredNode) {
 	if v.Ring.Seq == 0 || departed || v.Has(node.ID) {
 		return
 	}
-	if !m.c.BoolOption("startup-fencing", true) { // otherwise a node without a record is fenced, after dc-deadtime
+	if !m.c.Options().StartupFencing { // otherwise a node without a record is fenced, after dc-deadtime
 		m.restoreState(key, 0)
 	}
 	n := m.c.Status.Find(key)

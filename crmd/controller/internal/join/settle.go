@@ -21,7 +21,7 @@ func (m *Machine) wasOnline(x *Member) bool {
 
 // mayRunResources also counts a member that was there before this DC, or of whose earlier life nothing is known.
 func (m *Machine) mayRunResources(x *Member) bool {
-	return m.wasOnline(x) || x.inherited && m.c.BoolOption("startup-fencing", true) ||
+	return m.wasOnline(x) || x.inherited && m.c.Options().StartupFencing ||
 		m.c.StatusOf(x.Name).State().Expected == "" && m.c.IsUnclean(x.Name)
 }
 

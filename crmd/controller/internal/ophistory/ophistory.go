@@ -119,7 +119,7 @@ func (m *Machine) replaceHistory(node string, a *api.Enlisted) {
 	}
 	resources, before := m.parse(node, a.History), m.c.Status.Revision()
 	n := m.c.EditStatus(node)
-	if m.c.BoolOption("shutdown-lock", false) { // the node has forgotten what its clean shutdown has locked to it
+	if m.c.Options().ShutdownLock { // the node has forgotten what its clean shutdown has locked to it
 		for _, r := range n.Resources() {
 			if r.IsLocked() &&
 				!slices.ContainsFunc(resources, func(o *livestatus.Resource) bool { return o.ID() == r.ID() }) {

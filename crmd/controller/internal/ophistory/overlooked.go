@@ -61,7 +61,7 @@ func (m *Machine) takePlan(in Planned) {
 	// The scheduler probes a remote node only after its connection and its container.
 	awaitsHosts := slices.ContainsFunc(m.misjudged,
 		func(p lrm.Place) bool { return !m.members.Member(p.Node).IsRemote })
-	isProbing, configured := m.flights.Has((*inflight.Action).IsProbe), newCatalogue(m.c.Config)
+	isProbing, configured := m.flights.Has((*inflight.Action).IsProbe), newCatalogue(m.c.Effective())
 	for _, p := range overlooked {
 		x := m.members.Member(p.Node)
 		isProbedLater := x.IsRemote && (awaitsHosts || x.IsReady() && (isProbing || !stopped[p.Node]))

@@ -7,13 +7,12 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -57,7 +56,7 @@ func (m *Machine) showRemoved() {
 		}
 		for _, id := range slices.Sorted(maps.Keys(u.resources)) {
 			if configured == nil {
-				configured = newCatalogue(m.c.Config)
+				configured = newCatalogue(m.c.Effective())
 			}
 			switch shown := m.c.StatusOf(node).Resource(id); {
 			case shown == u.resources[id] && configured.has(id): // it was added again, and can be probed
@@ -75,14 +74,14 @@ func (m *Machine) showRemoved() {
 
 // catalogue finds the top-level resource of a primitive.
 type catalogue struct {
-	config  *cibxml.Element
+	config  *effective.Config
 	tops    map[string]*cibxml.Element
 	bundles []string
 }
 
-func newCatalogue(config *cibxml.Element) *catalogue {
+func newCatalogue(config *effective.Config) *catalogue {
 	c := &catalogue{config: config, tops: make(map[string]*cibxml.Element)}
-	for top := range cib.Section(config, "resources").Tags() {
+	for top := range config.Section("resources").Tags() {
 		if top.Name == "bundle" {
 			c.bundles = append(c.bundles, top.ID())
 		}
@@ -121,12 +120,12 @@ func (c *catalogue) has(historyName string) bool {
 		return slices.ContainsFunc(c.bundles, func(id string) bool { return strings.HasPrefix(name, id+"-") })
 	case top.Name == "bundle":
 		return true
-	case !c.isGloballyUnique(top):
+	case !c.config.Resource(top.ID()).IsGloballyUnique():
 		return number == ""
 	}
-	instances, err := strconv.Atoi(cib.CloneMeta(c.config, top)["clone-max"])
+	instances, err := strconv.Atoi(c.config.Resource(top.ID()).Meta().Get("clone-max"))
 	if err != nil {
-		instances = len(slices.Collect(cib.Section(c.config, "nodes").Tags("node")))
+		instances = len(slices.Collect(c.config.Section("nodes").Tags("node")))
 	}
 	n, err := strconv.Atoi(number)
 	return err == nil && n < instances
@@ -135,20 +134,5 @@ func (c *catalogue) has(historyName string) bool {
 // isPromotable reports whether a resource belongs to a promotable clone.
 func (c *catalogue) isPromotable(historyName string) bool {
 	top := c.tops[livestatus.TrimInstance(historyName)]
-	return top != nil &&
-		(top.Name == "master" || top.Name == "clone" && value.IsTrue(cib.CloneMeta(c.config, top)["promotable"]))
-}
-
-// isGloballyUnique reports whether a clone's instances differ. Only OCF agents and fence agents can tell theirs apart.
-func (c *catalogue) isGloballyUnique(top *cibxml.Element) bool {
-	if top.Name != "clone" && top.Name != "master" {
-		return false
-	}
-	unique := value.IsTrue(cib.CloneMeta(c.config, top)["globally-unique"])
-	top.Walk(func(e *cibxml.Element) bool {
-		class := strings.ToLower(e.Get("class"))
-		unique = unique && (class == "" || class == "ocf" || class == "stonith")
-		return unique
-	})
-	return unique
+	return top != nil && c.config.Resource(top.ID()).IsPromotable()
 }

@@ -2,13 +2,13 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -74,7 +74,7 @@ var fenceFilters = []filter{
 	// The scheduler counts the node as a member of this partition while its connection is active on a lost host.
 	{"there is no quorum, and the node may belong to the other partition", func(f *facts, a *graph.Action) bool {
 		c := f.parts.Cluster
-		return !c.View.Quorum.Quorate && !strings.EqualFold(c.Option("no-quorum-policy"), "ignore") &&
+		return !c.View.Quorum.Quorate && c.Options().NoQuorum != effective.QuorumIgnore &&
 			f.parts.Remotes.Has(a.Node) && !f.parts.Members.Member(a.Node).IsReady()
 	}},
 }

@@ -91,7 +91,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 
 // nextRecheck is when time alone may change the plan: by a rule or an expiry, or else after the recheck interval.
 func (m *Machine) nextRecheck(now time.Time, by int64) (next time.Time) {
-	if every := m.parts.Cluster.DurationOption("cluster-recheck-interval", 15*time.Minute); every > 0 {
+	if every := m.parts.Cluster.Options().RecheckInterval; every > 0 {
 		next = now.Add(every)
 	}
 	if by <= 0 {

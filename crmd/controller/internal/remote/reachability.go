@@ -161,7 +161,7 @@ func (m *Machine) publishReachability(now time.Time, n *node) {
 	if !isNews && (len(p.pending) > 0 || len(hosts) == len(published)) {
 		return // a node that is back gets one plan, not one for each member
 	}
-	if status == nil && m.Cluster.BoolOption("startup-fencing", true) {
+	if status == nil && m.Cluster.Options().StartupFencing {
 		n.confirmed = false // nobody has seen it, which its state in the status section would hide
 		m.markConnected(n)
 	}
