@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/clusteropt"
+	"github.com/holdfast-ha/holdfast/sched/scalar"
 )
 
 // Quorum is section [quorum], with votequorum's names.
@@ -80,8 +82,12 @@ func pair(root, s *Section, q Quorum, nodes []Node) bool {
 		return false
 	}
 	properties, _ := root.Raw("properties").(map[string]any)
-	fencing := strings.ToLower(fmt.Sprint(properties["stonith-enabled"]))
-	return !slices.Contains([]string{"false", "no", "n", "off", "0"}, fencing)
+	for _, name := range clusteropt.ListNames("stonith-enabled") {
+		if v, ok := properties[name]; ok {
+			return !scalar.IsFalse(fmt.Sprint(v))
+		}
+	}
+	return true
 }
 
 // checkQuorum reports combinations that Corosync refuses, and those in which it silently switches off one of the options.

@@ -6,18 +6,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // advise checks the whole configuration for things that are allowed but are probably mistakes.
 func (r *reader) advise(conf *cibxml.Element) {
 	r.adviseFencing(conf)
 	fallback := int64(defaultTimeout)
-	if text, set := cib.Value(conf.Child("op_defaults"), "meta_attributes", "timeout"); set {
+	defaults := effective.NewUndated(conf).Attributes(conf.Child("op_defaults"), "meta_attributes")
+	if text, set := defaults.Lookup("timeout"); set {
 		fallback = milliseconds(text)
 	}
 	for _, s := range r.root.Tables("resource") {
@@ -69,12 +70,13 @@ func (r *reader) adviseMetrics() {
 
 // adviseFencing says when nodes cannot be fenced.
 func (r *reader) adviseFencing(conf *cibxml.Element) {
-	if enabled, err := value.Bool(cib.Option(conf.Child("crm_config"), "stonith-enabled")); err == nil && !enabled {
+	config := effective.NewUndated(conf)
+	if !config.Options().FencingEnabled {
 		r.advice(r.root.Table("properties"), "stonith-enabled",
 			"without fencing a resource of a lost node may run twice and destroy its data; this is for tests only")
 		return
 	}
-	if len(r.devices) == 0 && !strings.Contains(conf.Compact(), `class="stonith"`) {
+	if len(r.devices) == 0 && len(config.FenceDevices()) == 0 {
 		if conf.Child("resources") != nil && len(conf.Child("resources").Children) > 0 {
 			r.advice(r.root, "stonith", "there is no fence device, so the cluster will not start any resource; write a [[stonith]] section for each node")
 		}

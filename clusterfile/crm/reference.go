@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Kinds of objects to which other sections can refer.
@@ -137,10 +138,11 @@ func RemoteNodes(conf *cibxml.Element) []string {
 func (r *reader) knowXML(conf *cibxml.Element) {
 	kinds := map[string]string{"primitive": kindResource, "group": kindResource, "clone": kindResource,
 		"master": kindResource, "bundle": kindResource, "template": kindResource, "tag": kindTag, "acl_role": kindRole}
+	config := effective.NewUndated(conf)
 	for _, s := range []string{"resources", "tags", "acls"} {
 		conf.Child(s).Walk(func(e *cibxml.Element) bool {
 			kind := kinds[e.Name]
-			if e.IsTag("primitive") && e.Get("class") == "stonith" {
+			if e.IsTag("primitive") && config.Resource(e.ID()).IsFenceDevice() {
 				kind = kindDevice
 			}
 			if _, known := r.objects[e.ID()]; kind != "" && !known {

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/fencing/budget"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // fencingTimeout is the cluster property that is derived from the budget when it is not set.
@@ -22,7 +23,7 @@ func (r *reader) timeouts(conf *cibxml.Element) {
 	if !cfg.Enabled {
 		return
 	}
-	derive := f.Fencing.Budget > 0 && cib.Option(conf.Child("crm_config"), fencingTimeout) == ""
+	derive := f.Fencing.Budget > 0 && effective.NewUndated(conf).Options().Configured(fencingTimeout) == ""
 	if derive {
 		cfg.Timeout = 0
 	}

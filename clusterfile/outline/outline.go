@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/rule"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Object is one thing in a configuration: a resource, a constraint, all cluster properties together, and so on.
@@ -56,6 +57,7 @@ var single = map[string]string{"crm_config": Properties, "rsc_defaults": Resourc
 // Read lists what a configuration contains, in the order of the document.
 func Read(conf *cibxml.Element) []Object {
 	var all []Object
+	config := effective.NewUndated(conf)
 	for section := range conf.Tags() {
 		if kind, ok := single[section.Name]; ok {
 			if o := (Object{Kind: kind, Settings: options(section)}); len(o.Settings) > 0 {
@@ -64,14 +66,14 @@ func Read(conf *cibxml.Element) []Object {
 			continue
 		}
 		for e := range section.Tags() {
-			all = append(all, objects(e)...)
+			all = append(all, objects(config, e)...)
 		}
 	}
 	return all
 }
 
 // objects returns the object for an element. For a group, clone or bundle, it also returns those for its contents.
-func objects(e *cibxml.Element) []Object {
+func objects(config *effective.Config, e *cibxml.Element) []Object {
 	o := Object{Kind: kinds[e.Name], ID: e.ID()}
 	if o.Kind == "" {
 		o.Kind = "<" + e.Name + ">"
@@ -79,7 +81,7 @@ func objects(e *cibxml.Element) []Object {
 	if e.Name == "node" {
 		o.ID = e.Get("uname")
 	}
-	if e.Name == "primitive" && e.Get("class") == "stonith" {
+	if e.Name == "primitive" && config.Resource(e.ID()).IsFenceDevice() {
 		o.Kind = FenceDevice
 	}
 	w := &writer{}
@@ -89,7 +91,7 @@ func objects(e *cibxml.Element) []Object {
 		var members []string
 		for m := range e.Tags("primitive", "group") {
 			members = append(members, m.ID())
-			inner = append(inner, objects(m)...)
+			inner = append(inner, objects(config, m)...)
 		}
 		w.add("members", strings.Join(members, " "))
 		w.body(e, "primitive", "group")

@@ -6,8 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/sched/rule"
 )
 
 // NodeKind says how a node without a vote is defined.
@@ -36,8 +37,8 @@ type RemoteNode struct {
 // ListRemoteNodes returns the remote, guest and bundle nodes of a configuration in the order of the document.
 func ListRemoteNodes(conf *cibxml.Element) []RemoteNode {
 	var nodes []RemoteNode
-	resources := conf.Child("resources")
-	resources.Walk(func(e *cibxml.Element) bool {
+	config := effective.NewUndated(conf)
+	config.Section("resources").Walk(func(e *cibxml.Element) bool {
 		switch e.Name {
 		case "bundle":
 			for n := 0; e.Child("primitive") != nil && n < CountReplicas(e); n++ {
@@ -45,7 +46,7 @@ func ListRemoteNodes(conf *cibxml.Element) []RemoteNode {
 				nodes = append(nodes, RemoteNode{Name: name, Kind: KindBundle, Resource: e.ID()})
 			}
 		case "primitive":
-			if n, ok := readRemoteNode(resources, e); ok {
+			if n, ok := readRemoteNode(config.Resource(e.ID())); ok {
 				nodes = append(nodes, n)
 			}
 		}
@@ -54,36 +55,26 @@ func ListRemoteNodes(conf *cibxml.Element) []RemoteNode {
 	return nodes
 }
 
-func readRemoteNode(resources, e *cibxml.Element) (RemoteNode, bool) {
-	agent := e
-	if id := e.Get("template"); id != "" {
-		agent = cmp.Or(resources.Find("template", id), e)
+func readRemoteNode(r *effective.Resource) (RemoteNode, bool) {
+	if r.Agent == connectionAgent {
+		return RemoteNode{Name: r.ID, Kind: KindRemote, Resource: r.ID,
+			Address: cmp.Or(r.Param("addr"), r.Param("server"), r.ID),
+			Port:    cmp.Or(r.Param("port"), DefaultRemotePort)}, true
 	}
-	lookup := func(tag, name string) string {
-		if text, ok := cib.Value(e, tag, name); ok || agent == e {
-			return text
-		}
-		text, _ := cib.Value(agent, tag, name)
-		return text
-	}
-	if IsConnection(agent) {
-		const params = "instance_attributes"
-		return RemoteNode{Name: e.ID(), Kind: KindRemote, Resource: e.ID(),
-			Address: cmp.Or(lookup(params, "addr"), lookup(params, "server"), e.ID()),
-			Port:    cmp.Or(lookup(params, "port"), DefaultRemotePort)}, true
-	}
-	const meta = "meta_attributes"
-	name := lookup(meta, "remote-node")
+	meta := r.OwnMeta()
+	name := meta.Get("remote-node")
 	if name == "" {
 		return RemoteNode{}, false
 	}
-	return RemoteNode{Name: name, Kind: KindGuest, Resource: e.ID(), Address: cmp.Or(lookup(meta, "remote-addr"), name),
-		Port: cmp.Or(lookup(meta, "remote-port"), DefaultRemotePort)}, true
+	return RemoteNode{Name: name, Kind: KindGuest, Resource: r.ID, Address: cmp.Or(meta.Get("remote-addr"), name),
+		Port: cmp.Or(meta.Get("remote-port"), DefaultRemotePort)}, true
 }
+
+var connectionAgent = rule.Agent{Class: "ocf", Provider: "pacemaker", Type: "remote"}
 
 // IsConnection reports whether a primitive or template has the agent ocf:pacemaker:remote.
 func IsConnection(e *cibxml.Element) bool {
-	return e.Get("type") == "remote" && e.Get("class") == "ocf" && e.Get("provider") == "pacemaker"
+	return effective.ReadAgent(e) == connectionAgent
 }
 
 // IsHost reports whether a text is an IP address or has the form of a host name.

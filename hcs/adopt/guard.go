@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sbd/guard"
 	"github.com/holdfast-ha/holdfast/sbd/sbdconf"
 	"github.com/holdfast-ha/holdfast/sbd/sbddisk"
@@ -104,10 +105,10 @@ func unguard(ctx context.Context, mark bool) error {
 // unproven says why a missing node may live although its cluster would count it as fenced, "" when that is not so: only its guard could end it, which had to
 // end for the change.
 func unproven(ctx context.Context, x stack, doc *cibxml.Element, node string, addresses []string) string {
-	disk, watchdog := false, !slices.Contains([]string{"", "0", "0s"}, cib.Option(cib.Section(doc, "crm_config"), "stonith-watchdog-timeout"))
-	cib.Section(doc, "resources").Walk(func(e *cibxml.Element) bool {
-		disk = disk || e.IsTag("primitive") && e.Get("class") == "stonith" && strings.HasSuffix(e.Get("type"), "sbd")
-		return true
+	config := effective.New(doc, time.Now())
+	watchdog := config.Options().WatchdogTimeout != 0
+	disk := slices.ContainsFunc(config.FenceDevices(), func(r *effective.Resource) bool {
+		return strings.HasSuffix(r.Agent.Type, "sbd") // also external/sbd of cluster-glue
 	})
 	confirm := confirmation(x, node)
 	switch {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/adopt/course"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // stack is a cluster stack on this node.
@@ -219,12 +220,9 @@ func moved(was, is map[string]string) []string {
 // services leaves out of a plan what becomes of fence devices: they run nowhere, they are only watched.
 func services(doc *cibxml.Element, plan []string) []string {
 	devices := map[string]bool{}
-	cib.Section(doc, "resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("primitive") && e.Get("class") == "stonith" {
-			devices[e.ID()] = true
-		}
-		return true
-	})
+	for _, r := range effective.NewUndated(doc).FenceDevices() {
+		devices[r.ID] = true
+	}
 	return slices.DeleteFunc(slices.Clone(plan), func(line string) bool {
 		words := strings.Fields(line)
 		return len(words) > 1 && devices[words[1]]

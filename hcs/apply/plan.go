@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/removal"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Plan is what applying a file would do; plan and apply print it with --json.
@@ -85,8 +86,8 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 	for _, i := range want.file.Ignored {
 		p.Advice = append(p.Advice, fmt.Sprintf("%s:%d: %s has no effect: %s", want.path, i.Line, i.Key, i.Why))
 	}
-	options := merged.Configuration.Child("crm_config")
-	for _, o := range watch.FindOverrides(want.file, func(name string) string { return cib.Option(options, name) }) {
+	options := effective.New(merged.Configuration, s.Now()).Options()
+	for _, o := range watch.FindOverrides(want.file, options.Configured) {
 		p.Advice = append(p.Advice, o.String())
 	}
 	if names := neverInFile(in.Base, p.Changes); len(names) > 0 {
@@ -205,11 +206,8 @@ func hidden(ctx context.Context, s *session.Session, conf *cibxml.Element, c *cr
 // agentRefs returns the agent of each primitive by the primitive's id.
 func agentRefs(conf *cibxml.Element) map[string]agent.Ref {
 	refs := map[string]agent.Ref{}
-	conf.Child("resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("primitive") {
-			refs[e.ID()] = agent.Ref{Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type")}
-		}
-		return true
-	})
+	for _, r := range effective.NewUndated(conf).Primitives() {
+		refs[r.ID] = agent.Ref(r.Agent)
+	}
 	return refs
 }

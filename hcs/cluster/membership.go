@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 const (
@@ -56,8 +55,8 @@ func warnOfUnseenNodes(ctx context.Context, s *session.Session) {
 	if err != nil {
 		return
 	}
-	if unseen := unseenNodes(&st.View, doc); len(unseen) > 0 && startupFencing(doc) != "" {
-		s.Warn("start %s too: %s", strings.Join(unseen, ", "), startupFencing(doc))
+	if unseen := unseenNodes(&st.View, doc); len(unseen) > 0 && startupFencing(doc, s.Now()) != "" {
+		s.Warn("start %s too: %s", strings.Join(unseen, ", "), startupFencing(doc, s.Now()))
 	}
 }
 
@@ -72,19 +71,13 @@ func unseenNodes(v *api.View, doc *cibxml.Element) (names []string) {
 }
 
 // startupFencing says what happens to a node that is missing when the cluster starts, "" if nothing does.
-func startupFencing(doc *cibxml.Element) string {
-	options := cib.Section(doc, "crm_config")
-	for _, name := range []string{"stonith-enabled", "startup-fencing"} {
-		if on, err := value.Bool(cib.Option(options, name)); err == nil && !on {
-			return ""
-		}
-	}
-	wait := 20 * time.Second
-	if ms, err := value.Duration(cib.Option(options, "dc-deadtime")); err == nil {
-		wait = time.Duration(ms) * time.Millisecond
+func startupFencing(doc *cibxml.Element, now time.Time) string {
+	options := effective.New(doc, now).Options()
+	if !options.FencingEnabled || !options.StartupFencing {
+		return ""
 	}
 	return fmt.Sprintf("when the cluster starts, a node that is still missing %s after the others have quorum "+
-		"is fenced (property dc-deadtime)", wait)
+		"is fenced (property dc-deadtime)", options.DCDeadtime)
 }
 
 // warnOfStartupFencing tells how a cluster that is about to stop has to be started.
@@ -92,8 +85,8 @@ func warnOfStartupFencing(ctx context.Context, s *session.Session, v *api.View) 
 	// With wait_for_all there is no quorum, and so no fencing, before all nodes are back.
 	doc, err := s.Document(ctx)
 	waitsForAll := slices.Contains(v.Quorum.Flags, "WaitForAll")
-	if err == nil && len(v.Nodes) > 1 && !waitsForAll && startupFencing(doc) != "" {
-		s.Warn("start all nodes together later: %s", startupFencing(doc))
+	if err == nil && len(v.Nodes) > 1 && !waitsForAll && startupFencing(doc, s.Now()) != "" {
+		s.Warn("start all nodes together later: %s", startupFencing(doc, s.Now()))
 	}
 }
 

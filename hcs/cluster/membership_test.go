@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -55,7 +56,7 @@ func TestStartupFencing_NamesTheUnseenNodesAndTheirDeadline(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := startupFencing(doc); !strings.Contains(got, want) || (got == "") != (want == "") {
+		if got := startupFencing(doc, time.Now()); !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: got %q, want %q", property, got, want)
 		}
 		if got := unseenNodes(view, doc); !slices.Equal(got, []string{"n3"}) {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/agents"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Words suggests words for the next operand; args are the ones before it.
@@ -36,7 +37,11 @@ func Resources(s *session.Session) Words { return Found(s, edit.Resources) }
 // Devices suggests fence devices.
 func Devices(s *session.Session) Words {
 	return Found(s, func(conf *cibxml.Element) []string {
-		return slices.DeleteFunc(edit.Resources(conf), func(id string) bool { return edit.Find(conf, id).Get("class") != "stonith" })
+		var ids []string
+		for _, r := range effective.NewUndated(conf).FenceDevices() {
+			ids = append(ids, r.ID)
+		}
+		return ids
 	})
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/pgsettings"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -90,8 +90,11 @@ func readSettings(conf *cibxml.Element, name string) (pgsettings.Settings, error
 	if err != nil {
 		return nil, err
 	}
-	text, _ := cib.Value(e, "instance_attributes", "settings")
-	all, err := pgsettings.Parse(text)
+	r := effective.NewUndated(conf).Resource(e.ID())
+	if r == nil { // a template
+		return nil, edit.Missing("database", name, databases(conf))
+	}
+	all, err := pgsettings.Parse(r.Param("settings"))
 	if err != nil {
 		return nil, session.Fail(api.CodeError, "cannot read the parameter settings of %s: %v", name, err)
 	}

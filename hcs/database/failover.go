@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
@@ -22,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -265,13 +265,14 @@ func (x *set) giveUp(ctx context.Context, s *session.Session, heir arbitration.M
 	name, history := arbitration.Property(x.name), arbitration.HistoryProperty(x.name)
 	why := "an administrator forced a failover without " + strings.Join(missing, " or ")
 	_, err := s.Edit(ctx, func(conf *cibxml.Element) (*cibxml.Element, error) {
-		options := conf.Child("crm_config")
-		if cib.Option(options, name) != x.text {
+		options := effective.New(conf, s.Now()).Options()
+		if options.Configured(name) != x.text {
 			return nil, session.Fail(api.CodeOld, "the primary of %s or its synchronous standbys have changed in "+
 				"the meantime; no failover was forced. See: hcs database status %s", x.name, x.name)
 		}
 		next := x.record.Without(heir)
-		turns := arbitration.ParseHistory(cib.Option(options, history)).Promoted(arbitration.Turn{Generation: next.Generation, Node: heir.Node, At: s.Now(), Why: why})
+		turns := arbitration.ParseHistory(options.Configured(history)).
+			Promoted(arbitration.Turn{Generation: next.Generation, Node: heir.Node, At: s.Now(), Why: why})
 		return edit.SetProperties(conf, []build.Pair{{Name: name, Value: next.Text(x.data)}, {Name: history, Value: turns.Text()}}), nil
 	})
 	return err

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -34,7 +34,8 @@ func history(s *session.Session) *cobra.Command {
 			}
 			list := []Promotion{}
 			t := render.NewTable(s, "time", "term", "primary", "why")
-			for _, turn := range arbitration.ParseHistory(cib.Option(x.conf.Child("crm_config"), arbitration.HistoryProperty(x.name))) {
+			options := effective.New(x.conf, s.Now()).Options()
+			for _, turn := range arbitration.ParseHistory(options.Configured(arbitration.HistoryProperty(x.name))) {
 				list = append(list, Promotion{turn.At, turn.Term, turn.Node, turn.Why})
 				t.Text(turn.At.In(s.Now().Location()).Format("2006-01-02 15:04:05"), fmt.Sprint(turn.Term), turn.Node, turn.Why)
 			}

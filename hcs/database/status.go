@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
@@ -23,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -113,12 +113,11 @@ func lag(x Server, bytes *uint64) string {
 
 // databases are the resources with the agent of a database.
 func databases(conf *cibxml.Element) (names []string) {
-	conf.Child("resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("primitive") && e.Get("provider") == agent.Server.Provider && e.Get("type") == agent.Server.Type {
-			names = append(names, e.ID())
+	for _, r := range effective.NewUndated(conf).Primitives() {
+		if r.Agent.Provider == agent.Server.Provider && r.Agent.Type == agent.Server.Type {
+			names = append(names, r.ID)
 		}
-		return true
-	})
+	}
 	return names
 }
 
@@ -149,19 +148,16 @@ func find(ctx context.Context, s *session.Session, name string) (*set, error) {
 	if names := databases(x.conf); !slices.Contains(names, name) {
 		return nil, edit.Missing("database", name, names)
 	}
-	options := x.conf.Child("crm_config")
-	x.text = cib.Option(options, arbitration.Property(name))
+	config := effective.New(x.conf, s.Now())
+	options := config.Options()
+	x.text = options.Configured(arbitration.Property(name))
 	x.record, x.data, _ = arbitration.ParseRecord(x.text)
-	x.paused = cib.Option(options, arbitration.PausedProperty(name)) == "true"
-	x.fencing = !slices.Contains([]string{"false", "no", "off", "0", "n"}, strings.ToLower(cib.Option(options, "stonith-enabled")))
-	if e, err := edit.Resource(x.conf, name); err == nil {
-		number := func(param string) int {
-			value, _ := cib.Value(e, "instance_attributes", param)
-			n, _ := strconv.Atoi(value)
-			return n
-		}
-		x.limit, x.least = number("disk_limit"), number("min_standbys")
-		x.patient, _ = cib.Value(e, "instance_attributes", "site_wait")
+	x.paused = options.Configured(arbitration.PausedProperty(name)) == "true"
+	x.fencing = options.FencingEnabled
+	if r := config.Resource(name); r != nil {
+		x.limit, _ = strconv.Atoi(r.Param("disk_limit"))
+		x.least, _ = strconv.Atoi(r.Param("min_standbys"))
+		x.patient = r.Param("site_wait")
 	}
 	crm := s.CRM()
 	defer crm.Close()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // AllNodes lists the names of the cluster nodes and of the remote, guest and bundle nodes, which may have no entry.
@@ -144,7 +145,7 @@ func MakeGuest(conf *cibxml.Element, node, id string, options []build.Pair) (*ci
 	if err != nil {
 		return nil, err
 	}
-	if e.Get("class") == "stonith" {
+	if effective.NewUndated(conf).Resource(e.ID()).IsFenceDevice() {
 		return nil, fail(api.CodeUsage, "cannot make %s a guest node: it is a fence device", id)
 	}
 	for _, n := range outline.ListRemoteNodes(conf) {

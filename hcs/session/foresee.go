@@ -3,9 +3,8 @@ package session
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Forecast is what the scheduler would do with a CIB.
@@ -36,15 +35,8 @@ type Scheduler func(doc *cibxml.Element, now time.Time) (*Forecast, error)
 // Blind reports whether access control may hide the fence devices from the user. What is foreseen from such a document is
 // wrong, because a cluster without any starts and stops nothing.
 func (s *Session) Blind(doc *cibxml.Element) bool {
-	if on, err := value.Bool(cib.Option(cib.Section(doc, "crm_config"), "stonith-enabled")); !s.partial || err == nil && !on {
-		return false
-	}
-	devices := false
-	cib.Section(doc, "resources").Walk(func(e *cibxml.Element) bool {
-		devices = devices || e.IsTag("primitive") && e.Get("class") == "stonith"
-		return !devices
-	})
-	return !devices
+	config := effective.New(doc, s.Now())
+	return s.partial && config.Options().FencingEnabled && len(config.FenceDevices()) == 0
 }
 
 // Foresee asks the scheduler what it would do with a document; nil when it cannot be asked.

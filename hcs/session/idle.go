@@ -5,10 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
@@ -49,8 +48,9 @@ func unpromoted(conf *cibxml.Element) (list [][2]string) {
 // neverPromoted returns the ids of the resources that cannot have promoted instances.
 func neverPromoted(conf *cibxml.Element) map[string]bool {
 	ids := map[string]bool{}
+	config := effective.NewUndated(conf)
 	for top := range conf.Child("resources").Tags() {
-		if promotable(top) {
+		if r := config.Resource(top.ID()); r != nil && (r.IsPromotable() || r.IsBundle()) {
 			continue
 		}
 		top.Walk(func(e *cibxml.Element) bool {
@@ -61,14 +61,4 @@ func neverPromoted(conf *cibxml.Element) map[string]bool {
 		})
 	}
 	return ids
-}
-
-// promotable reports whether a top-level resource can have promoted instances.
-func promotable(e *cibxml.Element) bool {
-	if e.Name != "clone" {
-		return e.Name == "master" || e.Name == "bundle"
-	}
-	text, _ := cib.Value(e, "meta_attributes", "promotable")
-	is, err := value.Bool(text)
-	return is && err == nil
 }

@@ -5,10 +5,10 @@ import (
 	"net/http"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/watch"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // FindOverrides lists the keys of the cluster's file that the properties of a configuration override. It returns nil
@@ -27,5 +27,5 @@ func (s *Session) FindOverrides(ctx context.Context, conf *cibxml.Element) []wat
 	if err != nil {
 		return nil
 	}
-	return watch.FindOverrides(f, func(name string) string { return cib.Option(conf.Child("crm_config"), name) })
+	return watch.FindOverrides(f, effective.New(conf, s.Now()).Options().Configured)
 }

@@ -10,11 +10,11 @@ import (
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -39,28 +39,26 @@ func fetchDatabases(ctx context.Context, s *session.Session, doc *cibxml.Element
 	crm := s.CRM()
 	defer crm.Close()
 	var list []Database
-	doc.Child("configuration").Child("resources").Walk(func(e *cibxml.Element) bool {
-		if !e.IsTag("primitive") || e.Get("provider") != agent.Server.Provider || e.Get("type") != agent.Server.Type {
-			return true
+	for _, r := range effective.New(doc, s.Now()).Primitives() {
+		if r.Agent.Provider != agent.Server.Provider || r.Agent.Type != agent.Server.Type {
+			continue
 		}
 		var members []arbitration.Member
-		for _, v := range fetchAttribute(ctx, crm, arbitration.Property(e.ID())) {
+		for _, v := range fetchAttribute(ctx, crm, arbitration.Property(r.ID)) {
 			if m, ok := arbitration.ParseMember(v.Node, v.Value); ok && !m.Dead {
 				members = append(members, m)
 			}
 		}
-		d := summarizeDatabase(e.ID(), members)
-		text, _ := cib.Value(e, "instance_attributes", "disk_limit")
-		if limit, _ := strconv.Atoi(text); limit > 0 {
-			disks := fetchAttribute(ctx, crm, arbitration.DiskAttribute(e.ID()))
+		d := summarizeDatabase(r.ID, members)
+		if limit, _ := strconv.Atoi(r.Param("disk_limit")); limit > 0 {
+			disks := fetchAttribute(ctx, crm, arbitration.DiskAttribute(r.ID))
 			d.ReadOnly = slices.ContainsFunc(disks, func(v api.AttrValue) bool {
 				used, _ := strconv.Atoi(v.Value)
 				return used >= limit
 			})
 		}
 		list = append(list, d)
-		return false
-	})
+	}
 	return list
 }
 

@@ -109,7 +109,7 @@ func updateDisks(ctx context.Context, s *session.Session, device string, change 
 	if err != nil {
 		return err
 	}
-	text, _ := cib.Value(e, "instance_attributes", "devices")
+	text := effective.New(doc, s.Now()).Resource(e.ID()).Param("devices")
 	d := &disks{device: device, old: strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })}
 	d.role, _ = cib.Value(e, "meta_attributes", "target-role")
 	switch d.now = change(d.old); {
@@ -137,9 +137,11 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 	if err != nil {
 		return nil, err
 	}
-	r := effective.NewUndated(doc).Resource(e.ID())
-	kind := fencekind.Classify(r.Agent.Type)
-	if !r.IsFenceDevice() || !kind.IsReservation() {
+	kind := fencekind.Other
+	if r := effective.NewUndated(doc).Resource(e.ID()); r.IsFenceDevice() {
+		kind = fencekind.Classify(r.Agent.Type)
+	}
+	if !kind.IsReservation() {
 		return nil, session.Fail(api.CodeUsage, "%s is not a fence_scsi or fence_mpath device", device)
 	}
 	if r := state.Read(doc, s.Now()).Find(device); r == nil || len(r.Active) == 0 {

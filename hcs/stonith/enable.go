@@ -5,20 +5,20 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
@@ -135,7 +135,8 @@ func enableOn(ctx context.Context, s *session.Session, w *wanted, names []string
 		return session.Fail(api.CodeConfig, "nothing was changed:\n%s", strings.Join(problems, "\n"))
 	}
 	conf := known(ctx, s)
-	if err := patient(conf, w.settings("")["SBD_WATCHDOG_TIMEOUT"]); err != nil && !c.AnyDisk {
+	options := effective.New(conf, s.Now()).Options()
+	if err := patient(options, w.settings("")["SBD_WATCHDOG_TIMEOUT"]); err != nil && !c.AnyDisk {
 		return err
 	}
 	var list []api.Guard
@@ -150,7 +151,7 @@ func enableOn(ctx context.Context, s *session.Session, w *wanted, names []string
 	if !s.JSON {
 		sbdStates(s, list)
 	}
-	if err := effective(s, list, true); err != nil || s.JSON {
+	if err := reportNextSteps(s, list, true); err != nil || s.JSON {
 		return err
 	}
 	next(s, conf, w, list)
@@ -167,13 +168,13 @@ func known(ctx context.Context, s *session.Session) *cibxml.Element {
 }
 
 // patient refuses a watchdog that resets a node only after the others have taken it for dead.
-func patient(conf *cibxml.Element, seconds string) error {
+func patient(options *effective.Options, seconds string) error {
 	n, err := strconv.Atoi(seconds)
-	ms, bad := value.Duration(cib.Option(conf.Child("crm_config"), watchdogTimeout))
-	if least := 2 * n; err == nil && bad == nil && ms > 0 && ms < int64(least)*1000 {
+	ms := options.WatchdogTimeout.Milliseconds()
+	if least := 2 * n; err == nil && ms > 0 && ms < int64(least)*1000 {
 		return session.Fail(api.CodeUnsafe, "lost nodes count as fenced after %s=%s, but a watchdog timeout of %s s "+
 			"needs twice as long: run hcs property set %s=%ds first (--force does it anyway)",
-			watchdogTimeout, cib.Option(conf.Child("crm_config"), watchdogTimeout), seconds, watchdogTimeout, least)
+			watchdogTimeout, options.Configured(watchdogTimeout), seconds, watchdogTimeout, least)
 	}
 	return nil
 }
@@ -182,10 +183,10 @@ func patient(conf *cibxml.Element, seconds string) error {
 func next(s *session.Session, conf *cibxml.Element, w *wanted, list []api.Guard) {
 	disks := list[0].Devices
 	switch {
-	case len(disks) > 0 && len(overDisks(conf)) == 0:
+	case len(disks) > 0 && len(overDisks(conf, s.Now())) == 0:
 		s.Say("When sbd runs on every node, create the fence device that uses the disks: " +
 			"hcs stonith create sbd fence_sbd")
-	case len(disks) == 0 && cib.Option(conf.Child("crm_config"), watchdogTimeout) == "":
+	case len(disks) == 0 && effective.New(conf, s.Now()).Options().Configured(watchdogTimeout) == "":
 		s.Say("When sbd runs on every node, set the time after which a lost node counts as fenced to twice the "+
 			"watchdog timeout: hcs property set %s=%ds", watchdogTimeout, 2*list[0].Timeout/1000)
 	}
@@ -195,12 +196,12 @@ func next(s *session.Session, conf *cibxml.Element, w *wanted, list []api.Guard)
 }
 
 // overDisks are the devices in use that fence by messages on disks.
-func overDisks(conf *cibxml.Element) []string {
+func overDisks(conf *cibxml.Element, now time.Time) []string {
 	if conf == nil {
 		return nil
 	}
 	var ids []string
-	for _, d := range devices.From(cibxml.New("cib").Append(conf), nil).Devices {
+	for _, d := range devices.Read(conf, now).Devices {
 		if fencekind.Classify(d.Agent) == fencekind.SBD {
 			ids = append(ids, d.ID)
 		}
@@ -220,12 +221,12 @@ func distrustWatchdogs(ctx context.Context, s *session.Session, force bool) erro
 			watchdogTimeout + " is 0")
 		return nil
 	}
-	if ids := overDisks(conf); len(ids) > 0 && !force {
+	if ids := overDisks(conf, s.Now()); len(ids) > 0 && !force {
 		return session.Fail(api.CodeUnsafe, "%s would report nodes as fenced although sbd no longer resets them: "+
 			"remove it first, with hcs stonith delete %s (--force does it anyway)",
 			strings.Join(ids, ", "), strings.Join(ids, " "))
 	}
-	if v := cib.Option(conf.Child("crm_config"), watchdogTimeout); v == "" || v == "0" {
+	if effective.New(conf, s.Now()).Options().WatchdogTimeout == 0 {
 		return nil
 	}
 	_, err := s.Edit(ctx, func(conf *cibxml.Element) (*cibxml.Element, error) {

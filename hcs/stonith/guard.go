@@ -189,14 +189,14 @@ another fence device.`,
 				list = append(list, g)
 			}
 			s.Say("sbd no longer starts with %s.", strings.Join(names, ", "))
-			return effective(s, list, false)
+			return reportNextSteps(s, list, false)
 		},
 	})
 }
 
-// effective says what makes a change of the guards effective; when they were switched off, that is something only for those
-// that run.
-func effective(s *session.Session, list []api.Guard, on bool) error {
+// reportNextSteps says what makes a change of the guards effective; when they were switched off, that is something
+// only for those that run.
+func reportNextSteps(s *session.Session, list []api.Guard, on bool) error {
 	if s.JSON {
 		return s.PrintJSON(list)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
@@ -20,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 func level(s *session.Session) *cobra.Command {
@@ -115,9 +115,9 @@ func sameTarget(a, b string) bool {
 }
 
 // marked reports whether a node has an attribute with that value.
-func marked(conf *cibxml.Element, name, value string) bool {
-	for n := range conf.Child("nodes").Tags("node") {
-		if v, set := cib.Value(n, "instance_attributes", name); set && v == value {
+func marked(config *effective.Config, name, value string) bool {
+	for n := range config.Section("nodes").Tags("node") {
+		if v, set := config.Attributes(n, "instance_attributes").Lookup(name); set && v == value {
 			return true
 		}
 	}
@@ -183,7 +183,7 @@ func levelAdd(s *session.Session) *cobra.Command {
 					if missing(err, force) != nil {
 						return nil, err
 					}
-					if e != nil && e.Get("class") != "stonith" {
+					if e != nil && !effective.NewUndated(conf).Resource(e.ID()).IsFenceDevice() {
 						return nil, session.Fail(api.CodeUsage, "%s is not a fence device", d)
 					}
 				}
@@ -205,7 +205,7 @@ func levelAdd(s *session.Session) *cobra.Command {
 				}
 			}
 			if a, ok := strings.CutPrefix(args[1], "attrib%"); ok {
-				if name, value, _ := strings.Cut(a, "="); !marked(e.After.Child("configuration"), name, value) {
+				if name, value, _ := strings.Cut(a, "="); !marked(effective.New(e.After, s.Now()), name, value) {
 					s.Warn("no node has the attribute %s, so the level applies to no node", a)
 				}
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // which are the levels that somebody means: by number, target and devices, as far as they are given.
@@ -178,6 +179,7 @@ func levelVerify(s *session.Session) *cobra.Command {
 
 // verify names what levels refer to and does not exist.
 func verify(conf *cibxml.Element) []string {
+	config := effective.NewUndated(conf)
 	wrong := []string{}
 	nodes := edit.AllNodes(conf)
 	for _, l := range levels(conf) {
@@ -194,7 +196,7 @@ func verify(conf *cibxml.Element) []string {
 			note("there is no such node")
 		}
 		for _, d := range l.Devices {
-			if e := edit.Find(conf, d); e == nil || e.Get("class") != "stonith" {
+			if !config.Resource(d).IsFenceDevice() {
 				note("there is no fence device %s", d)
 			}
 		}

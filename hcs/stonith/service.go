@@ -1,11 +1,12 @@
 package stonith
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // forDevices has a command that stops what it is given warn of services: who types stonith means a fence device. Scripts for pcs may rely on it.
@@ -16,8 +17,9 @@ func forDevices(s *session.Session, c *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		config := effective.NewUndated(doc)
 		for _, id := range args {
-			if e := edit.Find(doc.Child("configuration"), id); e != nil && service(e) {
+			if r := config.Resource(id); r != nil && service(r) {
 				s.Warn("%s is not a fence device; for resources use: hcs resource %s %s", id, cmd.Name(), id)
 			}
 		}
@@ -27,11 +29,6 @@ func forDevices(s *session.Session, c *cobra.Command) *cobra.Command {
 }
 
 // service reports whether a resource is, or has in it, something else than fence devices.
-func service(e *cibxml.Element) bool {
-	found := false
-	e.Walk(func(x *cibxml.Element) bool {
-		found = found || x.Name == "primitive" && x.Get("class") != "stonith"
-		return !found
-	})
-	return found
+func service(r *effective.Resource) bool {
+	return slices.ContainsFunc(r.Primitives, func(p *effective.Resource) bool { return !p.IsFenceDevice() })
 }

@@ -15,9 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/render"
@@ -26,6 +24,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Command is "stonith".
@@ -155,8 +154,8 @@ func timeoutOf(ctx context.Context, s *session.Session) time.Duration {
 	if err != nil {
 		return defaultTimeout
 	}
-	if ms, err := value.Duration(cib.Option(cib.Section(doc, "crm_config"), "stonith-timeout")); err == nil && ms > 0 {
-		return time.Duration(ms) * time.Millisecond
+	if o := effective.New(doc, s.Now()).Options(); o.Has("stonith-timeout") {
+		return o.FenceTimeout
 	}
 	return defaultTimeout
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/corosyncconf"
 )
 
@@ -78,7 +77,7 @@ func (s *surveyor) configuration() {
 	default:
 		s.same("fencing", "there is no fence device, so neither stack starts any resource")
 	}
-	if on, err := value.Bool(cib.Option(cib.Section(s.CIB, "crm_config"), "have-watchdog")); err == nil && on {
+	if s.model.Options.Watchdog {
 		s.same("sbd",
 			"it keeps its settings, disks and watchdogs; the nodes are unprotected for a few seconds during the switch")
 	}

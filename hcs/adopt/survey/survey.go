@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/corosyncconf"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
@@ -75,12 +75,8 @@ func Look(f Facts) *Report {
 			s.out.Nodes = append(s.out.Nodes, n.Name)
 		}
 	}
-	cib.Section(f.CIB, "resources").Walk(func(e *cibxml.Element) bool {
-		if e.IsTag("primitive") && e.Get("class") != "stonith" {
-			s.out.Resources++
-		}
-		return true
-	})
+	config := effective.New(f.CIB, f.Now)
+	s.out.Resources = len(config.Primitives()) - len(config.FenceDevices())
 	s.resources()
 	carried := len(s.out.Refused) == 0 // else its plans say nothing
 	s.options()

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // commitWait is how long a grant or a revocation may take to appear in this node's CIB.
@@ -29,10 +30,10 @@ func (b *instance) findLocalSite(ctx context.Context) (string, error) {
 	}
 	var floating, local []string
 	doc, _ := b.s.Document(ctx) // an arbitrator has no CIB
+	config := effective.New(doc, b.s.Now())
 	for _, site := range b.findSites(doc.Child("configuration")) {
 		for _, e := range listAddressResources(site) {
-			ip, _ := cib.Value(e, "instance_attributes", "ip")
-			ip, _, _ = strings.Cut(ip, "/")
+			ip, _, _ := strings.Cut(config.Resource(e.ID()).Param("ip"), "/")
 			floating = append(floating, ip)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/tools/resource"
 )
 
@@ -92,7 +93,7 @@ func checkDebug(ctx context.Context, s *session.Session, name, action string, fo
 		return "", session.Fail(api.CodeUsage, "cannot run the agent of %s: it is a %s; name one of its resources",
 			name, e.Name)
 	}
-	if e.Get("class") == "stonith" {
+	if effective.NewUndated(doc).Resource(e.ID()).IsFenceDevice() {
 		return "", session.Fail(api.CodeUsage,
 			"cannot run the agent of %s: it is a fence device; see hcs stonith test --help", name)
 	}

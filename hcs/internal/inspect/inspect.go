@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 	"github.com/holdfast-ha/holdfast/tools/mon"
 	"github.com/holdfast-ha/holdfast/tools/resource"
@@ -148,10 +149,10 @@ configuration is valid. With --cib FILE that file is checked.`,
 
 // checkLevels finds fencing levels that name a missing device or node.
 func checkLevels(conf *cibxml.Element) []string {
-	findings := []string{}
+	findings, config := []string{}, effective.NewUndated(conf)
 	for level := range conf.Child("fencing-topology").Tags("fencing-level") {
 		for id := range strings.SplitSeq(level.Get("devices"), ",") {
-			if id = strings.TrimSpace(id); id != "watchdog" && edit.Find(conf, id).Get("class") != "stonith" {
+			if id = strings.TrimSpace(id); id != "watchdog" && !config.Resource(id).IsFenceDevice() {
 				findings = append(findings,
 					fmt.Sprintf("error: fencing level %s: there is no fence device %s", level.ID(), id))
 			}

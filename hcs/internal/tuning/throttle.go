@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/export"
 	"github.com/holdfast-ha/holdfast/clusterfile/watch"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/internal/fileedit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
 
@@ -122,8 +122,8 @@ func change(ctx context.Context, s *session.Session, node string, settings []clu
 		return nil
 	}
 	s.Say("Changed the throttle of the cluster.")
-	options := doc.Child("configuration").Child("crm_config")
-	for _, o := range watch.FindOverrides(file, func(name string) string { return cib.Option(options, name) }) {
+	options := effective.New(doc, s.Now()).Options()
+	for _, o := range watch.FindOverrides(file, options.Configured) {
 		s.Warn("%s", o)
 	}
 	for _, n := range file.Nodes {

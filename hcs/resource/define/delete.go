@@ -7,15 +7,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/removal"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Delete is "resource delete" and "stonith delete".
@@ -63,7 +62,7 @@ func remove(ctx context.Context, s *session.Session, ids []string, force bool) e
 	}
 	var version string
 	if force {
-		if on, err := value.Bool(cib.Option(conf.Child("crm_config"), "stop-orphan-resources")); err == nil && !on {
+		if !effective.New(conf, s.Now()).Options().StopOrphans {
 			s.Warn("stop-orphan-resources is false: a running resource is not stopped, and keeps running outside " +
 				"the cluster's control")
 		}

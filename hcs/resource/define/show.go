@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Config is "resource config" and "stonith config".
@@ -40,7 +41,7 @@ func Config(s *session.Session, stonith bool) *cobra.Command {
 				return err
 			}
 			if !secrets {
-				part = masked(ctx, s, part)
+				part = masked(ctx, s, effective.NewUndated(doc), part)
 			}
 			if s.JSON {
 				return s.PrintJSON(objects(part))
@@ -66,8 +67,9 @@ func selected(conf *cibxml.Element, ids []string, stonith bool) (*cibxml.Element
 		list.Append(e)
 	}
 	if len(ids) == 0 {
+		config := effective.NewUndated(conf)
 		for e := range conf.Child("resources").Tags() {
-			if (e.Get("class") == "stonith") == stonith {
+			if (isFenceTemplate(e) || config.Resource(e.ID()).IsFenceDevice()) == stonith {
 				list.Append(e)
 			}
 		}
@@ -79,15 +81,19 @@ func selected(conf *cibxml.Element, ids []string, stonith bool) (*cibxml.Element
 	return part, nil
 }
 
-// masked replaces the values of secret parameters.
-func masked(ctx context.Context, s *session.Session, conf *cibxml.Element) *cibxml.Element {
+// masked replaces the values of secret parameters in a part of the whole configuration.
+func masked(ctx context.Context, s *session.Session, whole *effective.Config, conf *cibxml.Element) *cibxml.Element {
 	c := agents.New(ctx, s.Getenv)
 	conf = conf.Clone()
 	conf.Walk(func(e *cibxml.Element) bool {
-		if !e.IsTag("primitive") {
+		if !e.IsTag("primitive") && !e.IsTag("template") {
 			return true
 		}
-		a, _ := c.Describe(agent.Ref{Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type")})
+		ref := refOf(e)
+		if r := whole.Resource(e.ID()); r != nil {
+			ref = agent.Ref(r.Agent)
+		}
+		a, _ := c.Describe(ref)
 		for set := range e.Tags("instance_attributes") {
 			for nv := range set.Tags("nvpair") {
 				if agent.IsSecret(a, nv.Get("name")) {
@@ -278,4 +284,8 @@ func describeText(s *session.Session, ref agent.Ref, a *metadata.Agent) {
 		t.Text(x.Name, x.Interval, x.Timeout, x.Role)
 	}
 	t.Write(s.Out)
+}
+
+func isFenceTemplate(e *cibxml.Element) bool {
+	return e.IsTag("template") && e.Get("class") == "stonith"
 }

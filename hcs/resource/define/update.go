@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 )
 
 // Update is "resource update" and "stonith update".
@@ -131,17 +132,20 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 		if err != nil {
 			return nil, err
 		}
-		changed, err := u.apply(s, catalogue, e, force)
+		r := effective.NewUndated(conf).Resource(e.ID())
+		changed, err := u.apply(s, catalogue, e, r.IsFenceDevice(), force)
 		if err != nil {
 			return nil, err
 		}
 		kept = keptAttributes(e, u.ops)
-		if validate && e.Get("class") == "stonith" {
-			if err := askAgent(ctx, s, e.Get("type"), edit.Pairs(changed, "instance_attributes")); err != nil && !force {
+		next := edit.Replace(conf, e, changed)
+		if validate && r.IsFenceDevice() {
+			config := effective.New(next, s.Now())
+			params := build.Pairs(config.Resource(r.ID).Params(config.DefaultNode()).Map())
+			if err := askAgent(ctx, s, r.Agent.Type, params); err != nil && !force {
 				return nil, err
 			}
 		}
-		next := edit.Replace(conf, e, changed)
 		if len(u.params) > 0 {
 			if err := checkValues(ctx, s, catalogue, conf, next, validate, force); err != nil {
 				return nil, err
@@ -161,7 +165,8 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 	return err
 }
 
-func (u updates) apply(s *session.Session, catalogue agent.Catalogue, e *cibxml.Element, force bool) (*cibxml.Element, error) {
+func (u updates) apply(s *session.Session, catalogue agent.Catalogue, e *cibxml.Element,
+	isDevice, force bool) (*cibxml.Element, error) {
 	id := e.ID()
 	table := option.Clone
 	if e.Name == "clone" || e.Name == "master" { // it has nothing else
@@ -171,7 +176,7 @@ func (u updates) apply(s *session.Session, catalogue agent.Catalogue, e *cibxml.
 	case e.Name != "primitive" && len(u.params)+len(u.ops)+len(u.utilization) > 0:
 		return nil, session.Fail(api.CodeUsage, "%s is a %s: only meta attributes can be changed; use: hcs resource "+
 			"update %s meta NAME=VALUE", id, e.Name, id)
-	case e.Get("class") == "stonith":
+	case isDevice || isFenceTemplate(e):
 		table = option.Stonith
 	case e.Name == "primitive" || e.Name == "group":
 		table = option.Resource
