@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/internal/clusteropt"
 )
 
 // BootstrapOptions is the id of the set of cluster properties that takes precedence over the others.
@@ -26,6 +27,9 @@ func (r *reader) properties() *cibxml.Element {
 	for _, p := range list {
 		if o := option.Cluster.Find(p.Name); o != nil && o.Own {
 			s.Problem(p.Name, "is set by the cluster itself")
+		}
+		if why := clusteropt.ExplainIgnored(p.Name, p.Value); why != "" {
+			r.advice(s, p.Name, why)
 		}
 	}
 	if len(list) > 0 {

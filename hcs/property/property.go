@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/clusteropt"
 )
 
 // Command is "property".
@@ -164,6 +165,11 @@ func set(s *session.Session) *cobra.Command {
 					if option.Cluster.Find(p.Name).Own {
 						return session.Fail(api.CodeUnsafe, "the cluster maintains %s; --force overrides it", p.Name)
 					}
+				}
+			}
+			for _, p := range pairs {
+				if why := clusteropt.ExplainIgnored(p.Name, p.Value); why != "" {
+					s.Warn("%s %s", p.Name, why)
 				}
 			}
 			return change(ctx, s, force, said(pairs), pairs)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/value"
+	"github.com/holdfast-ha/holdfast/clusterfile/option"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/isotime"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -143,6 +144,16 @@ func (c *checker) checkStopped() {
 			c.fail("service-down", x.Resource, x.Resource+" is already not running as configured",
 				"hcs explain "+x.Resource,
 				x.Why)
+		}
+	}
+}
+
+// checkProperties reports cluster options that do not take effect as they are written.
+func (c *checker) checkProperties() {
+	for _, f := range option.ReviewCluster(c.Doc, c.Now) {
+		if !f.Unknown {
+			c.warn("ignored-property", f.Name, "the property "+f.Name+" does not apply as it is written",
+				"correct it, or: hcs property unset "+f.Name, "it "+f.Problem)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/corosyncconf"
+	"github.com/holdfast-ha/holdfast/clusterfile/option"
 )
 
 // membership tells what became of corosync.conf.
@@ -87,6 +88,7 @@ func (s *surveyor) configuration() {
 	if s.File != nil && s.File.Quorum.Device != nil {
 		s.same("quorum device", "%s, with the certificate that the nodes have", s.File.Quorum.Device.Net.Host)
 	}
+	s.reportIgnoredSettings()
 	for _, n := range s.Notes {
 		s.differ("CIB", "", "%s", strings.TrimSuffix(n, "."))
 	}
@@ -135,4 +137,17 @@ func tags(section *cibxml.Element) int {
 		n++
 	}
 	return n
+}
+
+// reportIgnoredSettings lists what the CIB sets and Holdfast would not apply.
+func (s *surveyor) reportIgnoredSettings() {
+	for _, f := range option.ReviewCluster(s.CIB, s.Now) {
+		s.differ(f.Name, "", "the property %s", f.Problem)
+	}
+	for n := range s.CIB.Child("status").Tags("node_state") {
+		if n.Child("transient_attributes").Child("utilization").Child("nvpair") != nil {
+			s.differ(n.Get("uname"), "make it permanent: crm_attribute --utilization --lifetime forever",
+				"its transient utilization is not migrated")
+		}
+	}
 }
