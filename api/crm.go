@@ -185,6 +185,8 @@ type ThrottleNode struct {
 	Maximum int              `json:"maximum"`
 	Waiting []ThrottleWaiter `json:"waiting,omitempty"`
 	Inputs  []ThrottleInput  `json:"inputs"`
+	// NoInputs is set if the cluster file has an empty list of inputs.
+	NoInputs bool `json:"no_inputs,omitempty" older:"omit"`
 }
 
 // ThrottleInput is a measured input and the thresholds of its modes low, medium, high, extreme.

@@ -1,6 +1,7 @@
 package outline
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -67,8 +68,8 @@ func flatten(out map[string]string, path string, v any) {
 		for i, x := range v {
 			parts[i] = fmt.Sprint(x)
 		}
-		out[path] = strings.Join(parts, ", ")
+		out[path] = cmp.Or(strings.Join(parts, ", "), "[]") // "" stands for a key that is not set
 	default:
-		out[path] = fmt.Sprint(v)
+		out[path] = cmp.Or(fmt.Sprint(v), `""`)
 	}
 }

@@ -3,6 +3,7 @@ package apply
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -73,7 +74,10 @@ func secret(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	raw, err := io.ReadAll(io.LimitReader(f, maxSecret))
+	raw, err := io.ReadAll(io.LimitReader(f, maxSecret+1))
+	if len(raw) > maxSecret {
+		return "", fmt.Errorf("invalid secret in %s: it is longer than %d bytes", path, maxSecret)
+	}
 	return string(raw), err
 }
 

@@ -114,7 +114,7 @@ func input(s *session.Session, args []string) (string, error) {
 	}
 	text := args[0]
 	if text == "-" {
-		raw, err := io.ReadAll(io.LimitReader(s.In, cibxml.MaxSize))
+		raw, err := io.ReadAll(io.LimitReader(s.In, cibxml.MaxSize+1)) // so that the parser refuses what is too long
 		if err != nil {
 			return "", err
 		}

@@ -50,7 +50,7 @@ func throttle(ctx context.Context, s *session.Session) error {
 	t := render.NewTable(s, "node", "mode", "limit", "maximum", "running", "waiting", "inputs")
 	for _, n := range st.Nodes {
 		t.Row(render.C(n.Node), render.T(modeTones[n.Mode], n.Mode), render.C(strconv.Itoa(n.Limit)), render.C(strconv.Itoa(n.Maximum)), render.C(strconv.Itoa(n.Running)),
-			render.C(strconv.Itoa(len(n.Waiting))), render.C(inputs(n.Inputs)))
+			render.C(strconv.Itoa(len(n.Waiting))), render.C(inputs(n)))
 	}
 	t.Write(s.Out)
 	for _, n := range st.Nodes {
@@ -126,9 +126,12 @@ func words(classes []string) []string {
 }
 
 // inputs writes each input with its thresholds: load 3.2 (low above 1.9, medium 2.6, high 3.2).
-func inputs(list []api.ThrottleInput) string {
+func inputs(n api.ThrottleNode) string {
+	if n.NoInputs {
+		return "none configured: throttling by load is off"
+	}
 	var parts []string
-	for _, in := range list {
+	for _, in := range n.Inputs {
 		var at []string
 		for i, t := range in.Thresholds {
 			at = append(at, fmt.Sprintf("%s %.2f", []string{"low", "medium", "high", "extreme"}[min(i, 3)], t))

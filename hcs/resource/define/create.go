@@ -28,6 +28,7 @@ type createOptions struct {
 	disabled, noDefaultOps, force bool
 	validate                      bool // the agent itself must accept the parameters
 	clone, master                 bool // as pcs 0.9 had them
+	cloneAt                       int  // how many operands precede --clone or --master
 }
 
 // Create is "resource create", or with stonith "stonith create".
@@ -85,7 +86,9 @@ func createFlags(s *session.Session, f *pflag.FlagSet, o *createOptions) {
 		"create it even if the agent is not installed here or rejects parameters, or if the fencing checks fail")
 	f.BoolVar(&o.clone, "clone", false, "the same as the word clone")
 	f.BoolVar(&o.master, "master", false, "the same as the word master")
-	f.Lookup("clone").Hidden, f.Lookup("master").Hidden = true, true
+	for _, flag := range []*pflag.Flag{f.Lookup("clone"), f.Lookup("master")} {
+		flag.Hidden, flag.Value = true, positionalFlag{flag.Value, f, &o.cloneAt}
+	}
 	verb.Accept(f, "future") // meta after clone always belongs to the clone
 	verb.Wait(s, f)
 }
@@ -104,7 +107,8 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		return session.Fail(api.CodeUsage, "%v", err)
 	}
 	p := build.Primitive{ID: args[0], Class: ref.Class, Provider: ref.Provider, Type: ref.Type}
-	words, bundle := cutBundle(args[2:])
+	a, known := catalogue.Describe(ref)
+	words, bundle := cutBundle(o.moveCloneOptions(args, a)[2:])
 	clone, err := readCreate(s, &p, ref, o.place(words), o.older(args[0]), bundle != "", o.force)
 	if err != nil {
 		return err
@@ -121,7 +125,6 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 	if why := catalogue.Unfit(p.Element(), clone.meta); why != "" {
 		s.Warn("%s", why)
 	}
-	a, known := catalogue.Describe(ref)
 	if err := refuse(s, append(problems(catalogue, ref, p.Params), unknownOps(a, p.Ops)...), o.force); err != nil {
 		return err
 	}

@@ -80,7 +80,8 @@ func (p *Policy) Describe(now time.Time, l transition.Limits, engine *transition
 	for _, name := range p.Members.Names() {
 		setting := p.Settings(name).Mode
 		n := api.ThrottleNode{Node: name, Mode: setting.Apply(p.Members.Member(name).Mode).String(),
-			Setting: string(setting), Limit: l.Node[name], Maximum: l.Maximum[name], Inputs: []api.ThrottleInput{}}
+			Setting: string(setting), Limit: l.Node[name], Maximum: l.Maximum[name], Inputs: []api.ThrottleInput{},
+			NoInputs: len(p.Settings(name).Inputs) == 0}
 		if engine != nil {
 			for _, a := range engine.Pending() {
 				if a.Node == name {
