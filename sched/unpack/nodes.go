@@ -58,8 +58,6 @@ func (b *Builder) nodes(section *cibxml.Element) {
 		n := b.addNode(id, e.Get("uname"), e.Get("type"), b.world.Health.ParseScore(e.Get("score")))
 		b.startupFencing(n)
 		b.NodeAttributes(n, e, rule.Keep)
-		ctx := b.context()
-		n.Utilization = ctx.Blocks(n.Utilization, e, "utilization", "", rule.Keep)
 	}
 }
 
@@ -74,7 +72,7 @@ func (b *Builder) startupFencing(n *model.Node) {
 	st.Unseen = true
 }
 
-// NodeAttributes adds the permanent or transient attributes of a node, and those that every node has.
+// NodeAttributes adds the permanent or transient attributes and capacities of a node, and the built-in attributes.
 func (b *Builder) NodeAttributes(n *model.Node, e *cibxml.Element, how rule.Overwrite) {
 	if strings.EqualFold(n.ID, b.m.DCUUID) {
 		n.DC = true
@@ -82,6 +80,7 @@ func (b *Builder) NodeAttributes(n *model.Node, e *cibxml.Element, how rule.Over
 	}
 	id := effective.Identity{Name: n.Name, ID: n.ID, Cluster: b.m.Options.ClusterName, IsDC: n.DC}
 	n.Attrs = effective.AddNodeAttributes(b.world, n.Attrs, id, e, how)
+	n.Utilization = b.context().Blocks(n.Utilization, e, "utilization", "", how)
 	n.NoteFailures()
 }
 

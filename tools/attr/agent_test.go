@@ -114,6 +114,9 @@ func TestAttrdUpdater_MakesNoCapacity(t *testing.T) {
 	if code, _, errs := run(t, dirs, "attrd_updater -n cpu -U 4 --utilization", ""); code != 3 || !strings.Contains(errs, "crm_attribute --utilization") {
 		t.Errorf("status %d: %s", code, errs)
 	}
+	if code, _, errs := run(t, dirs, "crm_attribute -N n1 -z -l reboot -n cpu -v 4", ""); code != 3 {
+		t.Errorf("crm_attribute: status %d: %s", code, errs)
+	}
 	for _, known := range []string{"attrd_updater -n flag -U 4 -z", "attrd_updater -n flag -Q -z"} {
 		if code, _, errs := run(t, dirs, known, ""); code != 0 {
 			t.Errorf("%s: status %d: %s", known, code, errs)

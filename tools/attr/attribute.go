@@ -76,7 +76,8 @@ func (r *request) groups() []program.Group {
 		{Key: "selections", Title: "Selecting attributes", Options: []cli.Option{
 			{Long: "id", Short: 'i', Arg: cli.NeedArg, Meta: "ID", Do: cli.Text(&r.id), Help: "The attribute with this XML id"},
 			{Long: "name", Short: 'n', Arg: cli.NeedArg, Meta: "NAME", Do: r.named(&r.name, "name"), Help: "The attribute with this name"},
-			{Long: "pattern", Short: 'P', Arg: cli.NeedArg, Meta: "REGEX", Do: cli.Text(&r.pattern), Help: "All attributes whose name matches (transient ones, or with --query)"},
+			{Long: "pattern", Short: 'P', Arg: cli.NeedArg, Meta: "REGEX", Do: cli.Text(&r.pattern),
+				Help: "All attributes whose name matches"},
 			{Long: "promotion", Short: 'p', Arg: cli.MayArg, Meta: "RESOURCE", Do: r.promote, Help: "The promotion score of the resource, by default of the one whose agent calls this"},
 			{Long: "set-name", Short: 's', Arg: cli.NeedArg, Meta: "ID", Do: cli.Text(&r.set), Help: "Only the set of attributes with this XML id"},
 		}},
@@ -153,6 +154,9 @@ func (r *request) run(ctx context.Context, env *cli.Env, out *output.Out) error 
 	if err := r.check(t); err != nil {
 		return err
 	}
+	if t.transient() && conn.Live() && r.utilization && r.command == "update" {
+		return program.Faultf(codeUnimplemented, "cannot set a transient capacity: use --lifetime forever")
+	}
 	if t.transient() && conn.Live() && r.throughDaemon() {
 		return r.transient(ctx, env, conn, out)
 	}
@@ -208,8 +212,6 @@ func (r *request) check(t *target) error {
 		return program.Faultf(api.CodeNoSuchObject, "Could not map name= to a UUID")
 	case r.nameless != "":
 		return program.Faultf(api.CodeNoSuchObject, "Error: --%s is empty", r.nameless)
-	case r.pattern != "" && r.command != "query" && !t.transient():
-		return program.Faultf(api.CodeUsage, "Error: pattern can only be used with query, or with till-reboot update or delete")
 	case r.lifetime != "" && r.lifetime != "reboot" && r.lifetime != "forever":
 		return program.Faultf(api.CodeUsage, "Error: the lifetime of an attribute is reboot or forever, not %s", r.lifetime)
 	case !slices.Contains(sections, t.section):

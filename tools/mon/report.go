@@ -1,6 +1,7 @@
 package mon
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -76,7 +77,7 @@ func (r *report) write() {
 
 func (r *report) writeXML() {
 	r.summaryXML()
-	v := statusxml.View{View: r.view}
+	v := statusxml.View{View: r.view, Newer: chooseAdditions(os.DirFS(schemaDir), r.out.Request)}
 	if r.has(nodes) {
 		r.out.Add(v.Nodes())
 	}

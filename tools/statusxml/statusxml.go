@@ -12,7 +12,30 @@ import (
 )
 
 // View makes XML of what a text view shows.
-type View struct{ *statustext.View }
+type View struct {
+	*statustext.View
+	// Newer selects the attributes that Pacemaker has added since 2.1.5.
+	Newer Additions
+}
+
+// Additions say when the attributes maintenance and removed are written.
+type Additions struct{ Maintenance, Removed Presence }
+
+// Presence says when a boolean attribute is written.
+type Presence uint8
+
+// The values of Presence.
+const (
+	Never Presence = iota
+	WhenTrue
+	Always
+)
+
+func (p Presence) setAttribute(e *cibxml.Element, name string, value bool) {
+	if p == Always || p == WhenTrue && value {
+		e.Set(name, yes(value))
+	}
+}
 
 func yes(b bool) string { return strconv.FormatBool(b) }
 
@@ -109,6 +132,9 @@ func (v View) primitive(r *model.Resource) *cibxml.Element {
 		{Name: "failure_ignored", Value: yes(st.FailureIgnored)}, {Name: "nodes_running_on", Value: strconv.Itoa(len(st.Running))}} {
 		e.Set(a.Name, a.Value)
 	}
+	byNode := slices.ContainsFunc(st.Running, func(n *model.Node) bool { return v.S.Node(n).Maintenance })
+	v.Newer.Maintenance.setAttribute(e, "maintenance", st.Maintenance || byNode)
+	v.Newer.Removed.setAttribute(e, "removed", r.Orphan)
 	if v.Pending && st.Pending == "monitor" {
 		e.Set("pending", "Monitoring")
 	}
@@ -124,6 +150,7 @@ func (v View) primitive(r *model.Resource) *cibxml.Element {
 func (v View) group(r *model.Resource) []*cibxml.Element {
 	e := cibxml.New("group", "id", r.ID, "number_resources", strconv.Itoa(len(r.Children)),
 		"managed", yes(v.S.Rsc(r).Managed), "disabled", yes(v.Disabled(r)))
+	v.Newer.Maintenance.setAttribute(e, "maintenance", v.S.Rsc(r).Maintenance)
 	for _, c := range v.Only.Parts(r, r.Children) {
 		e.Append(v.Resource(c)...)
 	}
@@ -139,6 +166,7 @@ func (v View) clone(r *model.Resource) []*cibxml.Element {
 	st := v.S.Rsc(r)
 	e := cibxml.New("clone", "id", r.ID, "multi_state", yes(r.Promotable), "unique", yes(r.Unique), "managed", yes(st.Managed),
 		"disabled", yes(v.Disabled(r)), "failed", yes(st.Failed), "failure_ignored", yes(st.FailureIgnored))
+	v.Newer.Maintenance.setAttribute(e, "maintenance", st.Maintenance)
 	target, ok := r.Meta.Lookup("target-role")
 	if !ok {
 		target, ok = r.Children[0].Meta.Lookup("target-role")
@@ -146,7 +174,7 @@ func (v View) clone(r *model.Resource) []*cibxml.Element {
 	if ok {
 		e.Set("target_role", target)
 	}
-	whole := View{v.Whole()}
+	whole := View{v.Whole(), v.Newer}
 	for _, c := range shown {
 		e.Append(whole.Resource(c)...)
 	}
@@ -157,6 +185,7 @@ func (v View) bundle(r *model.Resource) []*cibxml.Element {
 	st, c := v.S.Rsc(r), r.Bundle
 	e := cibxml.New("bundle", "id", r.ID, "type", c.Agent, "image", c.Image, "unique", yes(r.Unique),
 		"managed", yes(st.Managed), "failed", yes(st.Failed))
+	v.Newer.Maintenance.setAttribute(e, "maintenance", st.Maintenance)
 	for _, rep := range c.List {
 		if !v.OnWantedNode(rep.Container) {
 			continue

@@ -86,11 +86,16 @@ func build(t *testing.T) string {
 	return dir
 }
 
+// newerAttributes are those of a resource's status that Pacemaker 2.1.5 lacks.
+var newerAttributes = regexp.MustCompile(
+	`(<(?:resource|group|clone|bundle) [^>]*?)(?: (?:maintenance|removed)="true")+`)
+
 func compare(t *testing.T, ours string, c script.Case) {
 	t.Helper()
 	dir := t.TempDir()
 	theirs := run(t, sbin, dir, c)
 	mine := run(t, ours, dir, c)
+	mine.Stdout = newerAttributes.ReplaceAllString(mine.Stdout, "$1")
 	if c.Only != "" {
 		theirs, mine = theirs.keep(c.Only), mine.keep(c.Only)
 	}
