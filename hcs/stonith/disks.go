@@ -19,6 +19,8 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/forecast"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 )
 
@@ -107,7 +109,7 @@ func updateDisks(ctx context.Context, s *session.Session, device string, change 
 	if err != nil {
 		return err
 	}
-	text, _ := cib.Value(e, "instance_attributes", "devices")
+	text := effective.New(doc, s.Now()).Resource(e.ID()).Param("devices")
 	d := &disks{device: device, old: strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })}
 	d.role, _ = cib.Value(e, "meta_attributes", "target-role")
 	switch d.now = change(d.old); {
@@ -135,8 +137,11 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 	if err != nil {
 		return nil, err
 	}
-	kind := e.Get("type")
-	if e.Get("class") != "stonith" || kind != "fence_scsi" && kind != "fence_mpath" {
+	kind := fencekind.Other
+	if r := effective.NewUndated(doc).Resource(e.ID()); r.IsFenceDevice() {
+		kind = fencekind.Classify(r.Agent.Type)
+	}
+	if !kind.IsReservation() {
 		return nil, session.Fail(api.CodeUsage, "%s is not a fence_scsi or fence_mpath device", device)
 	}
 	if r := state.Read(doc, s.Now()).Find(device); r == nil || len(r.Active) == 0 {
@@ -149,7 +154,7 @@ func restartless(ctx context.Context, s *session.Session, doc *cibxml.Element, d
 		return nil, err
 	}
 	for _, x := range list {
-		if x.ID == device && kind == "fence_scsi" && x.Driver == "legacy" {
+		if x.ID == device && kind == fencekind.SCSI && x.Driver == "legacy" {
 			return nil, session.Fail(api.CodeUnsafe, "cannot change the disks of %s safely: the program fence_scsi "+
 				"may briefly revoke a node's access while unfencing it, so writes could fail. Switch to Holdfast's "+
 				"driver first, if it supports all the parameters: hcs stonith meta %s driver=native", device, device)

@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
 // Policy is what the cluster's configuration says about partitions.
@@ -21,19 +22,15 @@ type Policy struct {
 	IgnoreQuorum bool
 }
 
-// fabricAgents cut a node off from storage or a network, even if their device does not provide unfencing.
-var fabricAgents = []string{"fence_scsi", "fence_mpath", "fence_ifmib", "fence_brocade", "fence_cisco_mds",
-	"fence_sanbox2", "fence_aws_vpc_net"}
-
 // PolicyOf reads the policy of a CIB.
-func PolicyOf(doc *cibxml.Element) Policy {
-	f := devices.From(doc, nil)
+func PolicyOf(doc *cibxml.Element, now time.Time) Policy {
+	f := devices.Read(doc, now)
 	fabric := slices.ContainsFunc(f.Devices, func(d api.FenceDevice) bool {
-		return d.Unfencing || slices.Contains(fabricAgents, d.Agent)
+		return d.Unfencing || fencekind.Classify(d.Agent).IsFabric()
 	})
-	noQuorum := cib.Option(doc.Child("configuration").Child("crm_config"), "no-quorum-policy")
+	noQuorum := effective.New(doc, now).Options().NoQuorum
 	return Policy{Fencing: f.Enabled, PowerFencing: f.Enabled && !fabric,
-		IgnoreQuorum: strings.EqualFold(noQuorum, "ignore")}
+		IgnoreQuorum: noQuorum == effective.QuorumIgnore}
 }
 
 // Rejoin tracks whether this node has caught up with the cluster since crmd started, or since it was without quorum.

@@ -63,7 +63,7 @@ func (m *Machine) markAbsent(node api.ConfiguredNode) {
 	if v.Ring.Seq == 0 || departed || v.Has(node.ID) {
 		return
 	}
-	if !m.c.BoolOption("startup-fencing", true) { // otherwise a node without a record is fenced, after dc-deadtime
+	if !m.c.Options().StartupFencing { // otherwise a node without a record is fenced, after dc-deadtime
 		m.restoreState(key, 0)
 	}
 	n := m.c.Status.Find(key)
@@ -97,6 +97,9 @@ func classifyLoss(d api.Departed) api.EvidenceCode {
 	switch {
 	case d.How == api.DepartureLeft:
 		return api.LossUnannounced
+	case d.Code != "":
+		return d.Code
+	// An older corosyncd sends only these texts.
 	case strings.Contains(d.Reason, "corosyncd does not run there"):
 		return api.LossDaemonDown
 	case strings.Contains(d.Reason, "does not hear"), strings.Contains(d.Reason, "has declared this node lost"):
