@@ -69,7 +69,7 @@ planted: ## mistakes that are planted in simulated clusters, and by which seed e
 
 .PHONY: guards
 guards: ## each safety guard of the real daemons is removed in turn, and its test must fail; GUARD=pattern selects rows
-	HOLDFAST_GUARDS=1 $(RELEASE) $(SUITE) -v guards -timeout 1h -run 'TestGuards/$(GUARD)' ./tests/guards
+	HOLDFAST_GUARDS=1 $(RELEASE) $(SUITE) -v guards -timeout 1h -run 'TestGuards/($(GUARD))' ./tests/guards
 
 soak: DAYS ?= 24
 soak: MINUTES ?= 120
