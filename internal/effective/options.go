@@ -107,7 +107,7 @@ func ReadOptions(w *rule.World, section *cibxml.Element, schemaName string) *Opt
 	o.PriorityDelay = o.readDuration("priority-fencing-delay")
 	o.PendingTimeout = o.readDuration("node-pending-timeout")
 	o.ShutdownLockLimit = o.readDuration("shutdown-lock-limit")
-	o.ShutdownEscalation = o.readDuration("shutdown-escalation")
+	o.ShutdownEscalation = parseInterval(clusteropt.Find("shutdown-escalation").Default) // no other value applies
 	o.DCDeadtime = o.readDuration("dc-deadtime")
 	o.RecheckInterval = o.readDuration("cluster-recheck-interval")
 	o.WatchdogTimeout = parseWatchdogTimeout(o.Configured("stonith-watchdog-timeout"))
