@@ -2,10 +2,13 @@ package crmd
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/planner"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 )
 
@@ -120,7 +123,11 @@ func TestCluster_CRMDRestartsWithoutTouchingResources(t *testing.T) {
 	c := newCluster(t, 3)
 	c.up()
 	c.configure(t, c.node("n1"))
-	c.until("d1 runs on n3", func() bool { return c.journalText() == "start d1 n3" })
+	c.until("the start on n3 has completed", func() bool {
+		started := "//lrm_rsc_op[@operation='start'][@rc-code='0']"
+		out, err := c.node("n1").cib(api.CIBRequest{Op: "query", XPath: started})
+		return err == nil && out.XML != ""
+	})
 	for _, name := range []string{"n3", "n1", "n3"} { // one that runs it, and the DC
 		n := c.node(name)
 		n.kill()
@@ -144,6 +151,37 @@ func TestCluster_CRMDRestartsWithoutTouchingResources(t *testing.T) {
 		if len(n.fenced) != 0 {
 			t.Errorf("%s fenced %v", n.name, n.fenced)
 		}
+	}
+}
+
+func TestCluster_InterruptedStartIsStoppedFirst(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3)
+	c.schedule = planner.Schedule
+	c.up()
+	n := c.node("n1")
+	options := `<crm_config><cluster_property_set id="o"><nvpair id="f" name="stonith-enabled" value="false"/>` +
+		`</cluster_property_set></crm_config>`
+	if _, err := n.cib(api.CIBRequest{Op: "replace", Section: "crm_config", Input: options}); err != nil {
+		t.Fatal(err)
+	}
+	hang := filepath.Join(c.dir, n.name, "state", "hang-once")
+	if err := os.WriteFile(hang, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.configure(t, c.node("n1"))
+	c.until("the start hangs", func() bool {
+		_, err := os.Stat(hang)
+		return os.IsNotExist(err)
+	})
+	n.kill()
+	n.start()
+	n.mu.Lock()
+	n.incarnation--
+	n.mu.Unlock()
+	c.until("d1 is started again", func() bool { return strings.Count(c.journalText(), "start") == 2 })
+	if got, want := c.journalText(), "start d1 n1, stop d1 n1, start d1 n1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -32,7 +32,8 @@ import (
 const agentScript = `#!/bin/sh
 state="$TEST_STATE/$OCF_RESOURCE_INSTANCE"
 case "$1" in
-start) echo "start $OCF_RESOURCE_INSTANCE $TEST_NODE" >>"$TEST_JOURNAL"; : >"$state"; exit 0 ;;
+start) echo "start $OCF_RESOURCE_INSTANCE $TEST_NODE" >>"$TEST_JOURNAL"; : >"$state"
+	rm "$TEST_STATE/hang-once" 2>/dev/null && sleep 60; exit 0 ;;
 stop) [ -e "$state" ] && echo "stop $OCF_RESOURCE_INSTANCE $TEST_NODE" >>"$TEST_JOURNAL"; rm -f "$state"; exit 0 ;;
 promote) sleep 0.5; echo "promote $OCF_RESOURCE_INSTANCE $TEST_NODE" >>"$TEST_JOURNAL"; echo 8 >"$state"; exit 0 ;;
 demote) echo "demote $OCF_RESOURCE_INSTANCE $TEST_NODE" >>"$TEST_JOURNAL"; : >"$state"; exit 0 ;;
