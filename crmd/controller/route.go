@@ -102,8 +102,6 @@ func (m *Machine) routeFencing(o effect.Output) bool {
 			tell[incarnation.Input](m, m.incarnations, incarnation.Ended{Node: o.Node, Incarnation: o.Incarnation})
 			m.emit(Proven{ID: o.ID, Incarnation: o.Incarnation})
 		}
-	case fence.ConfirmedLate:
-		tell[join.Input](m, m.members, join.Restarted{Node: o.Node, Fenced: o.Incarnation})
 	case incarnation.Leave:
 		tell[election.Input](m, m.role, election.Fenced{})
 		m.emit(LetGo(o))

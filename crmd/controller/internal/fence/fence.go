@@ -72,18 +72,11 @@ type (
 		ID          api.NodeID
 		Incarnation api.Incarnation
 	}
-	// ConfirmedLate is the same for an earlier incarnation. A message on a shared disk counts only after msgwait, and
-	// the node may be back by then. Nothing that is known of it may be deleted.
-	ConfirmedLate struct {
-		Node        string
-		Incarnation api.Incarnation
-	}
 )
 
-func (Request) Effect()       {}
-func (Succeeded) Effect()     {}
-func (Confirmed) Effect()     {}
-func (ConfirmedLate) Effect() {}
+func (Request) Effect()   {}
+func (Succeeded) Effect() {}
+func (Confirmed) Effect() {}
 
 // request is a Request without a Result.
 type request struct {

@@ -52,10 +52,9 @@ func (m *Machine) confirm(target, action string, incarnation api.Incarnation) {
 	delete(m.backoffs, target)
 	switch id, last := m.c.Incarnation(target); {
 	case action == "on":
-	case last != incarnation:
+	case last != incarnation: // a message on a shared disk counts only after msgwait
 		m.out.Notef("fence-late", target,
 			"%s has restarted since it was fenced; that fence action does not affect its current resources", target)
-		m.out.Add(ConfirmedLate{target, incarnation})
 	default:
 		m.out.Add(Confirmed{target, id, incarnation})
 	}

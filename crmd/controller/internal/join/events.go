@@ -54,11 +54,6 @@ type (
 	Disconnected struct{ Node, Session, Reason string }
 	// Fenced says that the present incarnation of a node was fenced.
 	Fenced struct{ Node string }
-	// Restarted says that a fence was confirmed for an incarnation before the node's present one.
-	Restarted struct {
-		Node   string
-		Fenced api.Incarnation
-	}
 	// VoteRemoved says that a member without a raft log is being removed from the voters.
 	VoteRemoved struct{ Node string }
 	// Remembered are the members that were online before this crmd started.
@@ -115,7 +110,6 @@ func (Joined) input()       {}
 func (Reported) input()     {}
 func (Disconnected) input() {}
 func (Fenced) input()       {}
-func (Restarted) input()    {}
 func (VoteRemoved) input()  {}
 func (Remembered) input()   {}
 func (Settle) input()       {}

@@ -141,10 +141,6 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.c.EditStatus(in.Node).MarkFenced()
 		m.out.Add(effect.NodeLost(in))
 		m.expel(m.members[in.Node])
-	case Restarted:
-		if x := m.members[in.Node]; x != nil && x.phase == failed && x.Incarnation != in.Fenced {
-			m.add(now, x.Member) // it was the earlier incarnation's crmd that failed
-		}
 	case VoteRemoved:
 		m.members[in.Node].LostLog = false
 	case Remembered:

@@ -71,10 +71,17 @@ func (m *Machine) addNewMembers(now time.Time, old api.View) {
 			same := func(d api.Departed) bool { return d.ID == x.ID && d.Incarnation == x.Incarnation }
 			m.out.Record(incident.Joined{Node: x.Name, Same: slices.ContainsFunc(old.Departed, same)})
 		}
-		if known := m.members[x.Name]; known == nil || isNew && known.Incarnation != x.Incarnation {
+		if known := m.members[x.Name]; known == nil ||
+			known.Incarnation != x.Incarnation && (isNew || m.hasEnded(known)) {
 			m.add(now, x)
 		} else {
 			known.Member = x // a corosyncd that has restarted within the token is still the same member
 		}
 	}
+}
+
+// hasEnded reports whether a member has failed or was fenced. Its next incarnation does not inherit that, even if
+// it has booted within the token, and so never left the view.
+func (m *Machine) hasEnded(x *Member) bool {
+	return x.phase == failed || m.incarnations.IsFenced(x.Member)
 }
