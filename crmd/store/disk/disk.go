@@ -25,6 +25,7 @@ const (
 	stateName     = "state"
 	newName       = "state.new"
 	discardedName = "state.discarded"
+	damagedName   = "state.damaged"
 	probeName     = "probe.*"
 
 	logName     = "log.db"
@@ -88,7 +89,8 @@ func (d *Disk) takeLock() error {
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		f.Close()
-		return fmt.Errorf("raft directory %s is in use by another crmd (lock %s: %w)", d.cfg.Dir, path, err)
+		err = fmt.Errorf("raft directory %s is in use by another crmd (lock %s: %w)", d.cfg.Dir, path, err)
+		return classified{err, ErrForeign}
 	}
 	d.lock = f
 	return nil
@@ -120,21 +122,16 @@ func (d *Disk) openState() error {
 		return err
 	}
 	if err := d.openFiles(); err != nil {
-		return d.damaged(err)
+		return d.classify(err)
+	}
+	var err error // it reads no snapshot yet, so an error is not damage
+	if d.Snapshots, err = openSnapshots(d.path(), keepSnapshots, logx.HC(d.cfg.Log)); err != nil {
+		return fmt.Errorf("raft directory %s: snapshots: %w", d.path(), err)
 	}
 	if err := d.check(); err != nil {
-		return d.damaged(err)
+		return d.classify(err)
 	}
 	return nil
-}
-
-// damaged adds to an error what the administrator has to do.
-func (d *Disk) damaged(err error) error {
-	if isNoSpace(err) {
-		return fmt.Errorf("raft directory %s: %w", d.path(), err)
-	}
-	return fmt.Errorf("raft directory %s cannot be used: %w. If other nodes of the cluster are healthy: stop crmd "+
-		"here, move %s away and start crmd again; it fetches the configuration from them", d.path(), err, d.path())
 }
 
 // create creates an empty state under another name and renames it.
@@ -188,10 +185,8 @@ func (d *Disk) openLog(path string) (LogFile, error) {
 }
 
 func (d *Disk) openFiles() error {
-	if d.cfg.OpenLog == nil {
-		if err := readable(d.path(logName)); err != nil {
-			return fmt.Errorf("%s: %w", logName, err)
-		}
+	if err := readable(d.path(logName)); err != nil && (d.cfg.OpenLog == nil || !errors.Is(err, os.ErrNotExist)) {
+		return fmt.Errorf("%s: %w", logName, err)
 	}
 	file, err := d.openLog(d.path(logName))
 	if err != nil {
@@ -204,46 +199,20 @@ func (d *Disk) openFiles() error {
 	if d.Applied, err = openMark(d.path(appliedName)); err != nil {
 		return fmt.Errorf("%s: %w", appliedName, err)
 	}
-	if d.Snapshots, err = openSnapshots(d.path(), keepSnapshots, logx.HC(d.cfg.Log)); err != nil {
-		return fmt.Errorf("snapshots: %w", err)
-	}
 	return nil
 }
 
-// check finds a problem that would make raft panic later: a log that does not continue from the newest snapshot.
-func (d *Disk) check() error {
-	first, err := d.Log.FirstIndex()
-	if err != nil {
-		return err
-	}
-	last, err := d.Log.LastIndex()
-	if err != nil {
-		return err
-	}
-	snapshot, err := d.snapshotIndex()
-	if err != nil {
-		return err
-	}
-	if last > snapshot && first > snapshot+1 {
-		return fmt.Errorf("the raft log begins at entry %d, but the newest readable snapshot ends at %d",
-			first, snapshot)
-	}
+// Last returns the last entry of the log or of the newest snapshot, zeros if there is none.
+func (d *Disk) Last() (index, term uint64, err error) {
 	var entry raft.Log
-	for i := max(first, snapshot+1); last > 0 && i <= last; i++ {
-		if err := d.Log.GetLog(i, &entry); err != nil {
-			return fmt.Errorf("log entry %d: %w", i, err)
-		}
+	if index, err = d.Log.LastIndex(); err == nil && index > 0 {
+		err = d.Log.GetLog(index, &entry)
 	}
-	return nil
-}
-
-// snapshotIndex is the last entry in the newest readable snapshot, 0 without one.
-func (d *Disk) snapshotIndex() (uint64, error) {
-	meta, r, err := d.Snapshots.Newest()
-	if err != nil || meta == nil {
-		return 0, err
+	snapshots, listErr := d.Snapshots.List()
+	if err = errors.Join(err, listErr); len(snapshots) > 0 && snapshots[0].Index >= index {
+		return snapshots[0].Index, snapshots[0].Term, err
 	}
-	return meta.Index, r.Close()
+	return index, entry.Term, err
 }
 
 // Fresh reports whether there is neither a log nor a snapshot nor a vote. Then this node knows no configuration, and no

@@ -68,6 +68,13 @@ func (h *Health) Mended() {
 	h.changed()
 }
 
+// MarkDamaged records that the log has turned out to be unreadable.
+func (h *Health) MarkDamaged(err error) {
+	if h.end(0, logFile, err, true) {
+		h.changed()
+	}
+}
+
 // write carries out one write. fatal says that after a failure raft has a wrong idea of what is on the disk.
 func (h *Health) write(f file, fatal func(error) bool, do func() error) error {
 	id, err := h.begin(f)
@@ -89,10 +96,10 @@ func (h *Health) end(id uint64, f file, err error, broken bool) (changed bool) {
 	defer h.mu.Unlock()
 	well, whole := h.err() == nil, !h.broken
 	delete(h.writing, id)
-	if err == nil {
-		delete(h.errs, f)
-	} else {
+	if err != nil {
 		h.errs[f] = err
+	} else if whole || f != logFile {
+		delete(h.errs, f)
 	}
 	h.broken = h.broken || broken
 	return well != (h.err() == nil) || whole == h.broken

@@ -34,15 +34,22 @@ func (d *Disk) writeIdentity(path string) error {
 func (d *Disk) checkIdentity() error {
 	raw, err := os.ReadFile(d.path(identityName))
 	if errors.Is(err, os.ErrNotExist) {
-		return d.damaged(fmt.Errorf("it has no file %s", identityName))
+		return d.classify(fmt.Errorf("it has no file %s", identityName))
 	}
 	if err != nil {
-		return d.damaged(err)
+		return d.classify(err)
 	}
 	var id identity
 	if err := json.Unmarshal(raw, &id); err != nil {
-		return d.damaged(fmt.Errorf("file %s: %w", identityName, err))
+		return d.classify(fmt.Errorf("file %s: %w", identityName, err))
 	}
+	if err := d.compareIdentity(id); err != nil {
+		return classified{err, ErrForeign}
+	}
+	return nil
+}
+
+func (d *Disk) compareIdentity(id identity) error {
 	away := filepath.Join(d.cfg.Dir, stateName)
 	switch {
 	case id.Layout != layout:

@@ -1,12 +1,13 @@
 package disk
 
 import (
+	"runtime/debug"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
 
-// Log is the raft log. Compared with the file that it uses, it also keeps track of failed writes.
+// Log is the raft log. Compared with the file that it uses, it also has checksums and tracks failed writes.
 type Log struct {
 	file   LogFile
 	health *Health
@@ -20,13 +21,26 @@ type Log struct {
 func (l *Log) IsMonotonic() bool { return true }
 
 // FirstIndex is the first entry's position, 0 when there is none.
-func (l *Log) FirstIndex() (uint64, error) { return l.file.FirstIndex() }
+func (l *Log) FirstIndex() (index uint64, err error) {
+	defer recoverDamage(&err, debug.SetPanicOnFault(true))
+	return l.file.FirstIndex()
+}
 
 // LastIndex is the last entry's position, 0 when there is none.
-func (l *Log) LastIndex() (uint64, error) { return l.file.LastIndex() }
+func (l *Log) LastIndex() (index uint64, err error) {
+	defer recoverDamage(&err, debug.SetPanicOnFault(true))
+	return l.file.LastIndex()
+}
 
-// GetLog reads an entry.
-func (l *Log) GetLog(index uint64, log *raft.Log) error { return l.file.GetLog(index, log) }
+// GetLog reads an entry, and verifies its checksum.
+func (l *Log) GetLog(index uint64, log *raft.Log) (err error) {
+	defer recoverDamage(&err, debug.SetPanicOnFault(true))
+	*log = raft.Log{} // the decoder would keep a field whose name is damaged
+	if err := l.file.GetLog(index, log); err != nil {
+		return err
+	}
+	return verifyEntry(index, log)
+}
 
 // StoreLog appends an entry.
 func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
@@ -34,7 +48,7 @@ func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log
 // StoreLogs appends entries, all or none, durably.
 func (l *Log) StoreLogs(logs []*raft.Log) error {
 	fatal := func(err error) bool { return l.truncated.Load() || !isNoSpace(err) }
-	err := l.health.write(logFile, fatal, func() error { return l.file.StoreLogs(logs) })
+	err := l.health.write(logFile, fatal, func() error { return l.file.StoreLogs(addChecksums(logs)) })
 	if err == nil {
 		l.truncated.Store(false)
 	}

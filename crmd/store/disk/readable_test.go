@@ -2,7 +2,6 @@ package disk
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,7 +26,7 @@ func TestOpen_AShortenedLogIsDamaged(t *testing.T) {
 		d.Close()
 		t.Fatal("it can be opened")
 	}
-	for _, word := range []string{logName, "should have", "move " + filepath.Dir(path) + " away"} {
+	for _, word := range []string{logName, "should have", "fetches the configuration"} {
 		if !strings.Contains(err.Error(), word) {
 			t.Errorf("%q does not say %q", err, word)
 		}

@@ -32,7 +32,7 @@ func TestReplace_CrashLeavesTheOldOrTheNewState(t *testing.T) {
 			if last, err := d.Log.LastIndex(); err != nil || last != wantLog {
 				t.Errorf("last log entry is %d (%v), want %d", last, err, wantLog)
 			}
-			if index, err := d.snapshotIndex(); err != nil || index != wantSnapshot {
+			if index, _, err := d.readSnapshotIndexes(); err != nil || index != wantSnapshot {
 				t.Errorf("snapshot ends with %d (%v), want %d", index, err, wantSnapshot)
 			}
 			if left, _ := filepath.Glob(filepath.Join(cfg.Dir, "state.*")); len(left) > 0 {

@@ -99,7 +99,11 @@ type snapshotSink struct {
 
 func (k *snapshotSink) Close() error {
 	defer k.store.finished(k.ID())
-	return k.SnapshotSink.Close()
+	err := k.SnapshotSink.Close()
+	if err == nil {
+		writeMetaChecksum(filepath.Join(k.store.dir, k.ID()))
+	}
+	return err
 }
 
 func (k *snapshotSink) Cancel() error {
