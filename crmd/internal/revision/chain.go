@@ -11,8 +11,8 @@ func Link(headers []Header, at Key, live string) (linked []Header, behind bool) 
 	for i := range linked {
 		h := &linked[i]
 		if h.After != want {
-			// A later epoch that continues from an earlier revision has left this one out.
-			if h.Key.Epoch != epoch && (h.Before == want ||
+			// The log continues from an earlier revision: this one was left out, or undone by one that is missing.
+			if (h.Key.Epoch != epoch || !mayPrecedeEvicted(linked, i)) && (h.Before == want ||
 				slices.ContainsFunc(linked[i+1:], func(o Header) bool { return o.After == want || o.Before == want })) {
 				h.Revision.Discarded = true
 				continue
@@ -22,6 +22,12 @@ func Link(headers []Header, at Key, live string) (linked []Header, behind bool) 
 		want, epoch, gap = h.Before, h.Key.Epoch, &h.Revision.Gap
 	}
 	return linked, behind
+}
+
+// mayPrecedeEvicted reports whether NextToEvict may have taken a revision that is newer than the one at a position.
+func mayPrecedeEvicted(newestFirst []Header, at int) bool {
+	isAutomatic := func(h Header) bool { return h.Revision.Automatic() }
+	return slices.ContainsFunc(newestFirst[:at], isAutomatic) && !slices.ContainsFunc(newestFirst[at:], isAutomatic)
 }
 
 // Find returns the revision with an id. A discarded one counts only if no other has that id.

@@ -19,11 +19,17 @@ import (
 type Key struct {
 	Epoch uint64 `json:"epoch"`
 	Index uint64 `json:"index"`
+	// At is the entry's time in Unix ms. It tells entries apart to which restored disks have given one position.
+	// 0 matches any.
+	At int64 `json:"at,omitempty"`
 }
 
 // Compare orders keys from old to new.
 func (k Key) Compare(o Key) int {
-	return cmp.Or(cmp.Compare(k.Epoch, o.Epoch), cmp.Compare(k.Index, o.Index))
+	if k.At == 0 || o.At == 0 {
+		k.At = o.At
+	}
+	return cmp.Or(cmp.Compare(k.Epoch, o.Epoch), cmp.Compare(k.Index, o.Index), cmp.Compare(k.At, o.At))
 }
 
 // State is the configuration at one point. Doc is nil before the cluster has one.

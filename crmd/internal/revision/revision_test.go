@@ -100,11 +100,14 @@ func TestLink_FindsGapsAndDiscardedBranches(t *testing.T) {
 		{"new epoch", "11ab 22bc", "22c", "2 1"},
 		{"losing partition", "11ab 12bx 13xy 22bc", "22c", "2 3x 2x 1"},
 		{"losing partition, no change since", "11ab 12bx", "25b", "2x 1"},
+		{"restored disks", "11ab 12bx 12bc 13xy 14cd", "24d", "4 3x 2 2x 1"},
+		{"undone by an evicted automatic change", "11ab 12bx 14bc*", "14c", "4? 2 1"},
 	} {
-		key := func(s string) Key { return Key{uint64(s[0] - '0'), uint64(s[1] - '0')} }
+		key := func(s string) Key { return Key{Epoch: uint64(s[0] - '0'), Index: uint64(s[1] - '0')} }
 		var headers []Header
 		for _, s := range strings.Fields(c.revisions) {
-			headers = append(headers, Header{Key: key(s), Before: s[2:3], After: s[3:]})
+			headers = append(headers, Header{Key: key(s), Before: s[2:3], After: s[3:4]})
+			headers[len(headers)-1].Revision.Cluster = strings.HasSuffix(s, "*")
 		}
 		linked, behind := Link(headers, key(c.live), c.live[2:])
 		got := map[bool]string{true: "behind"}[behind]

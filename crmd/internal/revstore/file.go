@@ -78,6 +78,7 @@ func decodeHeader(r io.Reader) (h revision.Header, rest *json.Decoder, err error
 	}
 	rest = json.NewDecoder(z)
 	err = rest.Decode(&h)
+	h.Key.At = h.Revision.Time // older versions do not store it
 	return h, rest, err
 }
 

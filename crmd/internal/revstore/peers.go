@@ -81,7 +81,7 @@ func (s *Store) Fetch(ctx context.Context, peer *ipc.Client) error {
 			return err
 		}
 		h, _, err := decodeHeader(bytes.NewReader(raw))
-		if err != nil || h.Key != o.Key {
+		if err != nil || h.Key.Compare(o.Key) != 0 {
 			s.cfg.Log.Warn("skipped a damaged revision of another node", "revision", o.Key.Index, "err", err)
 			continue
 		}

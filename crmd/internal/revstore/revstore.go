@@ -55,8 +55,13 @@ type Store struct {
 	writeMu sync.Mutex // held while a file is added
 	mu      sync.Mutex
 	headers []revision.Header // from old to new
-	sizes   map[revision.Key]int
-	bytes   int // the sum of sizes
+	files   map[revision.Key]storedFile
+	bytes   int // of all files
+}
+
+type storedFile struct {
+	path string
+	size int
 }
 
 // New returns a Store. It does not touch the disk before Run.
@@ -68,7 +73,7 @@ func New(cfg Config) *Store {
 		cfg.MaxBytes = defaultMaxBytes
 	}
 	return &Store{cfg: cfg, wake: make(chan struct{}, 1), flushes: make(chan chan struct{}),
-		sizes: map[revision.Key]int{}}
+		files: map[revision.Key]storedFile{}}
 }
 
 // Record queues a commit. It never waits for the disk, and ignores a commit that is already recorded.
@@ -76,6 +81,7 @@ func (s *Store) Record(c revision.Commit) {
 	if !c.IsRecorded() {
 		return
 	}
+	c.Key.At = c.At.UnixMilli()
 	s.queueMu.Lock()
 	if s.queue = append(s.queue, c); len(s.queue) > maxQueued { // the oldest would be evicted first
 		s.queue[0] = revision.Commit{}
@@ -157,7 +163,7 @@ func (s *Store) loadHeader(path string) error {
 	}
 	h, _, err := decodeHeader(f)
 	if err == nil {
-		s.insert(h, int(info.Size()))
+		s.insert(h, storedFile{path, int(info.Size())})
 	}
 	return err
 }
@@ -214,7 +220,7 @@ func (s *Store) wants(k revision.Key, automatic bool) bool {
 	if found {
 		return false
 	}
-	if at == len(s.headers) || !s.exceeds(1, s.sizes[s.headers[0].Key]) {
+	if at == len(s.headers) || !s.exceeds(1, s.files[s.headers[0].Key].size) {
 		return true
 	}
 	h := revision.Header{Key: k}
@@ -232,13 +238,13 @@ func (s *Store) exceeds(revisions, bytes int) bool {
 	return len(s.headers)+revisions > s.cfg.MaxRevisions || s.bytes+bytes > s.cfg.MaxBytes
 }
 
-func (s *Store) insert(h revision.Header, size int) {
+func (s *Store) insert(h revision.Header, file storedFile) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if at, found := s.search(h.Key); !found {
 		s.headers = slices.Insert(s.headers, at, h)
-		s.sizes[h.Key] = size
-		s.bytes += size
+		s.files[h.Key] = file
+		s.bytes += file.size
 	}
 }
 
@@ -249,31 +255,44 @@ func (s *Store) add(h revision.Header, raw []byte) error {
 	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(s.path(h.Key), raw, 0o600); err != nil {
+	path := s.path(h.Key)
+	if err := atomicfile.Write(path, raw, 0o600); err != nil {
 		return err
 	}
-	s.insert(h, len(raw))
+	s.insert(h, storedFile{path, len(raw)})
 	var errs []error
-	for _, k := range s.evict() {
-		errs = append(errs, os.Remove(s.path(k)))
+	for _, path := range s.evict() {
+		errs = append(errs, os.Remove(path))
 	}
 	return errors.Join(errs...)
 }
 
-func (s *Store) evict() (keys []revision.Key) {
+func (s *Store) evict() (paths []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for len(s.headers) > 1 && s.exceeds(0, 0) {
 		at := revision.NextToEvict(s.headers)
-		keys = append(keys, s.headers[at].Key)
-		s.bytes -= s.sizes[s.headers[at].Key]
-		delete(s.sizes, s.headers[at].Key)
+		file := s.files[s.headers[at].Key]
+		paths, s.bytes = append(paths, file.path), s.bytes-file.size
+		delete(s.files, s.headers[at].Key)
 		s.headers = slices.Delete(s.headers, at, at+1)
 	}
-	return keys
+	return paths
 }
 
-func (s *Store) path(k revision.Key) string { return filepath.Join(s.cfg.Dir, fileName(k)) }
+// path returns the file of a revision. Only the second one at a position has the time in its name, because older
+// versions derive the name from the position.
+func (s *Store) path(k revision.Key) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if at, found := s.search(k); found {
+		return s.files[s.headers[at].Key].path
+	}
+	if _, isTaken := s.search(revision.Key{Epoch: k.Epoch, Index: k.Index}); isTaken {
+		return filepath.Join(s.cfg.Dir, fmt.Sprintf("%d-%d-%d%s", k.Epoch, k.Index, k.At, suffix))
+	}
+	return filepath.Join(s.cfg.Dir, fileName(k))
+}
 
 // flushTimeout is how long a reader waits for queued commits. After it, the reader gets what is written.
 const flushTimeout = 10 * time.Second

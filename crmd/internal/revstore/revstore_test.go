@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -119,4 +120,23 @@ func TestFetch_FillsGapsAndAcceptsAnOlderNode(t *testing.T) {
 		}
 	}
 	check(t, returning, "[1 2 3 4 5]")
+}
+
+func TestStore_KeepsTwoRevisionsOfOnePosition(t *testing.T) {
+	dir := t.TempDir()
+	s := start(t, dir, 0)
+	for _, n := range []int{1, 2, 1} {
+		s.Record(revision.Commit{Key: revision.Key{Epoch: 1, Index: 7}, At: time.Unix(int64(n), 0), After: stateAt(n)})
+	}
+	s.Headers(t.Context())
+	s = start(t, dir, 0)
+	headers := s.Headers(t.Context())
+	if len(headers) != 2 {
+		t.Fatalf("got %+v", headers)
+	}
+	for i, h := range headers {
+		if _, after, err := s.States(h.Key); err != nil || !after.Doc.Equal(stateAt(i+1).Doc) {
+			t.Errorf("revision %d is read back as %v (%v)", i, after, err)
+		}
+	}
 }
