@@ -19,8 +19,11 @@ import (
 // Port is where crmds listen unless the cluster file says otherwise.
 const Port = 5420
 
-// raftProto is the protocol (ALPN) of raft's own messages.
-const raftProto = "holdfast-raft/1"
+// The protocols (ALPN) of raft's own messages, with and without the store's handshake.
+const (
+	raftProto       = "holdfast-raft/2"
+	legacyRaftProto = "holdfast-raft/1"
+)
 
 // Config is what a Peer needs.
 type Config struct {
@@ -55,10 +58,12 @@ func New(cfg Config) (*Peer, error) {
 	if cfg.Links == nil {
 		cfg.Links = &mesh.Links{}
 	}
-	l, err := mesh.Listen(cfg.Addr, cfg.Identity, cfg.Links, cfg.Log, raftProto, mesh.HTTP, mesh.Join, relayProto)
+	l, err := mesh.Listen(cfg.Addr, cfg.Identity, cfg.Links, cfg.Log,
+		raftProto, legacyRaftProto, mesh.HTTP, mesh.Join, relayProto)
 	if err != nil {
 		return nil, err
 	}
+	l.Merge(raftProto, legacyRaftProto)
 	return &Peer{
 		cfg: cfg, listener: l, dialer: mesh.NewDialer(cfg.Identity, cfg.Resolve, cfg.Links),
 		calls: http.NotFoundHandler(), joins: http.NotFoundHandler(), clients: make(map[string]*ipc.Client),
@@ -154,7 +159,7 @@ func (r *RaftLayer) Accept() (net.Conn, error) {
 		}
 		node := mesh.PeerName(c)
 		if r.peer.member(node) {
-			return c, nil
+			return markLegacy(c), nil
 		}
 		r.peer.cfg.Log.Warn("refused raft traffic from a node that was removed from the cluster", "node", node)
 		c.Close()
@@ -163,7 +168,23 @@ func (r *RaftLayer) Accept() (net.Conn, error) {
 
 // Dial connects to the raft of a node, by whichever of its links answers.
 func (r *RaftLayer) Dial(ctx context.Context, node string) (net.Conn, error) {
-	return r.peer.dialer.Dial(ctx, node, raftProto)
+	c, err := r.peer.dialer.Dial(ctx, node, raftProto, legacyRaftProto)
+	if err != nil {
+		return nil, err
+	}
+	return markLegacy(c), nil
+}
+
+// legacyConn is a store.LegacyConn.
+type legacyConn struct{ net.Conn }
+
+func (legacyConn) LacksHandshake() {}
+
+func markLegacy(c net.Conn) net.Conn {
+	if mesh.ReadProtocol(c) == legacyRaftProto {
+		return legacyConn{c}
+	}
+	return c
 }
 
 // Close ends Accept.

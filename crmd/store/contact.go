@@ -36,7 +36,9 @@ func newContact(patience time.Duration) *contact {
 }
 
 // Reached tells the store that a node answers again. Raft itself may need seconds to notice it.
+// The leader also compares the replicas soon.
 func (s *Store) Reached(node string) {
+	s.joined.Store(true)
 	if i := s.inst.Load(); i != nil {
 		i.trans.contact.answered(raft.ServerID(node))
 	}

@@ -34,7 +34,7 @@ func (s *Store) elect(ctx context.Context, ask bool) error {
 			others = append(others, srv)
 		}
 	}
-	if !votes {
+	if !votes || i.volatile {
 		return fmt.Errorf("cannot start an election on %s: the node is not a voter", i.node)
 	}
 	if (ask || !i.heard.Load()) && !i.wanted(ctx, others) {

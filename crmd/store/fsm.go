@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -17,23 +18,60 @@ import (
 // machine connects raft with package content, which decides what a change does. It lives longer than one run of raft: when
 // raft reads its log again from the last snapshot on, the published content does not go back.
 //
-// Raft calls Apply, Restore and Snapshot from one goroutine. prime and reset run while raft is stopped.
+// Raft calls Apply, Restore and Snapshot from one goroutine. replay, adopt and reset run while raft is stopped.
 type machine struct {
 	patch    content.PatchFunc
 	onApply  func(Applied)
 	onCommit func(Commit)
 	poke     func()
 
-	current  atomic.Pointer[content.Content]
-	mark     atomic.Pointer[disk.Mark] // where the index of the last applied entry is stored; nil means nowhere
-	bytes    atomic.Int64              // size of the entries applied since the last snapshot
+	current  atomic.Pointer[applied]
+	digested atomic.Pointer[digested]
+	bytes    atomic.Int64 // size of the entries applied since the last snapshot
 	requests atomic.Pointer[requests]
 
 	mu   sync.Mutex
 	halt error // why this node cannot follow the log any further
 }
 
-func (m *machine) content() *content.Content { return m.current.Load() }
+// applied is a content with its last entry, which is zero if it comes from a snapshot.
+type applied struct {
+	content *content.Content
+	entry   entryID
+}
+
+// newMachine returns a machine without content that announces only its commits. onCommit may be nil.
+func newMachine(patch content.PatchFunc, onCommit func(Commit)) *machine {
+	m := &machine{patch: patch, onCommit: onCommit, poke: func() {}}
+	m.reset()
+	return m
+}
+
+func (m *machine) content() *content.Content { return m.current.Load().content }
+
+func (m *machine) readApplied() (*content.Content, entryID) {
+	a := m.current.Load()
+	return a.content, a.entry
+}
+
+type digested struct {
+	content *content.Content
+	digest  string
+}
+
+// digest identifies a content, whether it was made by patches or read from a snapshot.
+func (m *machine) digest(c *content.Content) string {
+	if last := m.digested.Load(); last != nil && last.content == c {
+		return last.digest
+	}
+	raw := c.Encode()
+	if parsed, err := content.DecodeContent(raw); err == nil {
+		raw = parsed.Encode()
+	}
+	digest := fmt.Sprintf("%x", sha256.Sum256(raw))
+	m.digested.Store(&digested{c, digest})
+	return digest
+}
 
 // failed says why this node must stop; nil means that it need not.
 func (m *machine) failed() error {
@@ -52,11 +90,10 @@ func (m *machine) fail(err error) error {
 	return err
 }
 
-// prime reads the newest snapshot, and the log up to the last entry that was applied before the node stopped. Raft alone
-// would show only the snapshot until there is a leader. On the survivor of two nodes there may never be one.
-func (m *machine) prime(d *disk.Disk) error {
-	m.mark.Store(d.Applied)
-	c, snapshot := &content.Content{}, uint64(0)
+// replay reads the newest snapshot, and the log up to an entry. Raft alone would show only the snapshot until there is
+// a leader. On the survivor of two nodes there may never be one.
+func (m *machine) replay(d *disk.Disk, until uint64) error {
+	c, id, snapshot := &content.Content{}, entryID{}, uint64(0)
 	meta, r, err := d.Snapshots.Newest()
 	if err != nil {
 		return err
@@ -73,7 +110,7 @@ func (m *machine) prime(d *disk.Disk) error {
 	if err != nil {
 		return err
 	}
-	for i := snapshot + 1; i <= min(last, d.Applied.Get()); i++ {
+	for i := snapshot + 1; i <= min(last, until); i++ {
 		var entry raft.Log
 		if err := d.Log.GetLog(i, &entry); err != nil {
 			return fmt.Errorf("cannot read raft log entry %d: %w", i, err)
@@ -82,30 +119,39 @@ func (m *machine) prime(d *disk.Disk) error {
 			continue
 		}
 		change, err := content.Decode(entry.Data)
-		if err != nil {
+		if errors.Is(err, content.ErrNewer) {
 			return fmt.Errorf("log entry %d: %w", i, err)
+		} else if err != nil {
+			return fmt.Errorf("%w: log entry %d: %w", disk.ErrDamaged, i, err)
 		}
+		id = identifyEntry(&entry)
 		c, _ = m.apply(c, &entry, change) // an error was the result that the proposer got
 	}
-	m.current.Store(c)
+	m.current.Store(&applied{c, id})
 	return nil
+}
+
+// adopt replaces the content by that of another machine.
+func (m *machine) adopt(other *machine) {
+	m.requests.Store(other.requests.Load())
+	m.show(nil, other.current.Load())
 }
 
 // reset deletes the content, because the log starts anew.
 func (m *machine) reset() {
 	m.requests.Store(newRequests())
-	m.show(nil, &content.Content{})
+	m.show(nil, &applied{content: &content.Content{}})
 }
 
-func (m *machine) show(change content.Change, c *content.Content) {
-	m.current.Store(c)
+func (m *machine) show(change content.Change, a *applied) {
+	m.current.Store(a)
 	if m.onApply != nil {
-		m.onApply(Applied{Change: change, Content: c})
+		m.onApply(Applied{Change: change, Content: a.content})
 	}
 }
 
-// Apply applies a committed entry. Its result is the error that the proposer gets.
-func (m *machine) Apply(entry *raft.Log) any {
+// applyEntry applies a committed entry.
+func (m *machine) applyEntry(entry *raft.Log) error {
 	if err := m.failed(); err != nil {
 		return err
 	}
@@ -121,12 +167,9 @@ func (m *machine) Apply(entry *raft.Log) any {
 	next, err := m.apply(before, entry, change)
 	_, epoch := change.(content.SetEpoch)
 	if err != nil || epoch && next.Epoch == before.Epoch { // every leader proposes the epoch, but it is seldom a new one
-		m.current.Store(next)
+		m.current.Store(&applied{next, identifyEntry(entry)})
 	} else {
-		m.show(change, next)
-	}
-	if mark := m.mark.Load(); mark != nil {
-		_ = mark.Set(entry.Index) // an error does no harm, see disk.Mark
+		m.show(change, &applied{next, identifyEntry(entry)})
 	}
 	if m.bytes.Load() > compactBytes {
 		m.poke()
@@ -156,19 +199,13 @@ func (m *machine) apply(before *content.Content, entry *raft.Log, change content
 // such a change.
 func (m *machine) StoreConfiguration(uint64, raft.Configuration) { m.poke() }
 
-// Restore replaces the content by a snapshot. A snapshot that is older than the published content is only the point from
+// restore replaces the content by a snapshot. A snapshot that is older than the published content is only the point from
 // which raft starts: the log after it was applied before.
-func (m *machine) Restore(r io.ReadCloser) error {
-	c, err := readContent(r)
-	if err != nil {
-		return m.fail(err)
+func (m *machine) restore(c *content.Content) {
+	if now := m.content(); c.Epoch > now.Epoch || c.Index > now.Index {
+		m.requests.Load().skip(c)
+		m.show(nil, &applied{content: c})
 	}
-	if now := m.content(); c.Epoch <= now.Epoch && c.Index <= now.Index {
-		return nil
-	}
-	m.requests.Load().skip(c)
-	m.show(nil, c)
-	return nil
 }
 
 func readContent(r io.Reader) (*content.Content, error) {
@@ -185,6 +222,51 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	return frozen{m.content(), &m.bytes}, nil
+}
+
+// feed is the machine as one instance sees it. A raft that was abandoned on a hung disk may continue later, and must
+// not change the content then.
+type feed struct {
+	*machine
+	mark *disk.Mark
+
+	applying sync.Mutex // never held across disk I/O
+	detached bool
+}
+
+func (f *feed) detach() {
+	f.applying.Lock()
+	defer f.applying.Unlock()
+	f.detached = true
+}
+
+func (f *feed) runAttached(change func() error) error {
+	f.applying.Lock()
+	defer f.applying.Unlock()
+	if f.detached {
+		return ErrUncertain
+	}
+	return change()
+}
+
+// Apply returns the error that the proposer gets.
+func (f *feed) Apply(entry *raft.Log) any {
+	err := f.runAttached(func() error { return f.applyEntry(entry) })
+	if f.content().Index == entry.Index {
+		_ = f.mark.Set(entry.Index) // an error does no harm, see disk.Mark
+	}
+	return err
+}
+
+func (f *feed) Restore(r io.ReadCloser) error {
+	c, err := readContent(r)
+	return f.runAttached(func() error {
+		if err != nil {
+			return f.fail(err)
+		}
+		f.restore(c)
+		return nil
+	})
 }
 
 // frozen is a content that is being written to a snapshot.

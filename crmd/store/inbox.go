@@ -16,13 +16,18 @@ func (i *instance) forward() {
 		}
 		switch cmd := rpc.Command.(type) {
 		case *raft.RequestVoteRequest:
-			if !i.member() {
+			if !i.mayVote() {
 				rpc.Respond(&raft.RequestVoteResponse{RPCHeader: cmd.RPCHeader, Term: cmd.Term}, nil)
 				continue
 			}
 		case *raft.RequestPreVoteRequest:
-			if !i.member() {
+			if !i.mayVote() {
 				rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: cmd.RPCHeader, Term: cmd.Term}, nil)
+				continue
+			}
+		case *raft.TimeoutNowRequest:
+			if i.volatile {
+				rpc.Respond(nil, errVolatileVoter)
 				continue
 			}
 		case *raft.AppendEntriesRequest:
@@ -42,9 +47,9 @@ func (i *instance) forward() {
 	}
 }
 
-// member tells whether this node's log names any servers. A node without a log gives no votes: it may be a voter that has
-// lost its disk, and raft relies on the entries that it had confirmed.
-func (i *instance) member() bool { return len(i.servers()) > 0 }
+// mayVote is false on a node without a log, and on a volatile one. It may be a voter that has lost its disk, and raft
+// relies on the entries that it had acknowledged.
+func (i *instance) mayVote() bool { return len(i.servers()) > 0 && !i.volatile }
 
 // join lets entries follow directly on this node's snapshot. Raft looks for the entry before them in the log only, and a log
 // that continues a snapshot from the leader does not have it any more.

@@ -53,6 +53,11 @@ type instance struct {
 	health    *disk.Health
 	terms     *disk.Terms
 	observed  chan raft.Observation
+	entries   *disk.Log
+	fsm       *feed
+	gate      *gate
+	findings  chan<- finding
+	volatile  bool // see fallback
 
 	campaigning sync.Mutex  // held while an election is begun
 	heard       atomic.Bool // a leader has spoken to this instance
@@ -62,6 +67,7 @@ type instance struct {
 	refused   bool
 	acked     chan struct{} // closed when all proposals have their result
 	gone      chan struct{} // closed when the instance has ended
+	halted    chan struct{} // closed when raft no longer uses the disk, which is later if a write hangs
 	wg        sync.WaitGroup
 
 	// Only the goroutine of Run uses these.
@@ -77,24 +83,31 @@ type instance struct {
 }
 
 // newInstance starts raft. The caller must call refuse and stop.
-func newInstance(cfg *Config, d *disk.Disk, fsm *machine) (*instance, error) {
-	fsm.mark.Store(d.Applied)
-	cache, err := raft.NewLogCache(logCache, d.Log)
+func (s *Store) newInstance() (*instance, error) {
+	cfg, d := &s.cfg, s.disk
+	i := &instance{
+		node: cfg.Node, heartbeat: cfg.Heartbeat, log: cfg.Log, health: d.Health, terms: d.Terms, entries: d.Log,
+		fsm: &feed{machine: s.fsm, mark: d.Applied}, findings: s.findings, volatile: s.fallback != nil, poke: s.poke,
+		observed: make(chan raft.Observation, 16), proposals: make(chan *Proposal, maxProposals),
+		acked: make(chan struct{}), gone: make(chan struct{}), halted: make(chan struct{}),
+	}
+	cache, err := raft.NewLogCache(logCache, guardedLog{d.Log, i})
 	if err != nil {
 		return nil, err
 	}
-	net := newStreams(cfg)
-	i := &instance{
-		node: cfg.Node, heartbeat: cfg.Heartbeat, log: cfg.Log, net: net, trans: newTransport(cfg, net, d.Health),
-		health: d.Health, terms: d.Terms,
-		observed: make(chan raft.Observation, 16), proposals: make(chan *Proposal, maxProposals),
-		acked: make(chan struct{}), gone: make(chan struct{}), poke: fsm.poke,
+	i.gate = &gate{inst: i, volatile: make(map[string]bool)}
+	i.net = newStreams(cfg, i.gate)
+	i.trans = newTransport(cfg, i.net, d.Health)
+	config := raftConfig(cfg)
+	if i.volatile {
+		config.LocalID += " (volatile)" // no voter has this name, so raft never campaigns
 	}
-	i.raft, err = raft.NewRaft(raftConfig(cfg), fsm, newsLog{cache, i.trans.news}, d.Terms, d.Snapshots, i.trans)
+	i.raft, err = raft.NewRaft(config, i.fsm, newsLog{cache, i.trans.news}, d.Terms, d.Snapshots, i.trans)
 	if err != nil {
 		i.trans.NetworkTransport.Close()
-		return nil, errors.Join(err, fsm.failed())
+		return nil, errors.Join(err, s.fsm.failed())
 	}
+	close(i.net.ready)
 	i.raft.RegisterObserver(raft.NewObserver(i.observed, false, nil))
 	i.wg.Go(i.forward)
 	go i.acknowledge()
@@ -160,16 +173,16 @@ func (i *instance) stop() error {
 	i.terms.Stop()
 	close(i.trans.done)
 	i.trans.NetworkTransport.Close()
-	stopped := make(chan struct{})
+	defer i.fsm.detach()
 	go func() {
-		defer close(stopped)
+		defer close(i.halted)
 		_ = i.raft.Shutdown().Error() // always nil
 		i.wg.Wait()
 	}()
 	select {
-	case <-stopped:
-	case <-time.After(stopLimit):
-		return fmt.Errorf("raft did not stop within %s: %w", stopLimit, errStuck)
+	case <-i.halted:
+	case <-time.After(stopLimit - i.health.Stuck()):
+		return fmt.Errorf("cannot stop raft: %w", errStuck)
 	}
 	select {
 	case <-i.acked:
@@ -245,9 +258,13 @@ func (i *instance) servers() []raft.Server {
 	return f.Configuration().Servers
 }
 
+func (i *instance) isVoter(node string) bool {
+	server, ok := i.server(node)
+	return ok && server.Suffrage == raft.Voter
+}
+
 // initialize proposes what every new leader proposes first: the cluster epoch, which is 1 in a new cluster. When this entry
-// is committed, the leader has applied everything that was committed before. The entry also tells the epoch to nodes that
-// follow a recovered log without needing its snapshot. Only the goroutine of Run calls it.
+// is committed, the leader has applied everything that was committed before. Only the goroutine of Run calls it.
 func (s *Store) initialize(i *instance, term uint64) {
 	switch {
 	case i.openedTerm != term:

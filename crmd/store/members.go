@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -71,6 +72,9 @@ func (s *Store) Promote(ctx context.Context, node string) error {
 			if i.raft.State() != raft.Leader {
 				return nil, i.notLeader()
 			}
+		}
+		if slices.Contains(i.gate.listVolatile(), node) {
+			return nil, errVolatileVoter
 		}
 		return i.raft.AddVoter(srv.ID, srv.Address, 0, wait), nil
 	})

@@ -18,31 +18,76 @@ type streams struct {
 	ctx    context.Context // ends with the instance
 	cancel context.CancelFunc
 	in     chan net.Conn
+	gate   *gate
+	ready  chan struct{} // closed when the instance has its raft, which the gate needs
 
 	mu    sync.Mutex
 	conns map[*stream]struct{} // nil when closed
 }
 
-func newStreams(cfg *Config) *streams {
+func newStreams(cfg *Config, g *gate) *streams {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &streams{
-		node: cfg.Node, dial: cfg.Network.Dial, ctx: ctx, cancel: cancel,
+		node: cfg.Node, dial: cfg.Network.Dial, ctx: ctx, cancel: cancel, gate: g, ready: make(chan struct{}),
 		in: make(chan net.Conn), conns: make(map[*stream]struct{}),
 	}
 }
 
-// deliver passes a connection from another node to raft. It returns false when the instance has ended.
-func (s *streams) deliver(c net.Conn) bool {
-	t, ok := s.track(c)
-	if !ok {
-		return false
+// deliver passes a connection from another node to raft after the handshake, or closes it.
+func (s *streams) deliver(c net.Conn) {
+	ctx, cancel := context.WithTimeout(s.ctx, handshakeTimeout)
+	defer cancel()
+	t, err := s.shakeHands(ctx, c, s.gate.answer)
+	if err != nil {
+		return
 	}
 	select {
 	case s.in <- t:
-		return true
 	case <-s.ctx.Done():
-		return false
 	}
+}
+
+// shakeHands makes a connection one of this instance. It closes it after an error.
+func (s *streams) shakeHands(ctx context.Context, c net.Conn, shake func(net.Conn) (*hello, error)) (*stream, error) {
+	t, ok := s.track(c)
+	if !ok {
+		c.Close()
+		return nil, net.ErrClosed
+	}
+	if _, isLegacy := c.(LegacyConn); isLegacy {
+		return t, nil
+	}
+	disarm := context.AfterFunc(ctx, func() { c.Close() })
+	peer, err := shake(c)
+	if !disarm() {
+		err = ctx.Err()
+	}
+	if err != nil {
+		t.Close()
+		return nil, fmt.Errorf("handshake: %w", err)
+	}
+	t.peer = peer
+	return t, nil
+}
+
+func (s *streams) connect(ctx context.Context, node string, own hello) (*stream, error) {
+	c, err := s.dial(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	return s.shakeHands(ctx, c, func(c net.Conn) (*hello, error) { return s.gate.greet(c, own) })
+}
+
+// greet connects to a node only to exchange hellos. A version without a handshake has none.
+func (s *streams) greet(ctx context.Context, node string, own hello) (*hello, error) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	t, err := s.connect(ctx, node, own)
+	if err != nil {
+		return nil, err
+	}
+	t.Close()
+	return t.peer, nil
 }
 
 // Accept, which raft calls, returns the next connection from another node.
@@ -59,14 +104,15 @@ func (s *streams) Accept() (net.Conn, error) {
 func (s *streams) Dial(node raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
-	c, err := s.dial(ctx, string(node))
+	<-s.ready
+	t, err := s.connect(ctx, string(node), s.gate.makeHello())
 	if err != nil {
 		return nil, &dialError{err}
 	}
-	t, ok := s.track(c)
-	if !ok {
-		c.Close()
-		return nil, &dialError{net.ErrClosed}
+	t.dialed = true
+	if err := t.admit(); err != nil {
+		t.Close()
+		return nil, &dialError{err}
 	}
 	return t, nil
 }
@@ -101,7 +147,34 @@ func (s *streams) track(c net.Conn) (*stream, bool) {
 // stream is a connection of an instance.
 type stream struct {
 	net.Conn
-	of *streams
+	of       *streams
+	peer     *hello // nil for a LegacyConn
+	dialed   bool   // by this node
+	verified bool   // this node has found, as the leader, that the peer's log is a part of its own
+}
+
+func (t *stream) admit() error {
+	if t.peer == nil {
+		return nil
+	}
+	return t.of.gate.admit(t)
+}
+
+func (t *stream) Read(b []byte) (int, error) {
+	n, err := t.Conn.Read(b)
+	if n > 0 {
+		if err := t.admit(); err != nil {
+			return 0, err
+		}
+	}
+	return n, err
+}
+
+func (t *stream) Write(b []byte) (int, error) {
+	if err := t.admit(); err != nil {
+		return 0, err
+	}
+	return t.Conn.Write(b)
 }
 
 func (t *stream) Close() error {

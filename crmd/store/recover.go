@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
+	"github.com/holdfast-ha/holdfast/crmd/store/disk"
 )
 
 // Bootstrap starts the log of a new cluster with these voters. This node must be fresh and one of them. If it is the only
@@ -26,10 +28,11 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 		if fresh, err := s.disk.Fresh(); err != nil || !fresh {
 			return errors.Join(err, errors.New("this node already has a raft log"))
 		}
-		return s.restart(func() error {
+		config := raftConfig(&s.cfg)
+		return s.restartDurably(func(d *disk.Disk) error {
 			_, trans := raft.NewInmemTransport(raft.ServerAddress(s.cfg.Node)) // only encodes names, and sends nothing
-			return raft.BootstrapCluster(raftConfig(&s.cfg), s.disk.Log, s.disk.Terms.Impatient(), s.disk.Snapshots, trans, servers)
-		})
+			return raft.BootstrapCluster(config, d.Log, d.Terms.Impatient(), d.Snapshots, trans, servers)
+		}, nil)
 	})
 	if err == nil && len(voters) == 1 {
 		err = s.lead(ctx)
@@ -49,20 +52,29 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 //
 // After a crash or an error, the log is either as it was or recovered. Recover can be repeated.
 func (s *Store) Recover(ctx context.Context, epoch uint64) error {
+	return s.rebootstrap(ctx, epoch, nil)
+}
+
+// errSuperseded refuses a decision about a log that may have been replaced since.
+var errSuperseded = errors.New("raft has been restarted meanwhile")
+
+// rebootstrap is Recover. It is refused unless the given instance, if any, is still running.
+func (s *Store) rebootstrap(ctx context.Context, epoch uint64, of *instance) error {
 	err := s.perform(ctx, func(context.Context) error {
-		if now := s.Epoch(); epoch <= now {
+		switch now, i := s.Epoch(), s.inst.Load(); {
+		case of != nil && of != i:
+			return errSuperseded
+		case epoch <= now:
 			return fmt.Errorf("epoch %s is not above the current %s", content.EpochText(epoch), content.EpochText(now))
-		}
-		if len(s.inst.Load().servers()) == 0 {
+		case len(i.servers()) == 0:
 			return errors.New("this node has no raft log")
 		}
 		s.cfg.Log.Info("continuing as the only raft voter", "epoch", content.EpochText(epoch))
-		err := s.restart(func() error { return s.recoverDisk(epoch) })
-		if err != nil && s.Epoch() == epoch {
-			s.cfg.Log.Warn("cannot clear the old raft log; it is ignored from now on", "err", err)
-			err = nil
-		}
-		return err
+		var all *machine
+		return s.restartDurably(func(d *disk.Disk) (err error) {
+			all, err = s.beginEpoch(d, epoch)
+			return err
+		}, func() { s.fsm.requests.Store(all.requests.Load()) }) // with those that were not applied yet
 	})
 	if err == nil {
 		err = s.lead(ctx)
@@ -73,70 +85,46 @@ func (s *Store) Recover(ctx context.Context, epoch uint64) error {
 	return nil
 }
 
-// recoverDisk writes a snapshot of the whole log, with the new epoch and with this node as the only server, and empties the
-// log. The snapshot is put in place by a rename. From then on, the log before it does not count.
-func (s *Store) recoverDisk(epoch uint64) error {
-	fsm := &recovery{machine: &machine{patch: s.cfg.Patch, onCommit: s.cfg.OnCommit, poke: func() {}}, epoch: epoch}
-	fsm.requests.Store(newRequests())
-	fsm.current.Store(&content.Content{})
-	_, trans := raft.NewInmemTransport(raft.ServerAddress(s.cfg.Node)) // only encodes names, and sends nothing
-	self := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(s.cfg.Node), Address: raft.ServerAddress(s.cfg.Node)}}}
-	if err := raft.RecoverCluster(raftConfig(&s.cfg), fsm, s.disk.Log, s.disk.Terms.Impatient(), s.disk.Snapshots, trans, self); err != nil {
-		return err
-	}
-	s.fsm.requests.Store(fsm.requests.Load()) // with those that were not applied yet
-	return nil
-}
-
-// recovery is a state machine that is used only once, to make the snapshot of a new epoch.
-type recovery struct {
-	*machine
-	epoch uint64
-}
-
-func (r *recovery) Snapshot() (raft.FSMSnapshot, error) {
-	if err := r.failed(); err != nil {
+// beginEpoch replaces the log by a snapshot of all its entries, with this node as the only server. Unlike
+// raft.RecoverCluster, it leaves no snapshot or entry of the old epoch that a later start could fall back to.
+func (s *Store) beginEpoch(d *disk.Disk, epoch uint64) (*machine, error) {
+	all, last, err := s.replayAll(d, s.cfg.OnCommit)
+	if err != nil {
 		return nil, err
 	}
-	c := *r.content()
-	c.Epoch = r.epoch
-	return frozen{&c, &r.bytes}, nil
+	c := *all.content()
+	c.Epoch = epoch
+	snapshot := Snapshot{Index: last.Index, Term: last.Term, Voters: []string{s.cfg.Node}, ServersIndex: last.Index}
+	return all, d.Replace(snapshot.meta(), c.Encode())
+}
+
+// replayAll applies a whole log, committed or not, to a new machine. It also returns the end of the log.
+func (s *Store) replayAll(d *disk.Disk, onCommit func(Commit)) (*machine, Position, error) {
+	m := newMachine(s.cfg.Patch, onCommit)
+	if err := m.replay(d, math.MaxUint64); err != nil {
+		return nil, Position{}, err
+	}
+	index, term, err := d.Last()
+	return m, Position{Epoch: m.content().Epoch, Term: term, Index: index}, err
 }
 
 // Reset discards this node's log and configuration, because the others have a higher epoch. The node is then fresh and has
 // to be added as a learner.
-func (s *Store) Reset(ctx context.Context) error {
+func (s *Store) Reset(ctx context.Context) error { return s.reset(ctx, nil) }
+
+// reset does nothing unless the given instance, if any, is still running.
+func (s *Store) reset(ctx context.Context, of *instance) error {
 	err := s.perform(ctx, func(context.Context) error {
-		s.cfg.Log.Info("discarding this node's raft log", "epoch", content.EpochText(s.Epoch()))
-		return s.restart(func() error {
-			if err := s.disk.Discard(); err != nil {
-				return err
-			}
-			s.fsm.reset()
+		if of != nil && of != s.inst.Load() {
 			return nil
-		})
+		}
+		s.cfg.Log.Info("discarding this node's raft log", "epoch", content.EpochText(s.Epoch()))
+		return s.restart((*disk.Disk).Discard, s.fsm.reset)
 	})
 	if err != nil {
 		return fmt.Errorf("cannot reset the raft log: %w", err)
 	}
 	return nil
-}
-
-// restart stops raft, calls do to change its directory, and starts raft again. If raft cannot be started, Run ends. Only
-// the goroutine of Run calls it.
-func (s *Store) restart(do func() error) error {
-	if err := s.stop(); err != nil {
-		return s.fsm.fail(err)
-	}
-	if err := s.disk.Reopen(); err != nil {
-		return s.fsm.fail(err)
-	}
-	s.disk.Health.Mended()
-	err := do()
-	if serr := s.start(); serr != nil {
-		return s.fsm.fail(errors.Join(err, serr))
-	}
-	return err
 }
 
 // lead makes the only voter the leader without waiting for a timeout.

@@ -2,11 +2,12 @@ package store
 
 import (
 	"context"
+	"errors"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -255,60 +256,29 @@ func TestRecover_Refuses(t *testing.T) {
 	})
 }
 
-// imageLog copies the raft directory just before the last step of a recovery. It can also make that step fail.
-type imageLog struct {
-	disk.LogFile
-	t         *testing.T
-	from, to  string
-	fail, hot *bool
-}
-
-func (l imageLog) DeleteRange(first, last uint64) error {
-	if *l.hot {
-		*l.hot = false
-		if err := os.CopyFS(l.to, os.DirFS(l.from)); err != nil {
-			l.t.Error(err)
-		}
-		if *l.fail {
-			return unix.EIO
-		}
-	}
-	return l.LogFile.DeleteRange(first, last)
-}
-
-// There is a crash or an error after the new snapshot was written and before the old log was emptied. The log counts as
-// recovered.
-func TestRecover_InterruptedBeforeItsLastStep(t *testing.T) {
-	for _, fail := range []bool{false, true} {
-		inBubble(t, func(t *testing.T, c *cluster) {
-			hot := false
-			c.cfg = func(cfg *Config) {
-				from, to := cfg.Dir, filepath.Join(c.root, "image")
-				cfg.openLog = func(path string) (disk.LogFile, error) {
-					f, err := raftboltdb.NewBoltStore(path)
-					return imageLog{f, t, from, to, &fail, &hot}, err
+func TestRecover_FailureLeavesTheOldLog(t *testing.T) {
+	inBubble(t, func(t *testing.T, c *cluster) {
+		var isFull atomic.Bool
+		c.cfg = func(cfg *Config) {
+			cfg.openLog = func(path string) (disk.LogFile, error) {
+				if _, err := os.Stat(path); err != nil && isFull.Load() {
+					return nil, unix.ENOSPC
 				}
+				return raftboltdb.NewBoltStore(path)
 			}
-			split(t, c, 0)
-			n2 := c.nodes["n2"]
-			hot = true
-			c.must(n2.Recover(t.Context(), 2))
-			c.add(n2, "b")
-			c.stop("n2")
-			if hot {
-				t.Fatal("no image was taken")
-			}
-			c.cfg = func(cfg *Config) { cfg.Dir = filepath.Join(c.root, "image") }
-			n2 = c.start("n2")
-			if n2.Epoch() != 2 {
-				t.Errorf("epoch of the image is %d", n2.Epoch())
-			}
-			c.must(n2.Campaign(t.Context()))
-			c.leader()
-			c.add(n2, "c")
-			want(t, ids(n2.Document()), []string{"a", "c"})
-		})
-	}
+		}
+		split(t, c, 0)
+		isFull.Store(true)
+		if err := c.nodes["n2"].Recover(t.Context(), 2); !errors.Is(err, unix.ENOSPC) {
+			t.Fatalf("got %v", err)
+		}
+		c.stop("n2")
+		isFull.Store(false)
+		n2 := c.start("n2")
+		c.must(n2.Recover(t.Context(), 2))
+		c.add(n2, "b")
+		want(t, ids(n2.Document()), []string{"a", "b"})
+	})
 }
 
 // Recovery is as fast on a leader that still believes it has a majority.

@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
+	"github.com/holdfast-ha/holdfast/crmd/store/disk"
 )
 
 // Snapshot is committed content with its place in the raft log. It replaces the log of a node from an older epoch.
@@ -26,9 +25,6 @@ type Snapshot struct {
 // ErrNoSnapshot means that a node cannot start from a snapshot of this store, and has to call Reset.
 var ErrNoSnapshot = errors.New("no usable snapshot")
 
-// snapshotTimeout is how long Export waits for a current snapshot before it uses the previous one.
-const snapshotTimeout = time.Second
-
 // Export returns a snapshot for another node. It returns ErrNoSnapshot if that node is a server of this log already:
 // it may have acknowledged entries after the snapshot, and must not vote as if it had never had them.
 func (s *Store) Export(ctx context.Context, node string) (*Snapshot, error) {
@@ -36,47 +32,10 @@ func (s *Store) Export(ctx context.Context, node string) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, known := i.server(node); known {
-		return nil, ErrNoSnapshot
+	meta, c := i.makeSnapshot()
+	if isClosed(i.trans.done) { // the content may be that of its successor
+		return nil, errSuperseded
 	}
-	if _, newest := i.ends(); newest.Index < s.Content().Index {
-		i.takeSnapshot(ctx)
-	}
-	var snapshot *Snapshot
-	err = s.perform(ctx, func(context.Context) (err error) {
-		snapshot, err = s.readSnapshot()
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	if snapshot.hasServer(node) {
-		return nil, ErrNoSnapshot
-	}
-	return snapshot, nil
-}
-
-// takeSnapshot tries to take a snapshot. That fails on a full disk.
-func (i *instance) takeSnapshot(ctx context.Context) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = i.raft.Snapshot().Error()
-	}()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	case <-time.After(snapshotTimeout):
-	}
-}
-
-// readSnapshot reads the newest snapshot. Only the goroutine of Run calls it.
-func (s *Store) readSnapshot() (*Snapshot, error) {
-	meta, r, err := s.disk.Snapshots.Newest()
-	if err != nil || meta == nil {
-		return nil, errors.Join(ErrNoSnapshot, err)
-	}
-	defer r.Close()
 	snapshot := &Snapshot{Index: meta.Index, Term: meta.Term, ServersIndex: meta.ConfigurationIndex}
 	for _, server := range meta.Configuration.Servers {
 		if server.Suffrage == raft.Voter {
@@ -85,10 +44,18 @@ func (s *Store) readSnapshot() (*Snapshot, error) {
 			snapshot.Learners = append(snapshot.Learners, string(server.ID))
 		}
 	}
-	if snapshot.Content, err = io.ReadAll(r); err != nil {
-		return nil, errors.Join(ErrNoSnapshot, err)
+	if meta.Index == 0 || snapshot.hasServer(node) {
+		return nil, ErrNoSnapshot
 	}
+	snapshot.Content = c.Encode()
 	return snapshot, nil
+}
+
+// makeSnapshot returns the applied state without reading the disk.
+func (i *instance) makeSnapshot() (raft.SnapshotMeta, *content.Content) {
+	c, id := i.readApplied()
+	return raft.SnapshotMeta{Index: id.Index, Term: id.Term, ConfigurationIndex: id.Index,
+		Configuration: raft.Configuration{Servers: i.servers()}}, c
 }
 
 func (s *Snapshot) hasServer(node string) bool {
@@ -124,13 +91,8 @@ func (s *Store) Replace(ctx context.Context, epoch uint64, snapshot *Snapshot) e
 		}
 		s.cfg.Log.Info("replacing the raft log with a snapshot",
 			"epoch", content.EpochText(s.Epoch()), "new_epoch", content.EpochText(c.Epoch))
-		return s.restart(func() error {
-			if err := s.disk.Replace(snapshot.meta(), snapshot.Content); err != nil {
-				return err
-			}
-			s.fsm.requests.Store(newRequests()) // raft restores the snapshot when it starts
-			return nil
-		})
+		return s.restart(func(d *disk.Disk) error { return d.Replace(snapshot.meta(), snapshot.Content) },
+			func() { s.fsm.requests.Store(newRequests()) }) // raft restores the snapshot when it starts
 	})
 	if err != nil {
 		return fmt.Errorf("cannot replace the raft log: %w", err)

@@ -56,6 +56,8 @@ type Status struct {
 	Voters   []string // by name
 	Learners []string // by name
 	Disk     string   // why writes fail, "" when they work
+	// Volatile are the nodes that follow the log in their FallbackDir, as far as this node knows, itself included.
+	Volatile []string
 }
 
 // Status returns the current status.
@@ -101,6 +103,9 @@ func (s *Store) await(ctx context.Context, wanted func(Status) bool) (Status, er
 func (s *Store) refresh(ctx context.Context) {
 	i := s.inst.Load()
 	status := i.status()
+	if status.Volatile = i.gate.listVolatile(); s.fallback != nil {
+		status.Disk, status.Volatile = s.fallback.cause.Error(), append(status.Volatile, i.node)
+	}
 	i.pace(status.Role == Leader)
 	if status.Role == Leader {
 		s.initialize(i, status.Term)
@@ -110,7 +115,7 @@ func (s *Store) refresh(ctx context.Context) {
 	if status.Disk != "" && before.Role == Leader && before.Disk == "" {
 		i.wg.Go(func() { i.nominate(ctx) })
 	}
-	if status.Disk != before.Disk {
+	if (status.Disk == "") != (before.Disk == "") {
 		s.logDisk(status.Disk)
 	}
 }
@@ -174,15 +179,21 @@ func (i *instance) status() Status {
 
 // diskStatus shows a leader whose disk hangs as a follower, because raft itself does not notice.
 func (i *instance) diskStatus(st *Status) {
-	switch stuck, err := i.health.Stuck(), i.health.Err(); {
-	case stuck > stuckLimit:
-		st.Disk = errStuck.Error()
-		if st.Role == Leader {
-			st.Role, st.Leader = Follower, ""
-		}
-	case err != nil:
+	err := i.diskError()
+	if err != nil {
 		st.Disk = err.Error()
 	}
+	if errors.Is(err, errStuck) && st.Role == Leader {
+		st.Role, st.Leader = Follower, ""
+	}
+}
+
+// diskError says why the instance cannot write, nil if it can.
+func (i *instance) diskError() error {
+	if i.health.Stuck() > stuckLimit {
+		return errStuck
+	}
+	return i.health.Err()
 }
 
 // last returns the end of the log according to raft.
@@ -271,9 +282,9 @@ func (s *Store) compact() {
 // mendDisk opens the raft directory again after an error that left its state in doubt, as soon as it can be written to.
 // Only the goroutine of Run calls it.
 func (s *Store) mendDisk() error {
-	if !s.disk.Health.Broken() || s.disk.Probe() != nil {
+	if s.canFallBack() || !s.disk.Health.Broken() || s.disk.Probe() != nil {
 		return nil // it is tried again at the next tick
 	}
 	s.cfg.Log.Info("the raft directory can be written again; restarting raft on it", "dir", s.cfg.Dir)
-	return s.restart(func() error { return nil })
+	return s.restart(nil, nil)
 }

@@ -25,10 +25,15 @@ const MaxVoters = 7
 // DefaultHeartbeat is used when Config.Heartbeat is 0.
 const DefaultHeartbeat = 2 * time.Second
 
-// Config is what a store needs. OnApply, OnCommit and OnStatus may be nil.
+// Config is what a store needs. The callbacks may be nil.
 type Config struct {
 	// Dir is the raft directory, such as /var/lib/holdfast/crmd/raft.
 	Dir string
+	// FallbackDir is on a file system in memory. While Dir is full, read-only, hung or damaged, the store follows the
+	// log there without a vote. If it is "", the store stands still instead.
+	FallbackDir string
+	// NodeID is part of the epochs that this node begins to repair the replicas, see content.NextEpoch.
+	NodeID uint16
 	// Node is this node's name. Raft identifies nodes only by their names.
 	Node string
 	// Cluster identifies the cluster. A directory that was made for another one is refused.
@@ -51,6 +56,8 @@ type Config struct {
 	// OnStatus is called, from one goroutine, when the status has changed. It must not block, and must not call methods of
 	// Store that wait.
 	OnStatus func(Status)
+	// OnRepair is told what was wrong with a stored configuration, and what was done about it. It must not block.
+	OnRepair func(text string)
 	Log      *slog.Logger
 
 	// openLog replaces the log file in tests.
@@ -85,9 +92,13 @@ type Commit struct {
 
 // Store is a node's replica. All methods are safe for concurrent use.
 type Store struct {
-	cfg  Config
-	disk *disk.Disk
-	fsm  *machine
+	cfg      Config
+	disk     *disk.Disk
+	fsm      *machine
+	fallback *fallback // nil while disk is Config.Dir
+
+	findings chan finding
+	joined   atomic.Bool // a node has joined since the last audit
 
 	requests chan request
 	wake     chan struct{} // capacity 1: the status has to be checked again
@@ -124,15 +135,9 @@ func Open(cfg Config) (*Store, error) {
 		cfg: cfg, requests: make(chan request), wake: make(chan struct{}, 1),
 		started: make(chan struct{}), ended: make(chan struct{}), statusNew: make(chan struct{}),
 	}
-	d, err := disk.Open(disk.Config{Dir: cfg.Dir, Cluster: cfg.Cluster, Node: cfg.Node, Log: cfg.Log, OpenLog: cfg.openLog}, s.poke)
-	if err != nil {
-		return nil, err
-	}
-	s.disk = d
-	s.fsm = &machine{patch: cfg.Patch, onApply: cfg.OnApply, onCommit: cfg.OnCommit, poke: s.poke}
-	s.fsm.requests.Store(newRequests())
-	if err := s.fsm.prime(d); err != nil {
-		d.Close()
+	s.findings, s.fsm = make(chan finding, 1), newMachine(cfg.Patch, cfg.OnCommit)
+	s.fsm.onApply, s.fsm.poke = cfg.OnApply, s.poke
+	if err := s.openFirst(); err != nil {
 		return nil, err
 	}
 	s.status = Status{Role: Stopped}
@@ -153,7 +158,7 @@ func (s *Store) File() content.File { return s.fsm.content().File }
 func (s *Store) Epoch() uint64 { return s.fsm.content().Epoch }
 
 // Run takes part in the cluster until ctx ends. It returns an error when this node cannot continue, because a newer version
-// wrote its log or because its disk stays broken.
+// wrote its log or because no directory can be used.
 func (s *Store) Run(ctx context.Context) error {
 	defer close(s.ended)
 	ctx, cancel := context.WithCancel(ctx)
@@ -162,7 +167,7 @@ func (s *Store) Run(ctx context.Context) error {
 	defer s.cfg.Network.Close()
 	defer cancel()
 	defer func() {
-		if err := s.disk.Close(); err != nil {
+		if err := s.closeDirs(); err != nil {
 			s.cfg.Log.Warn("cannot close the raft directory", "err", err)
 		}
 	}()
@@ -171,6 +176,7 @@ func (s *Store) Run(ctx context.Context) error {
 	}
 	close(s.started)
 	wg.Go(s.accept)
+	wg.Go(func() { s.watchReplicas(ctx) })
 	err := s.loop(ctx)
 	err = errors.Join(err, s.stop())
 	s.publish(Status{Role: Stopped})
@@ -179,14 +185,14 @@ func (s *Store) Run(ctx context.Context) error {
 
 // accept gives incoming connections to the raft instance that is running.
 func (s *Store) accept() {
+	var handshakes sync.WaitGroup
+	defer handshakes.Wait()
 	for {
 		c, err := s.cfg.Network.Accept()
 		if err != nil {
 			return
 		}
-		if inst := s.inst.Load(); inst == nil || !inst.net.deliver(c) {
-			c.Close()
-		}
+		handshakes.Go(func() { s.inst.Load().net.deliver(c) })
 	}
 }
 
@@ -215,8 +221,11 @@ func (s *Store) loop(ctx context.Context) error {
 		if err := s.fsm.failed(); err != nil {
 			return err
 		}
+		if err := s.checkDisk(); err != nil {
+			return err
+		}
 		if s.inst.Load().outdated.Load() {
-			if err := s.restart(func() error { return nil }); err != nil {
+			if err := s.restart(nil, nil); err != nil {
 				return err
 			}
 		}
@@ -270,7 +279,7 @@ func (s *Store) start() error {
 			return err
 		}
 	}
-	inst, err := newInstance(&s.cfg, s.disk, s.fsm)
+	inst, err := s.newInstance()
 	if err != nil {
 		return fmt.Errorf("cannot start raft: %w", err)
 	}

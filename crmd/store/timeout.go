@@ -35,13 +35,13 @@ func (s *Store) SetHeartbeat(ctx context.Context, heartbeat time.Duration) error
 		led := old.raft.State() == raft.Leader
 		addr, leader := old.raft.LeaderWithID()
 		term := old.raft.CurrentTerm()
-		if err := s.restart(func() error { s.cfg.Heartbeat = heartbeat; return nil }); err != nil {
+		if err := s.restart(nil, func() { s.cfg.Heartbeat = heartbeat }); err != nil {
 			return err
 		}
 		next := s.inst.Load()
 		next.heard.Store(old.heard.Load())
 		switch {
-		case led:
+		case led && !next.volatile:
 			return next.regainLead(ctx)
 		case leader != "" && string(leader) != next.node && term == next.raft.CurrentTerm():
 			// The leader's next heartbeat may be seconds away. Until then this node would look leaderless, and stand.

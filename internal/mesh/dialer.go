@@ -43,7 +43,7 @@ func NewDialer(self Credentials, resolve Resolve, links *Links) *Dialer {
 
 // Dial connects to a node with the given protocol, over the first link that answers. The node must have a certificate with
 // that name.
-func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error) {
+func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.Conn, error) {
 	addrs := d.links.order(d.resolve(node))
 	if len(addrs) == 0 {
 		return nil, fmt.Errorf("cannot connect to %s: its address is not known", node)
@@ -56,7 +56,7 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 	}
 	config := &tls.Config{
 		Certificates: []tls.Certificate{id.Cert}, RootCAs: id.Pool, Time: id.Clock, ServerName: node,
-		MinVersion: tls.VersionTLS13, NextProtos: []string{proto},
+		MinVersion: tls.VersionTLS13, NextProtos: protos,
 	}
 	c, err := race(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
 		c, err := d.connect(ctx, addr, config)

@@ -91,6 +91,17 @@ func (l *Listener) Addr() net.Addr { return l.tcp.Addr() }
 // Proto returns the listener of one protocol. The handshake of its connections is complete.
 func (l *Listener) Proto(name string) net.Listener { return l.protos[name] }
 
+// Merge has the listener of a protocol also accept another one. It must be called before Run.
+func (l *Listener) Merge(name, other string) { l.protos[other] = l.protos[name] }
+
+// ReadProtocol returns the protocol of an accepted or dialed connection: the listener's first that the dialer offered.
+func ReadProtocol(c net.Conn) string {
+	if accepted, ok := c.(*conn); ok {
+		c = accepted.tls
+	}
+	return c.(*tls.Conn).ConnectionState().NegotiatedProtocol
+}
+
 // Run accepts connections until ctx ends. It returns when all goroutines that it has started have ended.
 func (l *Listener) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)

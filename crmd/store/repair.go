@@ -1,0 +1,196 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/crmd/store/content"
+)
+
+// Replicas that differ are repaired in one way: the best of them re-bootstraps raft. All others are then in an older
+// epoch, and replace their logs as any returning node does.
+
+// entryID identifies an entry even if restored disks have used its index and term again.
+type entryID struct {
+	Index uint64 `json:"index"`
+	Term  uint64 `json:"term"`
+	Stamp uint64 `json:"stamp,omitempty"` // 0 if the entry is known only from a snapshot
+}
+
+func identifyEntry(e *raft.Log) entryID {
+	return entryID{e.Index, e.Term, uint64(e.AppendedAt.UnixNano()) ^ uint64(crc32.ChecksumIEEE(e.Data))}
+}
+
+// readApplied returns the content and the last entry in it. While raft installs a snapshot, that is unknown and zero.
+func (i *instance) readApplied() (*content.Content, entryID) {
+	_, snapshot := i.ends()
+	c, id := i.fsm.readApplied()
+	if snapshot.Index >= c.Index && snapshot.Index > id.Index {
+		id = entryID{Index: snapshot.Index, Term: snapshot.Term}
+	}
+	return c, id
+}
+
+// lacksEntry reports whether this node's log certainly has never had an entry.
+func (i *instance) lacksEntry(id entryID) bool {
+	if id.Index > i.raft.LastIndex() {
+		return true
+	}
+	var e raft.Log
+	if id.Index > 0 && i.entries.GetLog(id.Index, &e) == nil {
+		return e.Term != id.Term || id.Stamp != 0 && id != identifyEntry(&e)
+	}
+	_, snapshot := i.ends()
+	return id.Index <= snapshot.Index && id.Term > snapshot.Term ||
+		id.Index == snapshot.Index && id.Term != snapshot.Term
+}
+
+type findingKind int
+
+const (
+	divergedLog   findingKind = iota // a peer has applied an entry that this leader lacks
+	repairRequest                    // the leader has found that this node's content is the best
+	obsoleteLog                      // a leader of a later epoch has this node among its servers
+)
+
+// finding is a problem that a handshake has revealed.
+type finding struct {
+	kind   findingKind
+	peer   *hello // of a divergedLog
+	reason string
+	inst   *instance
+}
+
+// report never blocks. A finding that is dropped comes again with the next connection.
+func (i *instance) report(f finding) {
+	f.inst = i
+	select {
+	case i.findings <- f:
+	default:
+	}
+}
+
+const (
+	// The leader compares the digests of all replicas every auditInterval, and within auditDelay of a join.
+	auditInterval = time.Minute
+	auditDelay    = 3 * time.Second
+	// auditRetry applies if a replica was at another index.
+	auditRetry    = 10 * time.Second
+	repairTimeout = 10 * time.Second
+)
+
+// watchReplicas audits and repairs until ctx ends.
+func (s *Store) watchReplicas(ctx context.Context) {
+	tick := time.NewTicker(auditDelay)
+	defer tick.Stop()
+	var due time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case f := <-s.findings:
+			s.handleFinding(ctx, f)
+		case now := <-tick.C:
+			if s.Status().Ready && (s.joined.Swap(false) || !now.Before(due)) {
+				due = now.Add(s.audit(ctx, s.inst.Load()))
+			}
+		}
+	}
+}
+
+func (s *Store) handleFinding(ctx context.Context, f finding) {
+	switch {
+	case f.inst != s.inst.Load():
+	case f.kind == obsoleteLog:
+		if err := s.reset(ctx, f.inst); err != nil && ctx.Err() == nil {
+			s.cfg.Log.Warn("cannot follow the leader of a later epoch", "err", err)
+		}
+	case f.kind == divergedLog && !f.peer.Volatile && isLaterVersion(f.peer.Version, content.Version(s.Document())):
+		s.repairFrom(ctx, f.inst, f.peer.Node, f.reason)
+	default:
+		s.repairFrom(ctx, f.inst, s.cfg.Node, f.reason)
+	}
+}
+
+func isLaterVersion(a, b string) bool {
+	x, _ := cib.ParseVersion(a) // zero without a document
+	y, _ := cib.ParseVersion(b)
+	return x.Compare(y) > 0
+}
+
+// audit compares the content of all servers, and returns the time until the next audit. If they differ, the content
+// that most of them have wins, or else the leader's.
+func (s *Store) audit(ctx context.Context, i *instance) (next time.Duration) {
+	c, request := s.Content(), i.gate.makeHello()
+	request.DigestAt = c.Index
+	own, next := s.fsm.digest(c), auditInterval
+	best, holders := own, map[string][]string{own: {i.node}}
+	var differing []string
+	for _, peer := range i.greetServers(ctx, request) {
+		if peer.Epoch != request.Epoch || peer.Digest == "" {
+			next = auditRetry
+			continue
+		}
+		if peer.Digest != own {
+			differing = append(differing, peer.Node)
+		}
+		if !peer.Volatile {
+			holders[peer.Digest] = append(holders[peer.Digest], peer.Node)
+		}
+	}
+	if len(differing) == 0 {
+		return next
+	}
+	for digest, nodes := range holders {
+		if len(nodes) > len(holders[best]) {
+			best = digest
+		}
+	}
+	s.repairFrom(ctx, i, holders[best][0], fmt.Sprintf(
+		"the configuration of %s differed from that of the leader %s at raft log entry %d", differing, i.node, c.Index))
+	return auditRetry
+}
+
+// greetServers returns the hellos of the other servers that answer.
+func (i *instance) greetServers(ctx context.Context, own hello) []*hello {
+	servers := i.servers()
+	answers := make([]*hello, len(servers))
+	var all sync.WaitGroup
+	for n, server := range servers {
+		if string(server.ID) != i.node {
+			all.Go(func() { answers[n], _ = i.net.greet(ctx, string(server.ID), own) })
+		}
+	}
+	all.Wait()
+	return slices.DeleteFunc(answers, func(h *hello) bool { return h == nil })
+}
+
+// repairFrom has a node re-bootstrap raft. After a failure, the difference is found again.
+func (s *Store) repairFrom(ctx context.Context, i *instance, node, reason string) {
+	limited, cancel := context.WithTimeout(ctx, repairTimeout)
+	defer cancel()
+	var err error
+	if request := i.gate.makeHello(); node != i.node {
+		request.Repair = reason
+		_, err = i.net.greet(limited, node, request)
+	} else if err = s.rebootstrap(limited, content.NextEpoch(request.Epoch, s.cfg.NodeID), i); err == nil {
+		s.announceRepair(fmt.Sprintf("%s; all nodes continue with the configuration of %s", reason, node))
+	}
+	if err != nil && ctx.Err() == nil {
+		s.cfg.Log.Error("cannot repair the replicas of the configuration", "because", reason, "from", node, "err", err)
+	}
+}
+
+func (s *Store) announceRepair(text string) {
+	s.cfg.Log.Warn("repaired the stored configuration", "because", text)
+	if s.cfg.OnRepair != nil {
+		s.cfg.OnRepair(text)
+	}
+}
