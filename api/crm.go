@@ -6,6 +6,7 @@ const (
 	PathCIBWatch  = "/v1/cib/watch" // GET -> stream of CIBEvent, one for each new version
 	PathCRMStatus = "/v1/status"    // GET ?node= -> CRMStatus
 	PathAttrs     = "/v1/attrs"     // POST AttrUpdate; GET ?name=&node= -> []AttrValue
+	PathGiveUp    = "/v1/give-up"   // POST GiveUp
 	PathCleanup   = "/v1/cleanup"   // POST CleanupRequest -> CleanupReply
 	PathFail      = "/v1/fail"      // POST FailRequest: pretend that a resource failed
 	PathRemove    = "/v1/nodes"     // DELETE ?name=: forget a node
@@ -56,6 +57,12 @@ type CIBReply struct {
 	Version string `json:"version"`
 	// Note is something the command prints although it succeeded.
 	Note string `json:"note,omitempty"`
+}
+
+// GiveUp accepts the loss of the configuration changes that only these absent nodes have. Once they count as fenced,
+// the others can write again.
+type GiveUp struct {
+	Nodes []string `json:"nodes"`
 }
 
 // CIBEvent announces a new version of the CIB.

@@ -34,6 +34,8 @@ type Revision struct {
 	Gap bool `json:"gap,omitempty"`
 	// Discarded reports a change that was lost when the cluster continued with the raft log of another partition.
 	Discarded bool `json:"discarded,omitempty"`
+	// Name selects a discarded revision, whose ID another one may have too.
+	Name string `json:"name,omitempty"`
 }
 
 // Author says who made a change. Unknown fields are empty.

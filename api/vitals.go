@@ -28,6 +28,8 @@ type Vitals struct {
 	Crashes []DaemonCrashes `json:"crashes,omitempty" older:"omit"`
 	// Degraded are the resources whose monitor reports that they run in a degraded state.
 	Degraded []DegradedResource `json:"degraded,omitempty" older:"omit"`
+	// Store has the problems of the stored configuration.
+	Store []StoreProblem `json:"store,omitempty" older:"omit"`
 	// Risks are the findings of the readiness check that raise an alarm. Only the DC has them.
 	Risks []Finding `json:"risks,omitempty" older:"omit"`
 	// Certificates are those by which the nodes know each other.
@@ -396,4 +398,10 @@ type NodeAlarms struct {
 	Digest *Digest `json:"digest,omitempty"` // its last
 	Alarms []Alarm `json:"alarms"`
 	Ended  []Alarm `json:"ended,omitempty"`
+}
+
+// StoreProblem is a problem of a node's copy of the configuration.
+type StoreProblem struct {
+	Subject string `json:"subject"` // disk, repaired, discarded, provisional or fence-repair
+	Text    string `json:"text"`
 }

@@ -45,7 +45,6 @@ func (c *config) throttles() controller.ThrottleChanged {
 // clusterFile keeps this node's cluster file the one that the cluster agreed on.
 type clusterFile struct {
 	path      string
-	givenUp   string // where a file is kept that the cluster has given up
 	node      string
 	store     *store.Store
 	control   *control
@@ -64,14 +63,6 @@ type clusterFile struct {
 
 // load is the file in force.
 func (c *clusterFile) load() *config { return c.now.Load() }
-
-// keep saves a cluster file that the cluster has given up, and returns its name.
-func (c *clusterFile) keep(text string) string {
-	if err := atomicfile.Write(c.givenUp, []byte(text), 0o640); err != nil {
-		c.log.Error("cannot back up the discarded cluster file", "file", c.givenUp, "err", err)
-	}
-	return c.givenUp
-}
 
 // settings are what the file says of the observation of this node.
 func (c *clusterFile) settings() *watch.Settings { return &c.load().watch }

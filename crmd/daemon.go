@@ -100,6 +100,8 @@ type Daemon struct {
 	reconfiguration reconfiguration
 	abilities       abilities
 	revisions       *revstore.Store
+	fenceRepairs    fenceRepairs
+	configAlarms    configAlarms
 
 	// The other nodes.
 	links        mesh.Links
@@ -176,6 +178,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
 		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run,
+		d.fenceRepairs.run, d.fenceRepairs.persist,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},

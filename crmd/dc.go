@@ -31,6 +31,23 @@ type toDC struct {
 // dcWait is how long a command waits for a DC while one is being elected.
 const dcWait = 10 * time.Second
 
+// fenceWait is how long a write waits for a fence if its client has no timeout.
+const fenceWait = time.Minute
+
+// limitFenceWait returns how long a blocked write waits: so long that the client still gets the refusal. An agent's
+// does not wait, because its operation would time out, and a running service would count as failed.
+func (t toDC) limitFenceWait(r *http.Request) time.Duration {
+	if t.named() {
+		if o, _ := revision.ParseOrigin(t.request.name); o.Agent != "" {
+			return 0
+		}
+	}
+	if timeout, ok := ipc.ReadTimeout(r); ok {
+		return timeout - time.Second
+	}
+	return fenceWait
+}
+
 // noReply is the reply of a request that has none.
 type noReply struct{}
 
@@ -38,7 +55,12 @@ type noReply struct{}
 // what is not idempotent needs writeOnDC.
 func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context) (T, error)) (T, error) {
 	var zero T
-	give := time.Now().Add(dcWait)
+	give, blockedUntil := time.Now().Add(dcWait), time.Now().Add(t.limitFenceWait(r))
+	if timeout, ok := ipc.ReadTimeout(r); ok { // a forwarded request passes it on
+		ctx, cancel := context.WithTimeout(r.Context(), timeout)
+		defer cancel()
+		r = r.WithContext(ctx)
+	}
 	var doubt error // of the first try that may have been carried out
 	for {
 		s, err := t.snaps.await(r.Context(), time.Until(give), func(s *snapshot) bool { return s.dc != "" })
@@ -47,6 +69,8 @@ func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context
 		}
 		v, end, err := tryOnDC(t, r, s, body, here)
 		switch {
+		case errors.As(err, new(controller.Blocked)) && time.Now().Before(blockedUntil):
+			give = time.Now().Add(dcWait)
 		case end == settled:
 			return v, err
 		case t.forwarded && end == unknown:
@@ -95,7 +119,8 @@ func tryOnDC[T any](t toDC, r *http.Request, s *snapshot, body any,
 	if s.leads {
 		v, err = here(r.Context())
 		switch {
-		case named && (errors.Is(err, store.ErrUncertain) || errors.Is(err, errStopping)):
+		case named && (errors.Is(err, store.ErrUncertain) || errors.Is(err, store.ErrDisk) ||
+			errors.Is(err, errStopping)):
 			return zero, unknown, err
 		case errors.As(err, new(controller.Temporary)):
 			return zero, early, err

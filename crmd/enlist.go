@@ -96,7 +96,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 
 // mirrored takes the status section of the DC that this node obeys.
 func (e *enlistment) mirrored(dc string, status *cibxml.Element, said api.Mirror) error {
-	e.lag.heard(dc, said.Version)
+	e.lag.heard(dc, said)
 	return e.control.input(controller.Mirrored{DC: dc, Status: status, NumUpdates: said.NumUpdates, Acting: said.Acting, Committed: controller.Progress(said.Log),
 		Tickets: said.Tickets})
 }

@@ -3,6 +3,7 @@ package crmd
 import (
 	"sync/atomic"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 )
 
@@ -11,14 +12,15 @@ type lag struct{ last atomic.Pointer[dcVersion] }
 
 // dcVersion is the version of the CIB that a DC has said it has.
 type dcVersion struct {
-	dc string
+	dc     string
+	acting bool
 	cib.Version
 }
 
 // heard notes what a DC has said. An older one names no version.
-func (l *lag) heard(dc, version string) {
-	v, _ := cib.ParseVersion(version)
-	l.last.Store(&dcVersion{dc, v})
+func (l *lag) heard(dc string, said api.Mirror) {
+	v, _ := cib.ParseVersion(said.Version)
+	l.last.Store(&dcVersion{dc, said.Acting, v})
 }
 
 // behind reports whether the DC of a snapshot has a later configuration.
@@ -29,4 +31,10 @@ func (l *lag) behind(s *snapshot) bool {
 	}
 	own := cib.VersionOf(s.doc)
 	return !said.SameConfiguration(own) && said.Compare(own) > 0
+}
+
+// followsElectedDC reports whether a snapshot has the configuration of a DC that can write.
+func (l *lag) followsElectedDC(s *snapshot) bool {
+	said := l.last.Load()
+	return said != nil && said.dc == s.dc && s.obeys == s.dc && !said.acting && !l.behind(s)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/internal/fencerepair"
 )
 
 // perform carries out a decision of the controller. It never waits: what takes time is a task that reports back.
@@ -37,6 +38,8 @@ func (d *Daemon) perform(now time.Time, o controller.Output) {
 		d.raft.propose(o)
 	case controller.ProposeGroup:
 		d.raft.proposeGroup(o, d.abilities.allSpeak(protocolGroups))
+	case controller.Provisional:
+		d.fenceRepairs.add(fencerepair.Repair(o))
 	case controller.AskProgress:
 		d.raft.askProgress(o.Nodes)
 	case controller.Note:

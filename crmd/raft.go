@@ -3,6 +3,7 @@ package crmd
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -29,13 +30,12 @@ type raft struct {
 	timeline *timeline
 	// keep saves a configuration that is given up, and returns the name of its file.
 	keep func(doc *cibxml.Element) string
-	// keepFile does the same for a cluster file.
-	keepFile func(text string) string
 	// file is told that there may be a new cluster file.
-	file   func()
-	branch atomic.Pointer[branch]
-	// skips counts how often the content was replaced as a whole, without the entries that led to it.
-	skips atomic.Uint64
+	file func()
+	// latest is the last content that was announced.
+	latest atomic.Pointer[content.Content]
+	// replaced gets each content that was replaced as a whole, without the entries that led to the next one.
+	replaced chan *content.Content
 	// replacing serializes catchUp: a DC that times out asks again.
 	replacing sync.Mutex
 	log       *slog.Logger
@@ -47,10 +47,12 @@ func (r *raft) applied(a store.Applied) {
 	if a.Content == nil {
 		return
 	}
-	if a.Change == nil {
-		r.skips.Add(1)
+	if old := r.latest.Swap(a.Content); a.Change == nil && old != nil {
+		select {
+		case r.replaced <- old:
+		default: // the history hangs with its disk
+		}
 	}
-	r.note(a.Content)
 	// What counts is the content when the loop gets to it, which may be newer.
 	r.control.calls.Enqueue(func(now time.Time) {
 		if doc := r.store.Document(); doc != nil {
@@ -66,7 +68,7 @@ func (r *raft) changed() {
 	r.control.calls.Enqueue(func(now time.Time) {
 		st := r.store.Status()
 		state := controller.RaftState{Leader: st.Leader, Term: st.Term, Voters: st.Voters, Epoch: r.store.Epoch(), Last: r.progress(),
-			Learners: st.Learners, Started: r.store.Document() != nil && len(st.Voters) > 0}
+			Learners: st.Learners, Volatile: st.Volatile, Started: r.store.Document() != nil && len(st.Voters) > 0}
 		if st.Leader == r.node && !st.Ready {
 			state.Leader = "" // it leads once it knows everything that was committed before
 		} else if st.Leader == r.node {
@@ -82,18 +84,28 @@ func (r *raft) progress() controller.Progress {
 	return controller.Progress{Epoch: last.Epoch, Term: last.Term, Index: last.Index}
 }
 
+// progressReply answers pathProgress.
+type progressReply struct {
+	controller.Progress
+	Volatile bool `json:"volatile,omitempty"`
+}
+
+func (r *raft) serveProgress(w http.ResponseWriter, _ *http.Request) {
+	ipc.Reply(w, progressReply{r.progress(), slices.Contains(r.store.Status().Volatile, r.node)})
+}
+
 // askProgress asks members how much of the log they have.
 func (r *raft) askProgress(nodes []string) {
 	for _, node := range nodes {
 		r.tasks.spawn(func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, callTimeout)
 			defer cancel()
-			var p controller.Progress
+			var p progressReply
 			if err := r.client(node).Call(ctx, "GET", pathProgress, nil, &p); err != nil {
 				r.log.Debug("cannot get the raft log position of a member", "node", node, "err", err)
 				return
 			}
-			r.control.report(controller.PeerProgress{Node: node, Progress: p})
+			r.control.report(controller.PeerProgress{Node: node, Progress: p.Progress, Volatile: p.Volatile})
 		})
 	}
 }
@@ -116,6 +128,9 @@ func (r *raft) perform(o controller.Output) {
 		r.task("start an election", campaignTimeout, stand)
 	case controller.Recover:
 		epoch := content.NextEpoch(r.store.Epoch(), uint16(r.id))
+		if o.Forced {
+			epoch = content.ForceEpoch(r.store.Epoch(), uint16(r.id))
+		}
 		r.log.Warn("re-bootstrapping raft with this node as the only voter",
 			"epoch", content.EpochText(epoch), "because", o.Reason)
 		r.task("re-bootstrap the log",
@@ -129,8 +144,11 @@ func (r *raft) perform(o controller.Output) {
 		})
 	case controller.AddLearner:
 		r.task("add learner "+o.Node, voterTimeout, func(ctx context.Context) error { return r.store.AddLearner(ctx, o.Node) })
-	case controller.RemoveVoter:
+	case controller.DemoteVoter:
 		r.task("demote voter "+o.Node,
+			voterTimeout, func(ctx context.Context) error { return r.store.Demote(ctx, o.Node) })
+	case controller.RemoveVoter:
+		r.task("remove "+o.Node,
 			voterTimeout, func(ctx context.Context) error { return r.store.Remove(ctx, o.Node) })
 	}
 }

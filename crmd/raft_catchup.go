@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store"
+	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 )
@@ -42,12 +43,15 @@ func (r *raft) catchUp(dc string, epoch uint64) error {
 	if err != nil && !ipc.IsUnknownRoute(err) {
 		return fmt.Errorf("cannot fetch the configuration from %s: %w", dc, err)
 	}
-	// The note describes the old log, so it comes first.
-	note := controller.Note{Kind: "raft", Subject: r.node, Text: r.parting(have, epoch), Loud: true}
-	r.timeline.note(time.Now(), note)
+	text := fmt.Sprintf("the cluster continued without %s (epoch %s, here %s): fetching the configuration again",
+		r.node, content.EpochText(epoch), content.EpochText(have))
+	if doc := r.store.Document(); doc != nil {
+		text += fmt.Sprintf("; this node's copy, version %s, is saved in %s", content.Version(doc), r.keep(doc))
+	}
+	r.timeline.note(time.Now(), controller.Note{Kind: "raft", Subject: r.node, Text: text, Loud: true})
 	if offer.Snapshot != nil {
 		err := r.store.Replace(ctx, epoch, offer.Snapshot)
-		if err == nil || ctx.Err() != nil {
+		if err == nil || ctx.Err() != nil || r.store.Epoch() >= epoch { // raft may have been faster
 			return err
 		}
 		// A node that cannot join is fenced. An empty log needs no free space.

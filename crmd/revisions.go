@@ -2,7 +2,9 @@ package crmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -58,15 +60,16 @@ func (d *Daemon) privateParams(ctx context.Context, tree *cibxml.Element) (names
 // fetchRetry is the pause after a member could not be asked for its revisions.
 const fetchRetry = 5 * time.Second
 
+// maxReplaced bounds the former contents that wait for a complete history.
+const maxReplaced = 16
+
 // fetchRevisions fills gaps in the history. Each member is asked once, and again after this node has skipped raft
-// entries by installing a snapshot.
+// entries by installing a snapshot. The history then shows whether that has discarded changes.
 func (d *Daemon) fetchRevisions(ctx context.Context) {
-	asked, skips := map[string]api.Incarnation{}, uint64(0)
+	asked := map[string]api.Incarnation{}
+	var replaced []*content.Content // of which it is not known yet what they have lost
 	for ctx.Err() == nil {
-		s, failed := d.snaps.load(), false
-		if n := d.raft.skips.Load(); n != skips {
-			asked, skips = map[string]api.Incarnation{}, n
-		}
+		s, now, failed := d.snaps.load(), d.store.Content(), false
 		for _, m := range s.status.View.Members {
 			if m.Name == d.node || s.doc == nil || asked[m.Name] == m.Incarnation {
 				continue
@@ -81,14 +84,45 @@ func (d *Daemon) fetchRevisions(ctx context.Context) {
 			}
 			asked[m.Name] = m.Incarnation
 		}
+		replaced = slices.DeleteFunc(replaced, func(old *content.Content) bool {
+			return old.Doc == nil || now.Doc != nil && (d.reportDiscarded(ctx, old, now) || !failed)
+		})
 		next, retry := s.next, (<-chan time.Time)(nil)
 		if failed {
 			next, retry = nil, time.After(fetchRetry)
 		}
 		select {
+		case old := <-d.raft.replaced:
+			clear(asked)
+			replaced = append(replaced[max(0, len(replaced)-maxReplaced):], old)
 		case <-next:
 		case <-retry:
 		case <-ctx.Done():
 		}
 	}
+}
+
+// maxNamed bounds the discarded revisions that an alarm names.
+const maxNamed = 10
+
+// reportDiscarded raises an alarm if this node had changes that its new content lacks, and reports whether it has.
+func (d *Daemon) reportDiscarded(ctx context.Context, old, now *content.Content) bool {
+	headers := d.revisions.Headers(ctx)
+	had, _ := revision.Link(headers, revisionKey(old), revisionState(old).Digest())
+	has, _ := revision.Link(headers, revisionKey(now), revisionState(now).Digest())
+	var lost []string
+	for _, h := range has {
+		wasInEffect := func(o revision.Header) bool { return o.Key == h.Key && !o.Revision.Discarded }
+		if h.Revision.Discarded && slices.ContainsFunc(had, wasInEffect) {
+			lost = append(lost, h.Revision.Name)
+		}
+	}
+	if more := len(lost) - maxNamed; more > 0 {
+		lost = append(lost[:maxNamed], fmt.Sprintf("%d more", more))
+	}
+	if len(lost) > 0 {
+		d.configAlarms.record("discarded", fmt.Sprintf("the cluster continued without changes that %s had, and "+
+			"they are LOST: revision %s; see `hcs config diff %s`", d.node, strings.Join(lost, ", "), lost[0]))
+	}
+	return len(lost) > 0
 }

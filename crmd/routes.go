@@ -43,6 +43,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Judged, "POST " + api.PathCleanup, nodes.cleanup},
 		{ipc.Administrator, "POST " + api.PathFail, nodes.fail},
 		{ipc.Administrator, "DELETE " + api.PathRemove, nodes.remove},
+		{ipc.Administrator, "POST " + api.PathGiveUp, nodes.giveUp},
 		{ipc.Administrator, "POST " + api.PathShutdown, nodes.shutdown},
 		{ipc.Anyone, "GET " + api.PathHealthCheck, d.health.listener},
 		{ipc.Reader, "GET " + api.PathThrottle, vitals.throttle},

@@ -137,16 +137,19 @@ func (h historyRoutes) states(ctx context.Context, id string) (_ []revision.Stat
 		live := revisionState(h.store.Content())
 		return []revision.State{live, live}, nil, nil
 	}
-	index, err := strconv.ParseUint(id, 10, 64)
+	index, err := strconv.ParseUint(strings.TrimRight(id, revision.DiscardedSuffix), 10, 64)
 	if err != nil {
 		return nil, nil, ipc.Errorf(api.CodeUsage, "invalid revision %q: use a number from hcs config history, or live",
 			id)
 	}
 	headers, _ := h.linked(ctx)
+	if strings.HasSuffix(id, revision.DiscardedSuffix) {
+		headers = slices.DeleteFunc(headers, func(h revision.Header) bool { return h.Revision.Name != id })
+	}
 	header, found := revision.Find(headers, index)
 	if !found {
 		return nil, nil, ipc.Errorf(api.CodeNoSuchObject,
-			"revision %d is not in the history; hcs config history lists them", index)
+			"revision %s is not in the history; hcs config history lists them", id)
 	}
 	before, after, err := h.revisions.States(header.Key)
 	return []revision.State{before, after}, header.Private, err

@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -112,6 +114,32 @@ func (n nodeRoutes) remove(r *http.Request) (any, error) {
 		_, err := n.write(ctx, onBehalfOf(request, cmd), request)
 		return err
 	})
+}
+
+// giveUp tells every member, because any of them may become the acting DC. The client repeats it until it has effect.
+func (n nodeRoutes) giveUp(r *http.Request) (any, error) {
+	var req api.GiveUp
+	if err := ipc.Read(r, &req); err != nil {
+		return nil, err
+	}
+	view := n.dc.snaps.load().status.View
+	for _, name := range req.Nodes {
+		if !slices.ContainsFunc(view.Nodes, func(x api.ConfiguredNode) bool { return x.Name == name }) {
+			return nil, ipc.Errorf(api.CodeNoSuchObject, "there is no node %s", name)
+		} else if hasMember(&view, name) {
+			return nil, ipc.Errorf(api.CodeUnsafe, "cannot give up %s: it is a member of the cluster", name)
+		}
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
+	defer cancel()
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	for _, x := range view.Members {
+		if x.Name != n.dc.node && !n.dc.forwarded {
+			calls.Go(func() { _ = n.dc.client(x.Name).Call(ctx, http.MethodPost, pathClient+api.PathGiveUp, req, nil) })
+		}
+	}
+	return nil, n.control.input(controller.GivenUp(req))
 }
 
 // spelled is a node's name as the configuration spells it.

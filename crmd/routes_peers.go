@@ -21,7 +21,6 @@ const (
 	pathUpdates  = "/peer/v1/updates"
 	pathProgress = "/peer/v1/progress"
 	pathPropose  = "/peer/v1/propose"
-	pathFork     = "/peer/v1/fork"     // GET fork
 	pathSnapshot = "/peer/v1/snapshot" // GET snapshotOffer
 	pathClient   = "/peer/v1/client"   // prefix of requests of a command on another node
 )
@@ -42,8 +41,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)
 	mux.HandleFunc("POST "+pathCertificate, d.certificates.sign)
-	mux.HandleFunc("GET "+pathProgress, func(w http.ResponseWriter, r *http.Request) { ipc.Reply(w, d.raft.progress()) })
-	mux.HandleFunc("GET "+pathFork, func(w http.ResponseWriter, r *http.Request) { ipc.Reply(w, d.raft.fork()) })
+	mux.HandleFunc("GET "+pathProgress, d.raft.serveProgress)
 	mux.HandleFunc("GET "+pathSnapshot, d.raft.serveSnapshot)
 	mux.HandleFunc("POST "+orders.PathOrders, func(w http.ResponseWriter, r *http.Request) {
 		var in api.Orders

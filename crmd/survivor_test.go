@@ -82,8 +82,7 @@ func TestCluster_ChangeThatTheSurvivorNeverHeardOfIsNamed(t *testing.T) {
 	n1.start()
 	c.views("n1", "n3")
 	c.until("n1 follows n3", func() bool { return n1.status().ClusterEpochBy == n3.id })
-	want := "its last changes did not reach the others and are LOST: create crm_config/cluster_property_set[@id='o']"
-	if text := n1.told(); !strings.Contains(text, want) {
-		t.Errorf("n1 does not say %q:\n%s", want, text)
+	if kept := n1.awaitDiscarded(); !strings.Contains(kept.XML, "unheard") {
+		t.Errorf("the change is not kept: %+v", kept)
 	}
 }

@@ -140,7 +140,8 @@ func (d *Daemon) open(file *config) (err error) {
 	d.revisions = revstore.New(revstore.Config{Dir: dirs.State("crmd") + "/history", Private: d.privateParams, Log: d.log})
 	d.store, err = store.Open(store.Config{
 		Dir: dirs.State("crmd") + "/raft", Node: d.node, Cluster: file.Cluster.Name + " " + pki.Hash(d.identity.Identity().CA), Network: d.peers.RaftLayer(),
-		OnCommit:  d.recordCommit,
+		FallbackDir: filepath.Join(dirs.Run, "crmd", "raft"), NodeID: uint16(d.id),
+		OnCommit: d.recordCommit, OnRepair: func(text string) { d.configAlarms.record("repaired", text) },
 		Heartbeat: raftHeartbeat(file), Patch: content.ApplyPatch, OnApply: d.raft.applied, OnStatus: func(store.Status) { d.raft.changed() }, Log: d.log})
 	if err != nil {
 		return err
@@ -158,6 +159,7 @@ func (d *Daemon) open(file *config) (err error) {
 	d.neighbours = neighbours.New(neighbours.Config{Node: d.node, ID: d.id, Client: d.peers.Client, Corosync: d.corosync, Name: d.file.name, View: d.views.Load,
 		Alarms: d.neighbourAlarms, Heard: func(ev incident.Heard) { d.incidents.report(ev) }, Spawn: d.tasks.spawn})
 	v := d.cfg.Vitals
+	v.Store = d.listStoreProblems
 	v.Heartbeat, v.Fencing, v.Processes = d.neighbours.Heartbeats, d.fencer.BrokenPaths, func() []vitals.Watch { return d.supervisor.Watches() }
 	v.Certificates, v.Shortage, v.Risks = d.certificates.vitals, d.exec.Shortage, d.readiness.risks
 	v.RunDir, v.Degraded = dirs.Run, func() []api.DegradedResource { return d.supervisor.Degraded() }
@@ -198,12 +200,15 @@ func (d *Daemon) openExecutor() (err error) {
 
 // wireConfiguration connects what keeps and changes the CIB and the cluster file.
 func (d *Daemon) wireConfiguration(file *config) {
-	d.file = clusterFile{path: d.cfg.Dirs.ClusterFile(), givenUp: filepath.Join(d.cfg.Dirs.State("crmd"), "given-up.toml"), conf: d.cfg.Dirs.CorosyncConf(), node: d.node, store: d.store, control: &d.control, corosync: d.corosync,
+	d.file = clusterFile{path: d.cfg.Dirs.ClusterFile(), conf: d.cfg.Dirs.CorosyncConf(), node: d.node, store: d.store, control: &d.control, corosync: d.corosync,
 		news: make(chan struct{}, 1), log: d.log, level: d.cfg.Level}
 	d.file.now.Store(file)
 	d.raft = raft{node: d.node, id: d.id, store: d.store, control: &d.control, tasks: &d.tasks, snaps: &d.snaps, view: d.views.Load, client: d.peers.Client,
-		timeline: &d.timeline, keep: d.planner.Keep, keepFile: d.file.keep, file: d.file.poke, log: d.log}
-	d.raft.branch.Store(&branch{epoch: d.store.Epoch()})
+		timeline: &d.timeline, keep: d.planner.Keep, file: d.file.poke, log: d.log,
+		replaced: make(chan *content.Content, maxReplaced)}
+	d.configAlarms.timeline = &d.timeline
+	d.fenceRepairs = fenceRepairs{path: d.cfg.Dirs.State("crmd") + "/fence-repairs.json", raft: &d.raft, lag: &d.lag,
+		alarms: &d.configAlarms, log: d.log, changed: make(chan struct{}, 1), unsaved: make(chan struct{}, 1)}
 	d.once = once{log: d.store, open: make(map[string]chan struct{})}
 	d.reconfiguration = reconfiguration{node: d.node, store: d.store, control: &d.control, snaps: &d.snaps, abilities: &d.abilities, log: d.log}
 	d.abilities = abilities{path: d.cfg.Dirs.State("crmd") + "/abilities.json", node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks, log: d.log}

@@ -64,6 +64,11 @@ simulate: SEEDS ?= 20000
 simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on (with remote nodes from 1000000000 on); SEED=n shows one of them, with EVENTS=1,2 only these of its faults, with INPUTS=folder what its schedulers get
 	SIMULATE_SEEDS=$(SEEDS) SIMULATE_FIRST=$(FIRST) SIMULATE_SEED=$(if $(filter command,$(origin SEED)),$(SEED)) SIMULATE_EVENTS=$(EVENTS) SIMULATE_INPUTS=$(abspath $(INPUTS)) $(SUITE) -v simulate -timeout 24h -run 'TestHistories$$' ./tests/cluster
 
+store: SEEDS ?= 2000
+store: ## SEEDS=n histories of the configuration store with faulty disks and networks, from seed FIRST on
+	STORE_SEEDS=$(SEEDS) STORE_FIRST=$(FIRST) \
+		$(SUITE) -v store -timeout 4h -run 'TestHistories$$' ./crmd/store
+
 planted: ## mistakes that are planted in simulated clusters, and by which seed each one is found
 	SIMULATE_PLANTED=1 $(SUITE) -v planted -timeout 4h -run 'TestPlanted$$' ./tests/cluster
 

@@ -36,6 +36,8 @@ type Config struct {
 	RunDir string
 	// Degraded lists the resources that run in a degraded state. It is asked every period and must not wait.
 	Degraded func() []api.DegradedResource
+	// Store lists the problems of the stored configuration. It is asked every period and must not wait.
+	Store func() []api.StoreProblem
 	// Risks lists why a failover would not work. It is asked every period and must not wait.
 	Risks func() []api.Finding
 	// Certificates are those that end. It is asked every period and must not wait.
@@ -252,6 +254,9 @@ func (s *Sampler) assemble(now time.Time) *api.Vitals {
 	}
 	if s.cfg.Degraded != nil {
 		v.Degraded = s.cfg.Degraded()
+	}
+	if s.cfg.Store != nil {
+		v.Store = s.cfg.Store()
 	}
 	if s.cfg.Risks != nil {
 		v.Risks = s.cfg.Risks()

@@ -49,11 +49,15 @@ func (w *world) describe(o Output) string {
 	case Propose:
 		return "propose " + cib.VersionOf(o.New).String()
 	case Recover:
-		return "recover raft: " + o.Reason
+		return map[bool]string{true: "force and "}[o.Forced] + "recover raft: " + o.Reason
 	case AddVoter:
 		return "add voter " + o.Node
 	case AddLearner:
 		return "add learner " + o.Node
+	case DemoteVoter:
+		return "demote voter " + o.Node
+	case Provisional:
+		return "keep a provisional change"
 	case RemoveVoter:
 		return "remove voter " + o.Node
 	case Answer:

@@ -30,6 +30,8 @@ type RaftState struct {
 	// Committed is how far the log is certainly committed, on its leader; zero on the others.
 	Committed Progress
 	Started   bool // false while the store has no configuration yet, on a machine that is just joining
+	// Volatile are the nodes that cannot store the log, as far as this node knows.
+	Volatile []string
 }
 
 // Progress says how much of the log a node has. Of several survivors, the one with the most becomes the leader.
@@ -46,7 +48,11 @@ type RaftChanged struct{ State RaftState }
 type PeerProgress struct {
 	Node     string
 	Progress Progress
+	Volatile bool // the node cannot store the log
 }
+
+// GivenUp says that an administrator accepts the loss of the writes that only these absent nodes have.
+type GivenUp struct{ Nodes []string }
 
 // ConfigChanged is a newly committed configuration: a <cib> without status.
 type ConfigChanged struct{ Doc *cibxml.Element }
@@ -210,4 +216,5 @@ func (CIBCommand) input()      {}
 func (Committed) input()       {}
 func (Cleanup) input()         {}
 func (ThrottleChanged) input() {}
+func (GivenUp) input()         {}
 func (Wake) input()            {}

@@ -117,13 +117,15 @@ func (m *Machine) routeInput(in Input) {
 	case RaftChanged:
 		s := in.State
 		m.cluster.Raft = cluster.Raft{Leader: s.Leader, Term: s.Term, Epoch: s.Epoch, Voters: s.Voters,
-			Learners: s.Learners, Last: api.LogPosition(s.Last), Committed: api.LogPosition(s.Committed), Started: s.Started}
+			Learners: s.Learners, Last: api.LogPosition(s.Last), Committed: api.LogPosition(s.Committed), Started: s.Started,
+			Volatile: s.Volatile}
 	case PeerProgress:
-		tell[election.Input](m, m.role, election.Position{Node: in.Node, At: api.LogPosition(in.Progress)})
+		tell[election.Input](m, m.role,
+			election.Position{Node: in.Node, At: api.LogPosition(in.Progress), Volatile: in.Volatile})
+	case GivenUp:
+		tell[election.Input](m, m.role, election.GivenUp(in))
 	case ConfigChanged:
-		old := m.cluster.Config
-		m.cluster.Config = in.Doc
-		tell[proposal.Input](m, m.writes, proposal.ConfigChanged{Old: old})
+		tell[proposal.Input](m, m.writes, proposal.ConfigChanged(in))
 	case ThrottleChanged:
 		m.limits.All, m.limits.Nodes = in.All, in.Nodes
 	case Remembered:

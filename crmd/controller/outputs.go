@@ -84,7 +84,22 @@ type Propose struct {
 type ProposeGroup struct{ Proposals []Propose }
 
 // Recover starts raft anew with this node alone, because every missing voter is proven to be dead.
-type Recover struct{ Reason string }
+type Recover struct {
+	Reason string
+	// Forced says that this node may lack writes of nodes that were given up, and that its log must outrank theirs.
+	Forced bool
+}
+
+// DemoteVoter makes a voter a learner, because it cannot store the raft log.
+type DemoteVoter struct{ Node string }
+
+// Provisional is a change of fence devices that an acting DC has put into effect without raft. The controller commits
+// it when it can, but forgets it if it resigns first. So its owner has to keep it, and submit it again.
+type Provisional struct {
+	Request       string // of the CIBCommand
+	Before, After string // digests of the fencing configuration
+	Patch         string
+}
 
 // AddVoter gives a node a vote in raft once it has the log.
 type AddVoter struct{ Node string }
@@ -117,6 +132,13 @@ func (t Temporary) Error() string { return t.Err.Error() }
 
 func (t Temporary) Unwrap() error { return t.Err }
 
+// Blocked is a refusal that ends when a fence succeeds or raft elects a leader. Nothing was done.
+type Blocked struct{ Err error }
+
+func (b Blocked) Error() string { return b.Err.Error() }
+
+func (b Blocked) Unwrap() error { return b.Err }
+
 // Note is an event for the log and the timeline that people read.
 type Note struct {
 	Kind, Subject, Text string
@@ -144,5 +166,7 @@ func (AddVoter) output()     {}
 func (AddLearner) output()   {}
 func (RemoveVoter) output()  {}
 func (Answer) output()       {}
+func (DemoteVoter) output()  {}
+func (Provisional) output()  {}
 func (Note) output()         {}
 func (Happened) output()     {}

@@ -128,6 +128,10 @@ func (m *Machine) routeWrites(o effect.Output) bool {
 		} else {
 			m.emit(group)
 		}
+	case proposal.Provisional:
+		m.emit(Provisional(o.Repair))
+	case proposal.Reconfigured:
+		tell[fence.Input](m, m.fences, fence.Reconfigured(o))
 	case proposal.Answer:
 		m.emit(toAnswer(o))
 	case ophistory.Cleaned:
@@ -140,8 +144,11 @@ func (m *Machine) routeWrites(o effect.Output) bool {
 
 func toAnswer(in proposal.Answer) Answer {
 	a := Answer{Ticket: in.Ticket, Err: in.Err}
-	if t, ok := in.Err.(proposal.Temporary); ok {
-		a.Err = Temporary(t)
+	switch err := in.Err.(type) {
+	case proposal.Temporary:
+		a.Err = Temporary(err)
+	case proposal.Blocked:
+		a.Err = Blocked(err)
 	}
 	if in.Result != nil {
 		a.Write, a.Value = api.CIBReply{Note: in.Result.Note, Version: cib.VersionOf(in.Result.Doc).String()},

@@ -37,6 +37,8 @@ func (m *Machine) routeRole(o effect.Output) bool {
 		m.emit(AddVoter(o))
 	case voters.AddLearner:
 		m.emit(AddLearner(o))
+	case voters.Demote:
+		m.emit(DemoteVoter(o))
 	case voters.Remove:
 		if o.LostLog {
 			tell[join.Input](m, m.members, join.VoteRemoved{Node: o.Node})

@@ -122,11 +122,13 @@ func (w *world) verb(f []string) []Output {
 	case "raft":
 		n := func(name string) uint64 { v, _ := strconv.ParseUint(arg(f, name, "1"), 10, 64); return v }
 		return w.m.Step(w.now, RaftChanged{RaftState{Leader: arg(f, "leader", ""), Learners: list(arg(f, "learners", "")),
-			Voters: list(arg(f, "voters", strings.Join(w.nodes, ","))),
-			Epoch:  n("epoch"), Term: n("term"), Started: true, Last: Progress{Epoch: n("epoch"), Term: n("term"), Index: n("index")}}})
+			Voters: list(arg(f, "voters", strings.Join(w.nodes, ","))), Volatile: list(arg(f, "volatile", "")),
+			Epoch: n("epoch"), Term: n("term"), Started: true, Last: Progress{Epoch: n("epoch"), Term: n("term"), Index: n("index")}}})
 	case "progress": // progress NODE index=N
 		i, _ := strconv.ParseUint(arg(f, "index", "1"), 10, 64)
-		return w.m.Step(w.now, PeerProgress{f[1], Progress{1, 1, i}})
+		return w.m.Step(w.now, PeerProgress{f[1], Progress{1, 1, i}, arg(f, "volatile", "") != ""})
+	case "give-up":
+		return w.m.Step(w.now, GivenUp{f[1:]})
 	case "enlisted": // enlisted NODE... [session=S] [unseen=RSC...] [repeats=NAME:VALUE]
 		var out []Output
 		for _, node := range f[1:] {

@@ -27,6 +27,7 @@ type hello struct {
 	Leads    bool    `json:"leads,omitempty"`
 	Volatile bool    `json:"volatile,omitempty"` // see fallback
 	Applied  entryID `json:"applied"`
+	Last     entryID `json:"last"`              // of the log, zero if a snapshot ends it
 	Version  string  `json:"version,omitempty"` // of the CIB
 	// DigestAt asks for the Digest of the content, if that has this index.
 	DigestAt uint64 `json:"digest_at,omitempty"`
@@ -85,8 +86,8 @@ func (g *gate) makeHello() hello {
 	c, applied := i.readApplied() // before the term, so that the entry was committed by then
 	h := hello{Node: i.node, Term: i.raft.CurrentTerm(), Leads: i.raft.State() == raft.Leader, Volatile: i.volatile,
 		Applied: applied, Version: content.Version(c.Doc)}
-	if i.raft.LastIndex() > 0 {
-		h.Epoch = g.epoch()
+	if last := i.raft.LastIndex(); last > 0 {
+		h.Epoch, h.Last = g.epoch(), i.readEntryID(last)
 	}
 	return h
 }
@@ -161,9 +162,9 @@ func (g *gate) admit(c *stream) error {
 	// A leader has every entry that was committed up to its term.
 	if term := i.raft.CurrentTerm(); !c.verified && i.raft.State() == raft.Leader && peer.Term <= term &&
 		term == i.raft.CurrentTerm() {
-		if i.lacksEntry(peer.Applied) {
-			reason := fmt.Sprintf("%s had applied raft log entry %d, which the leader %s lacks, as after a disk was "+
-				"restored from a snapshot", peer.Node, peer.Applied.Index, i.node)
+		if i.lacksEntry(peer.Applied) || i.reusesPosition(peer.Last, term) {
+			reason := fmt.Sprintf("the raft logs of %s and the leader %s had diverged, as after a disk was restored "+
+				"from a snapshot", peer.Node, i.node)
 			i.report(finding{kind: divergedLog, peer: peer, reason: reason})
 			return errors.New(reason)
 		}

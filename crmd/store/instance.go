@@ -176,6 +176,10 @@ func (i *instance) stop() error {
 	defer i.fsm.detach()
 	go func() {
 		defer close(i.halted)
+		// Shutdown would never answer the proposals that have queued up behind a hung write.
+		for isWriting := i.health.Stuck() > 0; isWriting && !isClosed(i.acked); time.Sleep(drainLimit) {
+			isWriting = i.health.Stuck() > 0
+		}
 		_ = i.raft.Shutdown().Error() // always nil
 		i.wg.Wait()
 	}()

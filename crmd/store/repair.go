@@ -38,14 +38,29 @@ func (i *instance) readApplied() (*content.Content, entryID) {
 	return c, id
 }
 
+// readEntryID returns zero for an entry that is not in the log.
+func (i *instance) readEntryID(index uint64) entryID {
+	var e raft.Log
+	if i.entries.GetLog(index, &e) != nil {
+		return entryID{}
+	}
+	return identifyEntry(&e)
+}
+
+// reusesPosition reports whether the leader of a term has, or will make, another entry with the same index and term.
+// Raft would take the two for one.
+func (i *instance) reusesPosition(id entryID, term uint64) bool {
+	own := i.readEntryID(id.Index)
+	return own.Term == id.Term && own != id || id.Term == term && i.lacksEntry(id)
+}
+
 // lacksEntry reports whether this node's log certainly has never had an entry.
 func (i *instance) lacksEntry(id entryID) bool {
 	if id.Index > i.raft.LastIndex() {
 		return true
 	}
-	var e raft.Log
-	if id.Index > 0 && i.entries.GetLog(id.Index, &e) == nil {
-		return e.Term != id.Term || id.Stamp != 0 && id != identifyEntry(&e)
+	if own := i.readEntryID(id.Index); own.Index != 0 {
+		return own.Term != id.Term || id.Stamp != 0 && id != own
 	}
 	_, snapshot := i.ends()
 	return id.Index <= snapshot.Index && id.Term > snapshot.Term ||
@@ -189,8 +204,9 @@ func (s *Store) repairFrom(ctx context.Context, i *instance, node, reason string
 }
 
 func (s *Store) announceRepair(text string) {
-	s.cfg.Log.Warn("repaired the stored configuration", "because", text)
 	if s.cfg.OnRepair != nil {
 		s.cfg.OnRepair(text)
+	} else {
+		s.cfg.Log.Warn("repaired the stored configuration", "because", text)
 	}
 }

@@ -106,7 +106,8 @@ func printHistory(s *session.Session, h api.History) {
 			s.Say("$ %s", r.Command)
 		}
 		if r.Discarded {
-			s.Say("Discarded: the cluster continued with the configuration of another partition.")
+			s.Say("Discarded: the cluster continued with the configuration of another node. See: hcs config diff %s",
+				cmp.Or(r.Name, strconv.FormatUint(r.ID, 10)))
 		}
 		printChanges(s, outlineChanges(r.Changes))
 		if r.Omitted > 0 {

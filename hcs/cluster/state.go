@@ -160,7 +160,8 @@ func wipe(dirs paths.Dirs) ([]string, error) {
 	removed := []string{}
 	var errs []error
 	list := []string{dirs.ClusterFile(), dirs.GossipKey(), dirs.PKI(), dirs.Qdevice(), dirs.State("crmd"), dirs.State("fenced"), dirs.State("corosyncd"),
-		dirs.State("web"),                                  // logins of the last cluster must not open the next
+		dirs.State("web"), // logins of the last cluster must not open the next
+		filepath.Join(dirs.Run, "crmd", "raft"),
 		filepath.Join(dirs.Run, "crmd", "started"),         // what another cluster has started is not for the next one to stop
 		filepath.Join(dirs.Run, "crmd", "attributes.json"), // a wish to leave the last cluster is none to leave the next
 		filepath.Join(dirs.Var, "node.log"), filepath.Join(dirs.Var, "node.log.1")}

@@ -40,7 +40,8 @@ func Command(s *session.Session) *cobra.Command {
 		Min: 0, Max: -1, Complete: complete.Each(complete.ClusterNodes(s)),
 		Long: `Use this for disaster recovery, when machines will not be back soon. The remaining nodes get quorum,
 the lost nodes count as fenced, and their services start elsewhere. A replicated database continues with the data of
-the remaining servers; the command shows that first, and asks for confirmation.
+the remaining servers; the command shows that first, and asks for confirmation. The configuration becomes writable
+again; changes that only the lost nodes have are discarded.
 
 Verify that the machines are off, or disconnect their power. If only the network has failed, this causes a split
 brain. Do not power any of them on until the remaining nodes run the services. After that they rejoin when their
@@ -55,11 +56,12 @@ cluster stack starts, and replicate again.`,
 			if err := x.name(ctx, args, site); err != nil {
 				return err
 			}
+			loss := x.describeLoss(ctx)
 			if err := s.Confirm("Are you certain that these nodes are off: " + strings.Join(x.lost, " and ") + "? " +
-				"Anything still running there would run twice, and its data may be destroyed."); err != nil {
+				"Anything still running there would run twice, and its data may be destroyed. " + loss); err != nil {
 				return err
 			}
-			return x.goOn(ctx)
+			return x.goOn(ctx, loss)
 		},
 	})
 }
@@ -162,7 +164,7 @@ func at(doc *cibxml.Element, site string) (nodes []string, err error) {
 		site, strings.Join(sites, " and "))
 }
 
-func (x *disaster) goOn(ctx context.Context) error {
+func (x *disaster) goOn(ctx context.Context, loss string) error {
 	if err := x.vote(ctx); err != nil {
 		return err
 	}
@@ -170,6 +172,7 @@ func (x *disaster) goOn(ctx context.Context) error {
 		return err
 	}
 	x.s.Say("The cluster continues without %s.", strings.Join(x.lost, " and "))
+	x.awaitWritable(ctx, loss)
 	given, err := database.GoOnWithout(ctx, x.s, x.lost)
 	if x.s.JSON && err == nil {
 		return x.s.PrintJSON(Given{x.lost, given})
@@ -214,6 +217,9 @@ func (x *disaster) bury(ctx context.Context) error {
 	defer fencer.Close()
 	left, why := x.lost, error(nil)
 	done := session.Until(ctx, cmp.Or(x.s.Wait, limit), func() bool {
+		if why = x.acceptLoss(ctx); why != nil {
+			return false
+		}
 		var st api.CRMStatus
 		if why = crm.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, &st); why != nil || st.DC == "" {
 			return false

@@ -125,6 +125,7 @@ func (c *Client) send(ctx context.Context, method, path string, in any) (*http.R
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	pass(ctx, req)
+	passTimeout(ctx, req)
 	resp, err := c.http.Do(req)
 	if err != nil {
 		if e := (*Error)(nil); errors.As(err, &e) && e.Code == codeTimeout && ctx.Err() == nil {

@@ -22,6 +22,7 @@ var pure = []string{
 	"crmd/history",
 	"crmd/incident",
 	"crmd/internal/confinement",
+	"crmd/internal/fencerepair",
 	"crmd/internal/health",
 	"crmd/internal/remoteaddr",
 	"crmd/internal/revision",

@@ -78,6 +78,7 @@ var rules = []Rule{
 	memoryExhaustion, zoneAccounting, kmemLeak, cgroupOOM, oomKill, swapOff, cpuOverload, cpuSteal, ioStall, diskDamaged,
 	diskNearlyFull, heartbeatStall, heartbeatNetwork, linkFlap, processHung, clockJump, throttleHigh, fencePathBroken,
 	configTimeouts, certificateEnding, fenceIneffective, agentShortage, daemonCrashed, resourceDegraded, failoverAtRisk,
+	configStore,
 }
 
 // look is what a rule sees.

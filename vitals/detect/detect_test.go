@@ -150,6 +150,9 @@ func TestDetect_OneSubjectEach(t *testing.T) {
 		{"a read-only database", 1, func(_ int, v *api.Vitals) {
 			v.Degraded = []api.DegradedResource{{Resource: "db", Reason: "read-only"}}
 		}, []string{"0 +resource.degraded warning db"}},
+		{"a raft log that cannot be written", 1, func(_ int, v *api.Vitals) {
+			v.Store = []api.StoreProblem{{Subject: "disk", Text: "x"}}
+		}, []string{"0 +config.store warning disk"}},
 		{"a node that cannot be fenced", 31, func(_ int, v *api.Vitals) {
 			v.Risks = []api.Finding{{Check: "unfenceable", Subject: "n3", Alarm: api.Critical, Summary: "x"}}
 		}, []string{"30 +failover.at-risk critical unfenceable n3"}},

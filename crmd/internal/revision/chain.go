@@ -1,6 +1,13 @@
 package revision
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"strconv"
+)
+
+// DiscardedSuffix makes the name of a discarded revision from its id, which a later change may have too.
+const DiscardedSuffix = "x"
 
 // Link takes headers from old to new, and returns those up to a position in the log, newest first, with Gap and
 // Discarded set. live is the digest of the state at that position. behind reports that no revision leads to it.
@@ -21,7 +28,29 @@ func Link(headers []Header, at Key, live string) (linked []Header, behind bool) 
 		}
 		want, epoch, gap = h.Before, h.Key.Epoch, &h.Revision.Gap
 	}
+	linked = insertAbandoned(linked, headers[len(linked):], live)
+	names := make(map[uint64]string)
+	for i, h := range slices.Backward(linked) {
+		if id := h.Key.Index; h.Revision.Discarded {
+			names[id] = cmp.Or(names[id], strconv.FormatUint(id, 10)) + DiscardedSuffix
+			linked[i].Revision.Name = names[id]
+		}
+	}
 	return linked, behind
+}
+
+// insertAbandoned takes the revisions beyond the live position, from old to new. Most are only not applied here yet.
+// One that continues from an earlier state belongs to a log that was lost, and is listed after that state.
+func insertAbandoned(linked, later []Header, live string) []Header {
+	for _, h := range later {
+		if h.Before == live {
+			live = h.After
+		} else if parent := slices.IndexFunc(linked, func(o Header) bool { return o.After == h.Before }); parent >= 0 {
+			h.Revision.Discarded = true
+			linked = slices.Insert(linked, parent, h)
+		}
+	}
+	return linked
 }
 
 // mayPrecedeEvicted reports whether NextToEvict may have taken a revision that is newer than the one at a position.

@@ -101,6 +101,7 @@ func TestLink_FindsGapsAndDiscardedBranches(t *testing.T) {
 		{"losing partition", "11ab 12bx 13xy 22bc", "22c", "2 3x 2x 1"},
 		{"losing partition, no change since", "11ab 12bx", "25b", "2x 1"},
 		{"restored disks", "11ab 12bx 12bc 13xy 14cd", "24d", "4 3x 2 2x 1"},
+		{"later epoch that was lost", "11ab 12bc 23bx 24xy", "12c", "2 4x 3x 1"},
 		{"undone by an evicted automatic change", "11ab 12bx 14bc*", "14c", "4? 2 1"},
 	} {
 		key := func(s string) Key { return Key{Epoch: uint64(s[0] - '0'), Index: uint64(s[1] - '0')} }

@@ -12,6 +12,15 @@ const nodeBits = 16
 // NextEpoch returns the epoch that a node begins after the given one.
 func NextEpoch(epoch uint64, node uint16) uint64 { return (Number(epoch)+1)<<nodeBits | uint64(node) }
 
+// forcedLead is more epochs than the others begin while a node is away.
+const forcedLead = 1000
+
+// ForceEpoch is NextEpoch for a node that may have missed epochs. It outranks them, so that a node which was given up
+// cannot bring its configuration back.
+func ForceEpoch(epoch uint64, node uint16) uint64 {
+	return (Number(epoch)+forcedLead)<<nodeBits | uint64(node)
+}
+
 // Number returns the number of an epoch without its node. The first epoch has the number 1.
 func Number(epoch uint64) uint64 {
 	if epoch < 1<<nodeBits {

@@ -28,11 +28,13 @@ type State struct {
 	FeatureSet string
 
 	// The controller copies these from its inputs.
-	View   api.View
-	Raft   Raft
-	Config *cibxml.Element // committed; nil until there is one
-	Now    time.Time       // of the current step
+	View api.View
+	Raft Raft
+	Now  time.Time // of the current step
 
+	// Config is the committed configuration, with the fence repairs of an acting DC; nil until there is one. Package
+	// proposal sets it.
+	Config *cibxml.Element
 	// Status is changed by every part on the DC, and mirrored by the other nodes.
 	Status *livestatus.Section
 	// Transition is the number of the last transition. Package plan counts it.
@@ -46,6 +48,7 @@ type Raft struct {
 	Leader           string // "" if none is known
 	Term, Epoch      uint64
 	Voters, Learners []string
+	Volatile         []string // cannot store the log
 	Last, Committed  api.LogPosition
 	Started          bool
 }
@@ -102,6 +105,9 @@ func (s *State) IsConfigured(name string) bool {
 
 // IsVoter reports whether a node votes in raft.
 func (s *State) IsVoter(name string) bool { return slices.Contains(s.Raft.Voters, name) }
+
+// IsVolatile reports whether a node cannot store the raft log. Only the leader knows that of other nodes.
+func (s *State) IsVolatile(name string) bool { return slices.Contains(s.Raft.Volatile, name) }
 
 // VotersOutside lists the voters that are not members of a view.
 func (s *State) VotersOutside(v *api.View) (names []string) {

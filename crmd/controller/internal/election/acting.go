@@ -10,50 +10,53 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
-// pollInterval is how often an acting DC asks for the others' raft log positions. Two may lead if one's log has grown
-// since it was asked.
+// pollInterval is how often the candidates ask for each other's raft log positions. Two may lead, or none, if a log
+// has changed since.
 const pollInterval = 5 * time.Second
 
 // positions are the raft log positions of the members of one view.
 type positions struct {
 	viewAt            time.Time
-	known             map[string]api.LogPosition
+	known             map[string]Position
+	grownAt           time.Time // when the last member answered for the first time
 	askedAt, askAgain time.Time // zero until they are needed
 }
 
 // chooseActingDC decides who leads a partition in which raft cannot elect a leader.
 func (m *Machine) chooseActingDC(now time.Time) {
-	candidates := m.listCandidates()
+	var candidates []string // not only the voters, because logs that differ may name different ones
+	for _, x := range m.c.View.Members {
+		candidates = append(candidates, x.Name)
+	}
 	if m.awaitsBoot(now) || len(candidates) == 0 || len(candidates) > 1 && m.awaitsPositions(now, candidates) {
 		m.undecided = !m.next.IsZero()
 		return
 	}
-	if slices.ContainsFunc(candidates, m.isAnsweringVoter) {
-		candidates = slices.DeleteFunc(candidates, func(name string) bool { return !m.c.IsVoter(name) })
-	}
-	best := slices.MaxFunc(candidates, func(a, b string) int { // of equal logs, the lower id wins
-		return cmp.Or(cluster.ComparePositions(m.positionOf(a), m.positionOf(b)),
-			cmp.Compare(m.c.NodeID(b), m.c.NodeID(a)))
-	})
-	if best != m.c.Node {
-		m.resign(best + " leads this partition")
-		return
-	}
 	if len(candidates) > 1 {
 		m.next = deadline.Earliest(m.next, m.positions.askAgain)
+	}
+	// A learner stands in for a voter whose crmd does not answer only without quorum, to apply no-quorum-policy.
+	if m.c.View.Quorum.Quorate && !m.c.IsVoter(m.c.Node) && slices.ContainsFunc(candidates, m.isSilentVoter) {
+		candidates = slices.DeleteFunc(candidates, func(name string) bool { return !m.c.IsVoter(name) })
+	}
+	if best := slices.MaxFunc(candidates, m.compareCandidates); best != m.c.Node {
+		m.resign(best + " leads this partition")
+		return
 	}
 	m.lead(now, true)
 }
 
 // awaitsBoot reports whether this is a cold start, and the missing nodes may still be booting.
 func (m *Machine) awaitsBoot(now time.Time) bool {
-	missing := func(n api.ConfiguredNode) bool { return !m.c.View.Has(n.ID) }
+	missing := func(n api.ConfiguredNode) bool { return !m.c.View.Has(n.ID) && !m.IsGivenUp(n.Name) }
 	if m.leads || m.everLed || !slices.ContainsFunc(m.c.View.Nodes, missing) {
 		return false
 	}
 	due := m.positions.viewAt.Add(m.c.BootTimeout())
 	if now.Before(due) {
 		m.next = due
+	} else if m.c.View.Quorum.Quorate {
+		m.coldStart = m.positions.viewAt
 	}
 	return now.Before(due)
 }
@@ -62,10 +65,10 @@ func (m *Machine) awaitsBoot(now time.Time) bool {
 func (m *Machine) awaitsPositions(now time.Time, candidates []string) bool {
 	p := &m.positions
 	if p.askedAt.IsZero() {
-		p.askedAt, p.known, p.askAgain = now, make(map[string]api.LogPosition), time.Time{}
+		p.askedAt, p.known, p.askAgain = now, make(map[string]Position), time.Time{}
 	}
 	others := slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return name == m.c.Node })
-	if p.askAgain.IsZero() || m.acting && !now.Before(p.askAgain) {
+	if !now.Before(p.askAgain) {
 		p.askAgain = now.Add(pollInterval)
 		m.out.Add(AskPositions{others})
 	}
@@ -79,29 +82,54 @@ func (m *Machine) awaitsPositions(now time.Time, candidates []string) bool {
 	return false
 }
 
-// listCandidates returns the members that may become acting DC: the voters or, if there is none, the learners. Without
-// quorum a learner also stands in for voters whose crmd does not answer, because some DC must apply no-quorum-policy.
-func (m *Machine) listCandidates() []string {
-	var voters, all []string
-	for _, x := range m.c.View.Members {
-		if all = append(all, x.Name); m.c.IsVoter(x.Name) {
-			voters = append(voters, x.Name)
+func (m *Machine) isSilentVoter(node string) bool {
+	_, hasAnswered := m.readPosition(node)
+	return !hasAnswered && m.c.IsVoter(node)
+}
+
+// compareCandidates prefers the longer log, then a node that can store it, then a voter, then the lower id.
+func (m *Machine) compareCandidates(a, b string) int {
+	x, _ := m.readPosition(a)
+	y, _ := m.readPosition(b)
+	return cmp.Or(cluster.ComparePositions(x.At, y.At), compareBools(!x.Volatile, !y.Volatile),
+		compareBools(m.c.IsVoter(a), m.c.IsVoter(b)), cmp.Compare(m.c.NodeID(b), m.c.NodeID(a)))
+}
+
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// deadlockTimeout is how long voters that all answer may fail to elect a leader. After that their logs count as
+// incompatible, as they can be after disks were restored.
+const deadlockTimeout = 30 * time.Second
+
+// CanElect reports whether more than half of the voters are members and have the raft log on their disks, as far as
+// this acting DC knows. lostLog are members that have said otherwise when they joined.
+func (m *Machine) CanElect(lostLog []string) bool {
+	if p := m.positions; len(p.known) >= max(1, len(m.c.View.Members)-1) && m.c.Now.Sub(p.grownAt) >= deadlockTimeout {
+		return false
+	}
+	able := 0
+	for _, name := range m.c.Raft.Voters {
+		p, isKnown := m.positions.known[name]
+		lacksLog := slices.Contains(lostLog, name) || isKnown && (p.Volatile || p.At == api.LogPosition{})
+		if m.c.Member(name) != nil && !lacksLog {
+			able++
 		}
 	}
-	if len(voters) == 0 || !m.c.View.Quorum.Quorate && !m.c.IsVoter(m.c.Node) {
-		return all
-	}
-	return voters
+	return 2*able > len(m.c.Raft.Voters)
 }
 
-func (m *Machine) isAnsweringVoter(node string) bool {
-	_, hasAnswered := m.positions.known[node]
-	return hasAnswered && m.c.IsVoter(node)
-}
-
-func (m *Machine) positionOf(node string) api.LogPosition {
+func (m *Machine) readPosition(node string) (p Position, isKnown bool) {
 	if node == m.c.Node {
-		return m.c.Raft.Last
+		return Position{Node: node, At: m.c.Raft.Last, Volatile: m.c.IsVolatile(node)}, true
 	}
-	return m.positions.known[node]
+	p, isKnown = m.positions.known[node]
+	return p, isKnown
 }

@@ -34,7 +34,8 @@ func (m *Machine) runCampaign(now time.Time) time.Time {
 	c := &m.campaign
 	voters := slices.DeleteFunc(slices.Clone(m.c.View.Members), func(x api.Member) bool { return !m.c.IsVoter(x.Name) })
 	rank := slices.IndexFunc(voters, func(x api.Member) bool { return x.Name == m.c.Node })
-	if leaving := m.c.StatusOf(m.c.Node).State().Expected == livestatus.Down; rank < 0 || leaving {
+	leaving := m.c.StatusOf(m.c.Node).State().Expected == livestatus.Down
+	if rank < 0 || leaving || m.c.IsVolatile(m.c.Node) {
 		return time.Time{}
 	}
 	turn := func() time.Time {

@@ -1,6 +1,8 @@
 package election
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 )
@@ -12,6 +14,23 @@ type commits struct {
 	current bool
 	// announced is the furthest position that a DC has reported as committed.
 	announced api.LogPosition
+	// givenUp are absent nodes whose writes may be lost. That ends when they return.
+	givenUp []string
+}
+
+func (m *Machine) noteGivenUp(nodes []string) {
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.commits.givenUp, nodes))))
+	m.commits.givenUp = slices.DeleteFunc(all, func(name string) bool { return m.c.Member(name) != nil })
+}
+
+// IsGivenUp reports whether an administrator has said that an absent node will not be back soon.
+func (m *Machine) IsGivenUp(node string) bool { return slices.Contains(m.commits.givenUp, node) }
+
+// ListAwaited returns the missing voters without which raft is not re-bootstrapped, even when they are fenced.
+func (m *Machine) ListAwaited() []string {
+	return slices.DeleteFunc(m.c.VotersOutside(&m.c.View), func(name string) bool {
+		return !m.MayLackWrites() || !m.c.IsConfigured(name) || m.IsGivenUp(name)
+	})
 }
 
 func (m *Machine) noteDC(in DCHeard) {
@@ -34,7 +53,8 @@ func (m *Machine) noteLeader(announced bool) {
 // MayLackWrites reports whether the missing voters may have acknowledged writes that this node lacks. Without fencing
 // it does not wait to hear from them, because they may never return.
 func (m *Machine) MayLackWrites() bool {
-	current := m.commits.current && m.c.IsVoter(m.c.Node) // no commit waits for a learner
+	hasVoter := len(m.c.VotersOutside(&m.c.View)) < len(m.c.Raft.Voters) // no commit waits for a learner
+	current := m.commits.current && hasVoter
 	return !current && m.c.IsFencingEnabled() || cluster.ComparePositions(m.c.Raft.Last, m.commits.announced) < 0
 }
 

@@ -30,9 +30,13 @@ type ViewChanged struct{ Old api.View }
 
 // Position answers AskPositions.
 type Position struct {
-	Node string
-	At   api.LogPosition
+	Node     string
+	At       api.LogPosition
+	Volatile bool // the node cannot store the log
 }
+
+// GivenUp says that an administrator accepts the loss of the writes that only these absent nodes have.
+type GivenUp struct{ Nodes []string }
 
 // DCHeard says that another DC has sent its status.
 type DCHeard struct {
@@ -57,6 +61,7 @@ type Renew struct{}
 func (Wake) input()        {}
 func (ViewChanged) input() {}
 func (Position) input()    {}
+func (GivenUp) input()     {}
 func (DCHeard) input()     {}
 func (Fenced) input()      {}
 func (Grown) input()       {}
@@ -96,6 +101,7 @@ type Machine struct {
 
 	leads, acting bool
 	since         time.Time // when it became the DC
+	coldStart     time.Time // since when it has waited, with quorum, for nodes to boot; zero if it has not
 	generation    api.Generation
 	outdated      bool // a member may follow a newer generation
 	undecided     bool // another member may be the one that leads
@@ -117,14 +123,20 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Wake:
 		m.decide(now)
 	case ViewChanged:
-		m.positions = positions{viewAt: now, known: make(map[string]api.LogPosition)}
+		m.positions = positions{viewAt: now, known: make(map[string]Position)}
+		m.noteGivenUp(nil)
 		if m.c.HasRaftMajority() && 2*len(m.c.VotersOutside(&in.Old)) > len(m.c.Raft.Voters) {
 			m.commits.current = false // they may have written without this node
 		}
 	case Position:
-		if m.positions.known != nil {
-			m.positions.known[in.Node] = in.At
+		if _, isKnown := m.positions.known[in.Node]; !isKnown {
+			m.positions.grownAt = now
 		}
+		if m.positions.known != nil {
+			m.positions.known[in.Node] = in
+		}
+	case GivenUp:
+		m.noteGivenUp(in.Nodes)
 	case DCHeard:
 		m.noteDC(in)
 	case Fenced:
@@ -206,7 +218,7 @@ func (m *Machine) lead(now time.Time, acting bool) {
 
 func (m *Machine) resign(reason string) {
 	if m.leads {
-		m.leads, m.acting = false, false
+		m.leads, m.acting, m.coldStart = false, false, time.Time{}
 		m.out.Add(Resigned{reason})
 	}
 }

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -16,6 +17,11 @@ func (m *Machine) IsActing() bool { return m.acting }
 
 // Since is when this node became the DC.
 func (m *Machine) Since() time.Time { return m.since }
+
+// BootDeadline is until when this DC waits for nodes that it has never seen. A wait before its election counts.
+func (m *Machine) BootDeadline() time.Time {
+	return cmp.Or(m.coldStart, m.since).Add(m.c.BootTimeout())
+}
 
 // Generation is the one under which members join this DC, and which its actions carry.
 func (m *Machine) Generation() api.Generation { return m.generation }
@@ -55,20 +61,32 @@ func (m *Machine) ExplainReadOnly() string {
 		return "the configuration is read-only: no DC is elected"
 	case !m.acting:
 		return ""
-	case c.HasRaftMajority():
-		return "the configuration is read-only: raft cannot elect a leader although a majority of voters is online; " +
-			"check for overload or full disks"
 	case !c.View.Quorum.Quorate:
-		return "the configuration is read-only: this partition has no quorum (" + c.View.Quorum.Reason + ")"
-	case m.MayLackWrites():
+		return "the configuration is read-only: this partition has no quorum (" + c.View.Quorum.Reason + "). " +
+			"If the missing nodes are off, run `hcs node give-up NODE...`"
+	case c.IsVolatile(c.Node):
+		return "the configuration is read-only until the state disk of " + c.Node + " works again: see `hcs alarms`"
+	case m.CanElect(nil) || len(c.VotersOutside(&c.View)) == 0:
+		return "the configuration is read-only: raft cannot elect a leader although a majority of voters is online; " +
+			"run `hcs doctor` to check for overload, firewalls and full disks"
+	case len(m.ListAwaited()) > 0:
 		return "the configuration is read-only until one of the missing nodes is back (" +
-			strings.Join(c.VotersOutside(&c.View), ", ") + "): it may have newer changes"
+			strings.Join(m.ListAwaited(), ", ") + "): it may have newer changes. To continue without those, run " +
+			"`hcs node give-up " + strings.Join(m.ListAwaited(), " ") + "`"
 	case c.Options().Maintenance:
 		return "the configuration is read-only until the missing nodes are fenced or back. Maintenance mode " +
 			"suspends this fencing: run `hcs stonith fence NODE`"
 	}
 	return "the configuration is read-only until the missing nodes are fenced or back: raft has no majority in " +
-		"this partition"
+		"this partition. If fencing fails, correct the device with `hcs stonith update`, or make sure that the node " +
+		"is off and run `hcs stonith confirm NODE`"
+}
+
+// ExpectsMajority reports whether this acting DC needs only an election or a fence to write again.
+func (m *Machine) ExpectsMajority() bool {
+	c := m.c
+	return c.View.Quorum.Quorate && !c.IsVolatile(c.Node) &&
+		(m.CanElect(nil) || len(m.ListAwaited()) == 0 && !c.Options().Maintenance)
 }
 
 // Admit returns an error if another node asks this one to join while it hears an elected DC. That node may have an old

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
@@ -18,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/crmd/internal/fencerepair"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
@@ -50,16 +52,19 @@ type (
 	Observed struct{ Event api.FenceEvent }
 	// Inherited is a confirmed fence that this node has not asked for as the DC.
 	Inherited struct{ Event api.FenceEvent }
+	// Reconfigured follows a change of the configuration. With other devices, failed fences are retried at once.
+	Reconfigured struct{ Old *cibxml.Element }
 	// Resigned forgets the failed attempts. Requests stay open, and their results still count.
 	Resigned struct{}
 )
 
-func (Planned) input()   {}
-func (Begin) input()     {}
-func (Result) input()    {}
-func (Observed) input()  {}
-func (Inherited) input() {}
-func (Resigned) input()  {}
+func (Planned) input()      {}
+func (Begin) input()        {}
+func (Result) input()       {}
+func (Observed) input()     {}
+func (Inherited) input()    {}
+func (Reconfigured) input() {}
+func (Resigned) input()     {}
 
 type (
 	// Request asks fenced.
@@ -133,6 +138,10 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.observe(now, in.Event)
 	case Inherited:
 		m.inherit(in.Event)
+	case Reconfigured:
+		if len(m.backoffs) > 0 && fencerepair.Digest(in.Old) != fencerepair.Digest(m.c.Config) {
+			clear(m.backoffs)
+		}
 	case Resigned:
 		clear(m.backoffs)
 	}

@@ -111,7 +111,7 @@ func (m *Machine) checkSettled(now time.Time) (ok bool, until time.Time) {
 	if m.settled {
 		return true, time.Time{}
 	}
-	boot := m.role.Since().Add(m.c.BootTimeout())
+	boot := m.role.BootDeadline()
 	for _, n := range m.c.View.Nodes {
 		if !m.c.View.Has(n.ID) && m.c.Status.Find(status.NodeOf(n.ID, n.Name)) == nil && now.Before(boot) {
 			return false, boot

@@ -58,8 +58,8 @@ type (
 		ID  int
 		Err error
 	}
-	// ConfigChanged follows a newly committed configuration.
-	ConfigChanged struct{ Old *cibxml.Element }
+	// ConfigChanged is a newly committed configuration.
+	ConfigChanged struct{ Doc *cibxml.Element }
 	// Maintain writes what the cluster itself keeps in the configuration, if something is missing.
 	Maintain struct{}
 	// RoleChanged says that this node has become the DC, or ceased to be it.
@@ -133,6 +133,8 @@ type Machine struct {
 	cfg   Config
 	out   effect.List
 
+	committed *cibxml.Element
+	repairs   []Proposal      // provisional ones, which raft has not seen
 	head      *cibxml.Element // the configuration once all proposals are committed
 	queue     []queued
 	submitted int // how many at the front of the queue raft has
@@ -152,14 +154,16 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Committed:
 		m.takeResult(now, in)
 	case ConfigChanged:
-		m.takeConfig(in.Old)
+		m.takeConfig(in.Doc)
 	case Maintain:
 		m.maintain(now)
 	case RoleChanged:
+		m.dropRepairs()
 		m.withdraw(ErrNotDC)
 		m.deferred = nil
 	case ModeChanged:
 		m.withdraw(errModeChanged)
+		m.commitRepairs()
 	}
 	return m.out.Take()
 }
@@ -222,6 +226,7 @@ func (m *Machine) takeResult(now time.Time, in Committed) {
 	q := m.queue[0]
 	m.answer(q, in.Err)
 	if in.Err != nil {
+		m.dropRepairs()
 		m.withdraw(errBaseLost)
 		m.deferred = nil
 		if q.ticket == 0 {
@@ -236,7 +241,7 @@ func (m *Machine) takeResult(now time.Time, in Committed) {
 
 // withdraw goes back to the committed configuration. Only what raft already has may still be committed.
 func (m *Machine) withdraw(why error) {
-	m.head, m.own.last = m.parts.Cluster.Config, ""
+	m.head, m.own.last = m.committed, ""
 	if m.submitted == 0 {
 		return
 	}

@@ -31,11 +31,7 @@ func (m *Machine) write(now time.Time, w Write) {
 	persists := res.Configuration || !hasSameHeader(live, res.Doc)
 	switch {
 	case persists && m.parts.Role.IsActing():
-		err := error(&cib.Error{Code: api.CodeNoQuorum, Msg: m.parts.Role.ExplainReadOnly()})
-		if m.parts.Voters.IsRebootstrapping(now) {
-			err = Temporary{err}
-		}
-		m.out.Add(Answer{Ticket: w.Ticket, Err: err})
+		m.writeWithoutRaft(now, w, res)
 	case !persists && w.With == nil && res.Status:
 		m.replaceStatus(res.Doc.Child("status"), w.Command.Op == cib.OpReplace)
 		m.out.Add(Answer{Ticket: w.Ticket, Result: &res})
@@ -100,12 +96,22 @@ func (m *Machine) prepare(res cib.Result, cmd cib.Command) *cibxml.Element {
 }
 
 // takeConfig follows a newly committed configuration.
-func (m *Machine) takeConfig(old *cibxml.Element) {
-	doc := m.parts.Cluster.Config
+func (m *Machine) takeConfig(doc *cibxml.Element) {
+	if m.parts.Cluster.Config != m.committed && doc.Equal(m.committed) {
+		return // a re-bootstrap announces it again, and the repairs still apply
+	}
+	m.committed, m.repairs = doc, nil
 	// head is behind after a moment without a majority, in which the proposals counted as lost.
 	if len(m.queue) == 0 || cib.VersionOf(doc).Compare(cib.VersionOf(m.head)) > 0 {
 		m.head = doc
 	}
+	m.setConfig(doc)
+}
+
+// setConfig puts a configuration into effect.
+func (m *Machine) setConfig(doc *cibxml.Element) {
+	old := m.parts.Cluster.Config
+	m.parts.Cluster.Config = doc
 	m.applyDeferred(cib.VersionOf(doc))
 	if !m.parts.Role.Leads() || old == nil || old.Child("configuration") == doc.Child("configuration") {
 		return
@@ -115,6 +121,7 @@ func (m *Machine) takeConfig(old *cibxml.Element) {
 		return
 	}
 	m.restoreStoppedNodes()
+	m.out.Add(Reconfigured{old})
 	reason, cause := "Configuration change", api.CauseAsked
 	if len(changes) > 0 {
 		reason += ": " + configdiff.Summarize(changes, doc)

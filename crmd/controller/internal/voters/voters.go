@@ -40,17 +40,24 @@ type (
 	AddVoter struct{ Node string }
 	// AddLearner has a node follow the raft log without a vote.
 	AddLearner struct{ Node string }
+	// Demote makes a voter a learner.
+	Demote struct{ Node string }
 	// Remove takes a node out of raft. With LostLog it is a member that has to begin again as a learner.
 	Remove struct {
 		Node    string
 		LostLog bool
 	}
-	// Rebootstrap starts raft again with this node as the only voter.
-	Rebootstrap struct{ Reason string }
+	// Rebootstrap starts raft again with this node as the only voter. With Forced, it may lack writes of nodes that
+	// were given up.
+	Rebootstrap struct {
+		Reason string
+		Forced bool
+	}
 )
 
 func (AddVoter) Effect()    {}
 func (AddLearner) Effect()  {}
+func (Demote) Effect()      {}
 func (Remove) Effect()      {}
 func (Rebootstrap) Effect() {}
 
@@ -100,7 +107,7 @@ func (m *Machine) IsRebootstrapping(now time.Time) bool { return now.Before(m.re
 func (m *Machine) IsVotePending() bool {
 	return m.c.Raft.Leader == m.c.Node && len(m.c.Raft.Voters) < maxVoters &&
 		slices.ContainsFunc(m.c.View.Members, func(x api.Member) bool {
-			return !m.c.IsVoter(x.Name) && !m.incarnations.IsFenced(x)
+			return !m.c.IsVoter(x.Name) && !m.c.IsVolatile(x.Name) && !m.incarnations.IsFenced(x)
 		})
 }
 
@@ -108,10 +115,12 @@ func (m *Machine) reconcile(now time.Time) {
 	raft := &m.c.Raft
 	for _, name := range m.members.Names() {
 		switch x, votes := m.members.Member(name), m.c.IsVoter(name); {
+		case votes && m.c.IsVolatile(name):
+			m.request(now, name, Demote{name})
 		case !x.IsReady():
 		case votes && x.LostLog:
 			m.out.Add(Remove{Node: name, LostLog: true})
-		case !votes && len(raft.Voters) < maxVoters:
+		case !votes && !m.c.IsVolatile(name) && len(raft.Voters) < maxVoters:
 			m.request(now, name, AddVoter{name})
 		case !votes && !slices.Contains(raft.Learners, name):
 			m.request(now, name, AddLearner{name})
@@ -132,46 +141,41 @@ func (m *Machine) request(now time.Time, node string, change effect.Output) {
 	m.next = deadline.Earliest(m.next, m.requested[node].Add(retryInterval))
 }
 
-// canElect reports whether more than half of the voters are members and have the raft log, as far as is known.
-func (m *Machine) canElect() bool {
-	able := 0
-	for _, name := range m.c.Raft.Voters {
-		if x := m.members.Member(name); m.c.Member(name) != nil && (x == nil || !x.LostLog) {
-			able++
-		}
+// mayBeRunning reports whether a configured node that is not a member lacks a confirmation that it is down.
+func (m *Machine) mayBeRunning(name string) bool {
+	switch d := m.c.Departure(name); {
+	case !m.c.IsConfigured(name):
+		return false
+	case m.role.IsGivenUp(name):
+		return m.c.IsUnclean(name)
+	default:
+		return d == nil || !m.c.LeftCleanly(*d) && !m.incarnations.IsDown(*d) && m.c.IsFencingEnabled()
 	}
-	return 2*able > len(m.c.Raft.Voters)
 }
 
-// recover re-bootstraps raft when every missing voter is confirmed down. Otherwise they could have a majority, and
-// accept changes that this node does not know. It also does so when all voters are members, but too many have new
-// disks.
+// recover re-bootstraps raft when the members cannot elect a leader, and every missing voter is confirmed down.
+// Otherwise they could have a majority, and accept changes that this node does not know.
 func (m *Machine) recover(now time.Time) {
 	c := m.c
-	if !c.View.Quorum.Quorate || m.canElect() || m.IsRebootstrapping(now) {
+	lostLog := slices.DeleteFunc(m.members.Names(), func(name string) bool { return !m.members.Member(name).LostLog })
+	missing := c.VotersOutside(&c.View)
+	if !c.View.Quorum.Quorate || c.IsVolatile(c.Node) || m.role.CanElect(lostLog) || m.IsRebootstrapping(now) ||
+		len(m.role.ListAwaited()) > 0 || slices.ContainsFunc(missing, m.mayBeRunning) {
 		return
 	}
-	for _, name := range c.VotersOutside(&c.View) {
-		if !c.IsConfigured(name) {
-			continue
-		}
-		if c.HasRaftMajority() || m.role.MayLackWrites() {
-			return // its disk may have what the members lack
-		}
-		d := c.Departure(name)
-		if d == nil || !c.LeftCleanly(*d) && !m.incarnations.IsDown(*d) && c.IsFencingEnabled() {
-			return
-		}
+	isUnreached := func(name string) bool { return c.IsVoter(name) && !m.members.Member(name).IsReady() }
+	if c.HasRaftMajority() && slices.ContainsFunc(m.members.Names(), isUnreached) {
+		return // it may follow a leader that this node does not hear
 	}
 	m.rebootstrap = now.Add(retryInterval)
 	reason := fmt.Sprintf("every missing voter of %v was fenced or shut down cleanly", c.Raft.Voters)
 	if c.HasRaftMajority() {
-		reason = fmt.Sprintf("too many voters of %v have lost their raft log", c.Raft.Voters)
+		reason = fmt.Sprintf("too many voters of %v lack a usable raft log", c.Raft.Voters)
 	}
-	if !c.IsFencingEnabled() {
+	if !c.IsFencingEnabled() && len(missing) > 0 {
 		reason = fmt.Sprintf("fencing is disabled, so the missing voters of %v COUNT AS FENCED without confirmation",
 			c.Raft.Voters)
 		m.out.Warnf("raft", c.Node, "%s", reason)
 	}
-	m.out.Add(Rebootstrap{reason})
+	m.out.Add(Rebootstrap{reason, m.role.MayLackWrites() && slices.ContainsFunc(missing, m.role.IsGivenUp)})
 }

@@ -90,17 +90,34 @@ func (n *testNode) told() string {
 func TestCluster_HalvesThatWentOnAloneAgreeAndSayWhatIsLost(t *testing.T) {
 	c := halves(t)
 	c.meet(c.node("n2"), c.node("n1"))
-	text := c.node("n1").told()
-	for _, want := range []string{"the one with n2 wins: the raft log that n1 bootstrapped is discarded, its changes since version ",
-		"LOST: create crm_config/cluster_property_set[@id='o']/nvpair[@id='o-on-n1']"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("n1 does not say %q:\n%s", want, text)
+	kept := c.node("n1").awaitDiscarded()
+	if !strings.Contains(kept.XML, "on-n1") || !strings.HasSuffix(kept.File, "# by n1\n") {
+		t.Errorf("the changes of n1 are not kept: %+v", kept)
+	}
+}
+
+// awaitProblem returns the text of the alarm config.store with a subject.
+func (n *testNode) awaitProblem(subject string) (text string) {
+	n.c.t.Helper()
+	n.c.until(n.name+" reports "+subject, func() bool {
+		for _, p := range n.d.listStoreProblems() {
+			if p.Subject == subject {
+				text = p.Text
+			}
 		}
+		return text != ""
+	})
+	return text
+}
+
+// awaitDiscarded returns the revision that the alarm for discarded changes points to.
+func (n *testNode) awaitDiscarded() (kept api.Configuration) {
+	n.c.t.Helper()
+	_, name, _ := strings.Cut(strings.TrimSuffix(n.awaitProblem("discarded"), "`"), "hcs config diff ")
+	if err := n.client.Call(n.c.t.Context(), "GET", api.PathRevision+"?id="+name, nil, &kept); err != nil {
+		n.c.t.Fatal(err)
 	}
-	_, kept, _ := strings.Cut(text, "cluster file version 2, which is saved in ")
-	if raw, err := os.ReadFile(strings.FieldsFunc(kept+";", func(r rune) bool { return r == ';' })[0]); err != nil || !strings.HasSuffix(string(raw), "# by n1\n") {
-		t.Errorf("the cluster file of n1 is not kept: %v\n%s", err, text)
-	}
+	return kept
 }
 
 // A log that was begun anew twice reaches the other half as one snapshot.

@@ -1,0 +1,173 @@
+package crmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/internal/fencerepair"
+	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+)
+
+// fenceRepairs keeps the repairs that this node has accepted as the acting DC, and submits them until raft has them.
+type fenceRepairs struct {
+	path   string
+	raft   *raft
+	lag    *lag
+	alarms *configAlarms
+	log    *slog.Logger
+	// changed and unsaved have capacity 1, and wake run and persist.
+	changed, unsaved chan struct{}
+
+	mu        sync.Mutex
+	pending   []fencerepair.Repair
+	discarded []fencerepair.Repair
+}
+
+// savedRepairs is the format of the file.
+type savedRepairs struct {
+	Pending   []fencerepair.Repair `json:"pending"`
+	Discarded []fencerepair.Repair `json:"discarded,omitempty"` // at the last conflict
+}
+
+func (f *fenceRepairs) list() []fencerepair.Repair {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.pending)
+}
+
+func (f *fenceRepairs) edit(change func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	change()
+	for _, wake := range []chan struct{}{f.changed, f.unsaved} {
+		select {
+		case wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// add does not wait. A repair that was submitted again is already there.
+func (f *fenceRepairs) add(r fencerepair.Repair) {
+	f.edit(func() {
+		isSame := func(p fencerepair.Repair) bool { return p.Request == r.Request && p.After == r.After }
+		if !slices.ContainsFunc(f.pending, isSame) {
+			f.pending = append(f.pending, r)
+		}
+	})
+}
+
+// persist reads the file, and then keeps it current. It has its own goroutine, because the disk may hang.
+func (f *fenceRepairs) persist(ctx context.Context) {
+	var saved savedRepairs
+	raw, err := os.ReadFile(f.path)
+	if err == nil {
+		err = json.Unmarshal(raw, &saved)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		f.log.Error("cannot read the provisional changes of fence devices", "file", f.path, "err", err)
+	} else if len(saved.Pending) > 0 {
+		f.edit(func() { f.pending, f.discarded = append(saved.Pending, f.pending...), saved.Discarded })
+	}
+	for {
+		select {
+		case <-f.unsaved:
+		case <-ctx.Done():
+			return
+		}
+		f.mu.Lock()
+		raw, _ := json.MarshalIndent(savedRepairs{f.pending, f.discarded}, "", "  ") // of plain values
+		f.mu.Unlock()
+		if err := atomicfile.Write(f.path, raw, 0o600); err != nil {
+			f.log.Error("cannot save the provisional changes of fence devices", "file", f.path, "err", err)
+		}
+	}
+}
+
+func (f *fenceRepairs) run(ctx context.Context) {
+	for {
+		var retry <-chan time.Time
+		if pending := f.list(); len(pending) > 0 {
+			f.reconcile(ctx, pending)
+			retry = time.After(retryPause)
+		}
+		select {
+		case <-f.changed:
+		case <-retry:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// reconcile forgets the repairs that are committed, and submits the first one that is not in effect.
+func (f *fenceRepairs) reconcile(ctx context.Context, pending []fencerepair.Repair) {
+	s, committed := f.raft.snaps.load(), f.raft.store.Document()
+	if s.leads {
+		f.lag.last.Store(nil) // what an earlier DC has said may no longer hold when this node follows it again
+	}
+	if s.doc == nil || committed == nil || !s.leads && !f.lag.followsElectedDC(s) {
+		return
+	}
+	missing, conflict := fencerepair.ListMissing(pending, committed)
+	if done := len(pending) - len(missing); done > 0 {
+		f.edit(func() { f.pending = f.pending[done:] })
+		return
+	}
+	if conflict {
+		f.discard(missing, errors.New("the fence devices were changed in another way meanwhile"))
+	} else if missing, conflict = fencerepair.ListMissing(pending, s.doc); len(missing) > 0 && !conflict {
+		cmd, err := makeRepairCommand(missing[0], s.doc)
+		if err != nil {
+			f.discard(pending, err)
+		} else if err := f.submit(ctx, s, cmd, missing[0].Request); err != nil {
+			f.log.Debug("cannot commit a provisional change of fence devices yet", "err", err)
+		}
+	}
+}
+
+func (f *fenceRepairs) discard(oldest []fencerepair.Repair, why error) {
+	f.edit(func() { f.pending, f.discarded = f.pending[len(oldest):], oldest })
+	f.alarms.record("fence-repair", fmt.Sprintf("a provisional change of fence devices was discarded: %v; it is "+
+		"kept in %s", why, f.path))
+}
+
+// makeRepairCommand returns the write of a repair, or an error if the result would be invalid.
+func makeRepairCommand(r fencerepair.Repair, doc *cibxml.Element) (cib.Command, error) {
+	repaired, err := r.Apply(doc)
+	if err != nil {
+		return cib.Command{}, err
+	}
+	base := cib.VersionOf(doc)
+	cmd := onBehalfOf(r.Request, cib.Command{Op: cib.OpReplace, Section: "configuration", Base: &base,
+		Input: repaired.Child("configuration"), Now: time.Now().Unix()})
+	_, err = cib.Apply(doc, cmd)
+	return cmd, err
+}
+
+func (f *fenceRepairs) submit(ctx context.Context, s *snapshot, cmd cib.Command, request string) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	if s.leads {
+		_, err := f.raft.control.write(ctx, controller.CIBCommand{Command: cmd, Request: request})
+		return err
+	}
+	req := api.CIBRequest{Op: string(cmd.Op), Section: cmd.Section, Input: cmd.Input.Compact(),
+		Base: cmd.Base.String(), Client: cmd.Client}
+	path := pathClient + api.PathCIB + "?" + url.Values{requestParam: {request}}.Encode()
+	return f.raft.client(s.dc).Call(ctx, http.MethodPost, path, req, nil)
+}

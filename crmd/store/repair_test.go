@@ -1,0 +1,170 @@
+package store
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/crmd/store/content"
+)
+
+func TestEpoch_ReturningMajorityCannotDeposeTheSurvivor(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n1 := w.hosts[0]
+		n1.continueAlone()
+		for range 3 { // each election raises their term
+			for _, h := range n1.listOthers() {
+				h.kill()
+				h.side = 1
+				h.boot()
+			}
+			w.pass(10 * time.Second)
+		}
+		before := n1.Status()
+		w.net.isolate("n1", false) // raft is faster than the membership
+		time.Sleep(time.Minute)
+		if st := n1.Status(); !st.Ready || st.Term != before.Term {
+			w.t.Errorf("the survivor was %+v, and is %+v", before, st)
+		}
+		w.judge()
+	})
+}
+
+func TestRepair_RestoredMajorityTakesTheLaterConfiguration(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		for _, h := range w.hosts {
+			h.backUp()
+		}
+		w.awaitWrite()
+		w.awaitWrite()
+		w.hosts[0].restoreOthers()
+		w.pass(10 * time.Second)
+		w.mayLoseWrites = false
+		if w.judge(); w.repairs.Load() == 0 {
+			w.t.Error("no repair was announced")
+		}
+	})
+}
+
+func TestAudit_MajorityRepairsTheOddReplica(t *testing.T) {
+	for _, odd := range []string{"n1", "n3"} { // the leader, a follower
+		inWorld(t, 3, func(w *world) {
+			w.awaitWrite()
+			w.pass(2 * auditRetry)
+			c, entry := w.find(odd).fsm.readApplied()
+			changed := *c
+			changed.File = content.File{Version: 1, Text: "bad memory"}
+			w.find(odd).fsm.current.Store(&applied{&changed, entry})
+			if w.judge(); w.find(odd).File().Text != "" || w.repairs.Load() != 1 {
+				w.t.Errorf("%s has %+v after %d repairs", odd, w.find(odd).File(), w.repairs.Load())
+			}
+		})
+	}
+}
+
+// damageWrites changes a bit of each write in place.
+func (h *host) damageWrites() {
+	path := h.dir("/state/log.db")
+	raw, err := os.ReadFile(path)
+	h.w.must(err)
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	h.w.must(err)
+	defer f.Close()
+	_, err = f.Write(bytes.ReplaceAll(raw, []byte("write"), []byte("vrite")))
+	h.w.must(err)
+}
+
+func TestDamage_NeverBecomesTheConfiguration(t *testing.T) {
+	inWorld(t, 2, func(w *world) {
+		n2 := w.hosts[1]
+		w.awaitWrite()
+		n2.powerOff()
+		n2.damageWrites()
+		n2.side = 1
+		n2.boot()
+		if w.pass(time.Minute); n2.Document() != nil || n2.Status().Disk == "" {
+			w.t.Errorf("n2 serves %v as %+v", ids(n2.Document()), n2.Status())
+		}
+		w.judge()
+		_, err := os.Stat(n2.dir("/state.damaged/log.db"))
+		w.must(err)
+	})
+}
+
+func TestDamage_OfARunningLeaderIsNotReplicated(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n1 := w.hosts[0]
+		w.hosts[2].powerOff()
+		for range 3 * logCache {
+			w.write()
+		}
+		n1.damageWrites()
+		if w.judge(); w.repairs.Load() != 1 {
+			w.t.Errorf("%d repairs", w.repairs.Load())
+		}
+	})
+}
+
+func TestFallback_OneFailedDiskOfTwoBlocksNoChange(t *testing.T) {
+	for _, fault := range []error{unix.ENOSPC, unix.EROFS, errStuck} {
+		for _, name := range []string{"n1", "n2"} { // the leader, the follower
+			t.Run(fmt.Sprint(name, " ", fault), func(t *testing.T) {
+				inWorld(t, 2, func(w *world) {
+					h := w.find(name)
+					h.diskError.Store(&fault)
+					for _, interrupt := range []func(){func() {}, h.kill, h.powerOff} {
+						interrupt()
+						if h.boot(); h.Document() == nil {
+							w.t.Fatal("it has started without a configuration")
+						}
+						w.awaitWrite()
+						w.await("it follows without a vote", func() bool {
+							return h.Status().Role == Learner && h.Content().Equal(h.listOthers()[0].Content())
+						})
+					}
+					w.judge()
+				})
+			})
+		}
+	}
+}
+
+func TestFallback_SurvivorLeadsAndWritesWhenItsDiskIsBack(t *testing.T) {
+	inWorld(t, 2, func(w *world) {
+		n2 := w.hosts[1]
+		w.awaitWrite()
+		n2.diskError.Store(&errDiskFailed)
+		w.hosts[0].powerOff()
+		w.pass(time.Second)
+		w.fence(n2)
+		if w.pass(time.Minute); !n2.control.Acting() || n2.Status().Ready {
+			w.t.Errorf("n2 is %+v", n2.Status())
+		}
+		n2.diskError.Store(nil)
+		w.awaitWrite()
+		w.judge()
+	})
+}
+
+// The controllers do not run here, so nobody takes the vote away.
+func TestFallback_VolatileVoterCommitsNothing(t *testing.T) {
+	inWorld(t, 2, func(w *world) {
+		n1, n2 := w.hosts[0], w.hosts[1]
+		n2.diskError.Store(&errDiskFailed)
+		if n1.Propose(w.t.Context(), add(n1.Document(), "a")) == nil {
+			w.t.Error("a change was committed on one disk of two")
+		}
+		time.Sleep(time.Minute)
+		for _, h := range w.hosts {
+			if h.inst.Load().raft.State() == raft.Leader || !slices.Contains(h.Status().Volatile, "n2") {
+				w.t.Errorf("%s is %+v", h.name, h.Status())
+			}
+		}
+	})
+}
