@@ -220,6 +220,7 @@ func (e *Executor) Deadline() time.Time {
 		}
 	}
 	for _, j := range e.jobs {
+		at(e.findOutdatedDeadline(j))
 		if !j.running() {
 			at(j.wake())
 		}

@@ -206,6 +206,7 @@ func (e *Executor) schedule(now time.Time) {
 					"Node %s stalled for %v during the fencing delay, so the request may be stale", e.local, late)})
 			}
 		}
+		e.abandonOutdated(now, j)
 		e.drop(now, j)
 	}
 	e.jobs = slices.DeleteFunc(e.jobs, func(j *job) bool { return j.answered && !j.holds() })
