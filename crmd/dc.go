@@ -126,6 +126,8 @@ func tryOnDC[T any](t toDC, r *http.Request, s *snapshot, body any,
 			return zero, early, err
 		case !s.acting && isNotLeader(err):
 			return zero, undone, err
+		case errors.As(err, new(*store.NotLeader)): // a change of the cluster file
+			err = fmt.Errorf("%w; %s", err, s.status.ReadOnly)
 		}
 		return v, settled, err
 	}

@@ -66,6 +66,7 @@ func TestFenceRepair_OfBothSidesKeepsOneAndReportsTheOther(t *testing.T) {
 	}
 	loser.awaitProblem("fence-repair")
 	c.both("use one device", func(n *testNode) bool {
-		return n.hasCommitted("pdu-"+winner.name) && !strings.Contains(n.d.snaps.doc().Compact(), "pdu-"+loser.name)
+		inEffect := n.d.snaps.doc().Child("configuration").Compact()
+		return n.hasCommitted("pdu-"+winner.name) && !strings.Contains(inEffect, "pdu-"+loser.name)
 	})
 }

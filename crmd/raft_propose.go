@@ -1,6 +1,7 @@
 package crmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -74,7 +75,8 @@ func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error
 		case r.node:
 			err = r.store.ProposeFor(ctx, clusterRequest(r.node, admitNode), change)
 		case "":
-			err = ipc.Errorf(api.CodeNotConnected, "raft has no leader at the moment")
+			err = ipc.Errorf(api.CodeNotConnected, "raft has no leader at the moment; %s",
+				cmp.Or(r.snaps.load().status.ReadOnly, "try again"))
 		default:
 			there, cancel := r.snaps.whileMember(ctx, leader)
 			err = r.client(leader).Call(there, http.MethodPost, pathPropose, content.Encode(change), nil)

@@ -84,10 +84,10 @@ type instance struct {
 
 // newInstance starts raft. The caller must call refuse and stop.
 func (s *Store) newInstance() (*instance, error) {
-	cfg, d := &s.cfg, s.disk
+	cfg, d := &s.cfg, s.storage.disk
 	i := &instance{
 		node: cfg.Node, heartbeat: cfg.Heartbeat, log: cfg.Log, health: d.Health, terms: d.Terms, entries: d.Log,
-		fsm: &feed{machine: s.fsm, mark: d.Applied}, findings: s.findings, volatile: s.fallback != nil, poke: s.poke,
+		fsm: &feed{machine: s.fsm, mark: d.Applied}, findings: s.findings, volatile: s.storage.fallback != nil, poke: s.poke,
 		observed: make(chan raft.Observation, 16), proposals: make(chan *Proposal, maxProposals),
 		acked: make(chan struct{}), gone: make(chan struct{}), halted: make(chan struct{}),
 	}

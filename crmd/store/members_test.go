@@ -22,7 +22,7 @@ func TestLearner_CatchesUpBySnapshot(t *testing.T) {
 		n1 := c.nodes["n1"]
 		fill(t, n1, trailingLogs+200)
 		c.must(n1.inst.Load().raft.Snapshot().Error())
-		if first, _ := n1.disk.Log.FirstIndex(); first < 10 {
+		if first, _ := n1.storage.disk.Log.FirstIndex(); first < 10 {
 			t.Fatalf("the log still begins with entry %d", first)
 		}
 		n2 := c.start("n2")
@@ -207,7 +207,7 @@ func TestCompaction_BoundsTheLogBySize(t *testing.T) {
 			c.must(n1.Propose(t.Context(), content.SetFile{File: content.File{Version: n1.File().Version + 1, Text: big}}))
 		}
 		snapshots := func() []*raft.SnapshotMeta {
-			list, err := n1.disk.Snapshots.List()
+			list, err := n1.storage.disk.Snapshots.List()
 			c.must(err)
 			return list
 		}

@@ -25,7 +25,7 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 			voters, MaxVoters, s.cfg.Node)
 	}
 	err := s.perform(ctx, func(context.Context) error {
-		if fresh, err := s.disk.Fresh(); err != nil || !fresh {
+		if fresh, err := s.storage.disk.Fresh(); err != nil || !fresh {
 			return errors.Join(err, errors.New("this node already has a raft log"))
 		}
 		config := raftConfig(&s.cfg)
@@ -72,7 +72,7 @@ func (s *Store) rebootstrap(ctx context.Context, epoch uint64, of *instance) err
 		s.cfg.Log.Info("continuing as the only raft voter", "epoch", content.EpochText(epoch))
 		var all *machine
 		return s.restartDurably(func(d *disk.Disk) (err error) {
-			all, err = s.beginEpoch(d, epoch)
+			all, err = s.storage.beginEpoch(d, epoch)
 			return err
 		}, func() { s.fsm.requests.Store(all.requests.Load()) }) // with those that were not applied yet
 	})
@@ -87,7 +87,7 @@ func (s *Store) rebootstrap(ctx context.Context, epoch uint64, of *instance) err
 
 // beginEpoch replaces the log by a snapshot of all its entries, with this node as the only server. Unlike
 // raft.RecoverCluster, it leaves no snapshot or entry of the old epoch that a later start could fall back to.
-func (s *Store) beginEpoch(d *disk.Disk, epoch uint64) (*machine, error) {
+func (s *storage) beginEpoch(d *disk.Disk, epoch uint64) (*machine, error) {
 	all, last, err := s.replayAll(d, s.cfg.OnCommit)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (s *Store) beginEpoch(d *disk.Disk, epoch uint64) (*machine, error) {
 }
 
 // replayAll applies a whole log, committed or not, to a new machine. It also returns the end of the log.
-func (s *Store) replayAll(d *disk.Disk, onCommit func(Commit)) (*machine, Position, error) {
+func (s *storage) replayAll(d *disk.Disk, onCommit func(Commit)) (*machine, Position, error) {
 	m := newMachine(s.cfg.Patch, onCommit)
 	if err := m.replay(d, math.MaxUint64); err != nil {
 		return nil, Position{}, err

@@ -196,17 +196,17 @@ func (s *Store) repairFrom(ctx context.Context, i *instance, node, reason string
 		request.Repair = reason
 		_, err = i.net.greet(limited, node, request)
 	} else if err = s.rebootstrap(limited, content.NextEpoch(request.Epoch, s.cfg.NodeID), i); err == nil {
-		s.announceRepair(fmt.Sprintf("%s; all nodes continue with the configuration of %s", reason, node))
+		s.cfg.announceRepair(fmt.Sprintf("%s; all nodes continue with the configuration of %s", reason, node))
 	}
 	if err != nil && ctx.Err() == nil {
 		s.cfg.Log.Error("cannot repair the replicas of the configuration", "because", reason, "from", node, "err", err)
 	}
 }
 
-func (s *Store) announceRepair(text string) {
-	if s.cfg.OnRepair != nil {
-		s.cfg.OnRepair(text)
+func (c *Config) announceRepair(text string) {
+	if c.OnRepair != nil {
+		c.OnRepair(text)
 	} else {
-		s.cfg.Log.Warn("repaired the stored configuration", "because", text)
+		c.Log.Warn("repaired the stored configuration", "because", text)
 	}
 }

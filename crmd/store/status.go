@@ -103,8 +103,8 @@ func (s *Store) await(ctx context.Context, wanted func(Status) bool) (Status, er
 func (s *Store) refresh(ctx context.Context) {
 	i := s.inst.Load()
 	status := i.status()
-	if status.Volatile = i.gate.listVolatile(); s.fallback != nil {
-		status.Disk, status.Volatile = s.fallback.cause.Error(), append(status.Volatile, i.node)
+	if status.Volatile = i.gate.listVolatile(); s.storage.fallback != nil {
+		status.Disk, status.Volatile = s.storage.fallback.cause.Error(), append(status.Volatile, i.node)
 	}
 	i.pace(status.Role == Leader)
 	if status.Role == Leader {
@@ -282,7 +282,7 @@ func (s *Store) compact() {
 // mendDisk opens the raft directory again after an error that left its state in doubt, as soon as it can be written to.
 // Only the goroutine of Run calls it.
 func (s *Store) mendDisk() error {
-	if s.canFallBack() || !s.disk.Health.Broken() || s.disk.Probe() != nil {
+	if s.storage.canFallBack() || !s.storage.disk.Health.Broken() || s.storage.disk.Probe() != nil {
 		return nil // it is tried again at the next tick
 	}
 	s.cfg.Log.Info("the raft directory can be written again; restarting raft on it", "dir", s.cfg.Dir)

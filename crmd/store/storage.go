@@ -11,10 +11,16 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/store/disk"
 )
 
+// storage is the directory in which raft runs. Only Open and the goroutine of Run use it.
+type storage struct {
+	cfg      *Config
+	fsm      *machine
+	disk     *disk.Disk
+	fallback *fallback // nil while disk is Config.Dir
+}
+
 // fallback is the state of a store whose raft directory is full, read-only, hung or damaged. The store continues in
 // Config.FallbackDir, and is volatile: it follows the log, but neither votes nor leads. To raft, the voter is down.
-//
-// Only Open and the goroutine of Run use this file.
 type fallback struct {
 	cause error
 	// release waits until nothing uses the raft directory, and closes it. It is nil once it was called.
@@ -64,7 +70,7 @@ func (d openDir) close() {
 	}
 }
 
-func (s *Store) makeDiskConfig(dir string) disk.Config {
+func (s *storage) makeDiskConfig(dir string) disk.Config {
 	cfg := disk.Config{Dir: dir, Cluster: s.cfg.Cluster, Node: s.cfg.Node, Log: s.cfg.Log}
 	if dir == s.cfg.Dir {
 		cfg.OpenLog = s.cfg.openLog
@@ -73,15 +79,15 @@ func (s *Store) makeDiskConfig(dir string) disk.Config {
 }
 
 // openFirst chooses the directory at the start, and reads the content from it.
-func (s *Store) openFirst() error {
+func (s *storage) openFirst() error {
 	if s.cfg.FallbackDir == "" {
-		return s.loadDir(disk.Open(s.makeDiskConfig(s.cfg.Dir), s.poke))
+		return s.loadDir(disk.Open(s.makeDiskConfig(s.cfg.Dir), s.fsm.poke))
 	}
 	if s.resumeFallback() {
 		s.fallback = &fallback{cause: errors.New("the raft directory was not usable when crmd last ran")}
 		return nil
 	}
-	call := beginDiskCall(func() (*disk.Disk, error) { return disk.Open(s.makeDiskConfig(s.cfg.Dir), s.poke) })
+	call := beginDiskCall(func() (*disk.Disk, error) { return disk.Open(s.makeDiskConfig(s.cfg.Dir), s.fsm.poke) })
 	f := &fallback{cause: call.await()}
 	if f.cause == nil {
 		f.cause = s.loadDir(call.result, nil)
@@ -103,7 +109,7 @@ func (s *Store) openFirst() error {
 }
 
 // loadDir takes the result of disk.Open, and reads the content.
-func (s *Store) loadDir(d *disk.Disk, err error) error {
+func (s *storage) loadDir(d *disk.Disk, err error) error {
 	if err != nil {
 		return err
 	}
@@ -116,12 +122,12 @@ func (s *Store) loadDir(d *disk.Disk, err error) error {
 }
 
 // resumeFallback opens the fallback directory if it has a configuration, and otherwise deletes it.
-func (s *Store) resumeFallback() bool {
+func (s *storage) resumeFallback() bool {
 	if _, err := os.Stat(s.cfg.FallbackDir); err != nil {
 		return false
 	}
-	if s.loadDir(disk.Open(s.makeDiskConfig(s.cfg.FallbackDir), s.poke)) == nil {
-		if s.Document() != nil {
+	if s.loadDir(disk.Open(s.makeDiskConfig(s.cfg.FallbackDir), s.fsm.poke)) == nil {
+		if s.fsm.content().Doc != nil {
 			return true
 		}
 		s.disk.Close()
@@ -130,22 +136,22 @@ func (s *Store) resumeFallback() bool {
 	return false
 }
 
-func (s *Store) createFallback() (*disk.Disk, error) {
+func (s *storage) createFallback() (*disk.Disk, error) {
 	s.removeFallback()
-	return disk.Open(s.makeDiskConfig(s.cfg.FallbackDir), s.poke)
+	return disk.Open(s.makeDiskConfig(s.cfg.FallbackDir), s.fsm.poke)
 }
 
-func (s *Store) removeFallback() {
+func (s *storage) removeFallback() {
 	if err := os.RemoveAll(s.cfg.FallbackDir); err != nil {
 		s.cfg.Log.Warn("cannot delete the volatile copy of the raft log", "err", err)
 	}
 }
 
-func (s *Store) canFallBack() bool { return s.cfg.FallbackDir != "" && s.fallback == nil }
+func (s *storage) canFallBack() bool { return s.cfg.FallbackDir != "" && s.fallback == nil }
 
-// fallBack moves the content to the fallback directory. Raft must have been stopped. pending is closed when the last
-// call that uses the raft directory has ended.
-func (s *Store) fallBack(cause error, pending <-chan struct{}) error {
+// fallBack moves the content to the fallback directory. pending is closed when the last call that
+// uses the raft directory has ended.
+func (s *storage) fallBack(stopped *instance, cause error, pending <-chan struct{}) error {
 	failed := s.disk
 	d, err := s.createFallback()
 	if err != nil {
@@ -153,37 +159,27 @@ func (s *Store) fallBack(cause error, pending <-chan struct{}) error {
 	}
 	s.disk, s.fallback = d, &fallback{cause: cause, retryAt: time.Now().Add(fallbackMinimum),
 		release: func() { <-pending; failed.Close() }}
-	if meta, c := s.inst.Load().makeSnapshot(); meta.Index > 0 {
+	if meta, c := stopped.makeSnapshot(); meta.Index > 0 {
 		return d.Replace(meta, c.Encode())
 	}
 	s.fsm.reset()
 	return nil
 }
 
-// checkDisk leaves a raft directory that has failed, and returns to one that works again.
-func (s *Store) checkDisk() error {
-	i, f := s.inst.Load(), s.fallback
-	if cause := i.diskError(); cause != nil && s.canFallBack() {
-		_ = s.stop() // raft may hang in a write
-		if err := s.fallBack(cause, i.halted); err != nil {
-			return err
-		}
-		return s.start()
-	}
-	switch {
+// pollPrimary tries to open the raft directory again, without waiting. It returns it when that has succeeded.
+func (s *storage) pollPrimary() (d openDir, ok bool) {
+	switch f := s.fallback; {
 	case f == nil || time.Now().Before(f.retryAt):
 	case f.attempt == nil:
-		release, canReplace := f.release, s.Document() != nil
+		release, canReplace := f.release, s.fsm.content().Doc != nil
 		f.release = nil
 		f.attempt = beginDiskCall(func() (openDir, error) { return s.reopenPrimary(release, canReplace) })
 	case isClosed(f.attempt.done):
 		attempt := f.attempt
-		if f.attempt, f.cause = nil, cmp.Or(attempt.err, f.cause); attempt.err == nil {
-			return s.returnToPrimary(attempt.result)
-		}
-		f.retryAt = time.Now().Add(diskInterval)
+		f.attempt, f.cause, f.retryAt = nil, cmp.Or(attempt.err, f.cause), time.Now().Add(diskInterval)
+		return attempt.result, attempt.err == nil
 	}
-	return nil
+	return openDir{}, false
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -197,11 +193,11 @@ func isClosed(c <-chan struct{}) bool {
 
 // reopenPrimary returns the raft directory if it can be written. A damaged state stays until there is a replacement.
 // It runs as a diskCall.
-func (s *Store) reopenPrimary(release func(), canReplace bool) (d openDir, err error) {
+func (s *storage) reopenPrimary(release func(), canReplace bool) (d openDir, err error) {
 	if release != nil {
 		release()
 	}
-	if d.Disk, err = disk.Open(s.makeDiskConfig(s.cfg.Dir), s.poke); err == nil {
+	if d.Disk, err = disk.Open(s.makeDiskConfig(s.cfg.Dir), s.fsm.poke); err == nil {
 		if err = d.Probe(); err == nil {
 			_, d.last, err = s.replayAll(d.Disk, nil)
 		}
@@ -216,17 +212,14 @@ func (s *Store) reopenPrimary(release func(), canReplace bool) (d openDir, err e
 	if err != nil {
 		return openDir{}, fmt.Errorf("cannot move the damaged raft directory aside: %w", err)
 	}
-	s.announceRepair(fmt.Sprintf("the raft log of %s was damaged on its disk; it is kept in %s", s.cfg.Node, path))
+	s.cfg.announceRepair(fmt.Sprintf("the raft log of %s was damaged on its disk; it is kept in %s", s.cfg.Node, path))
 	return s.reopenPrimary(nil, false)
 }
 
 // returnToPrimary continues with the log on the disk, which may have acknowledged entries that were not applied. Only
 // content that is ahead of that log replaces it.
-func (s *Store) returnToPrimary(d openDir) error {
-	if err := s.stop(); err != nil {
-		return err
-	}
-	meta, c := s.inst.Load().makeSnapshot()
+func (s *storage) returnToPrimary(stopped *instance, d openDir) {
+	meta, c := stopped.makeSnapshot()
 	stored := newMachine(s.cfg.Patch, s.cfg.OnCommit)
 	call := beginDiskCall(func() (bool, error) {
 		if (Position{c.Epoch, meta.Term, meta.Index}).Compare(d.last) > 0 {
@@ -237,7 +230,7 @@ func (s *Store) returnToPrimary(d openDir) error {
 	if err := call.await(); err != nil {
 		s.fallback = &fallback{cause: err, retryAt: time.Now().Add(fallbackMinimum),
 			release: func() { <-call.done; d.close() }}
-		return s.start()
+		return
 	}
 	if isKept := call.result; isKept && pointOf(c).before(pointOf(stored.content())) {
 		s.fsm.adopt(stored)
@@ -245,11 +238,10 @@ func (s *Store) returnToPrimary(d openDir) error {
 	s.disk.Close()
 	s.removeFallback()
 	s.disk, s.fallback = d.Disk, nil
-	return s.start()
 }
 
 // closeDirs ends the use of both directories. It leaves a hung disk to the end of the process.
-func (s *Store) closeDirs() error {
+func (s *storage) closeDirs() error {
 	d, f := s.disk, s.fallback
 	return beginDiskCall(func() (bool, error) {
 		err := d.Close()

@@ -92,10 +92,9 @@ type Commit struct {
 
 // Store is a node's replica. All methods are safe for concurrent use.
 type Store struct {
-	cfg      Config
-	disk     *disk.Disk
-	fsm      *machine
-	fallback *fallback // nil while disk is Config.Dir
+	cfg     Config
+	storage storage
+	fsm     *machine
 
 	findings chan finding
 	joined   atomic.Bool // a node has joined since the last audit
@@ -137,7 +136,8 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s.findings, s.fsm = make(chan finding, 1), newMachine(cfg.Patch, cfg.OnCommit)
 	s.fsm.onApply, s.fsm.poke = cfg.OnApply, s.poke
-	if err := s.openFirst(); err != nil {
+	s.storage = storage{cfg: &s.cfg, fsm: s.fsm}
+	if err := s.storage.openFirst(); err != nil {
 		return nil, err
 	}
 	s.status = Status{Role: Stopped}
@@ -167,7 +167,7 @@ func (s *Store) Run(ctx context.Context) error {
 	defer s.cfg.Network.Close()
 	defer cancel()
 	defer func() {
-		if err := s.closeDirs(); err != nil {
+		if err := s.storage.closeDirs(); err != nil {
 			s.cfg.Log.Warn("cannot close the raft directory", "err", err)
 		}
 	}()
@@ -274,8 +274,8 @@ func (s *Store) running(ctx context.Context) (*instance, error) {
 
 // start starts raft on the open directory. Only the goroutine of Run calls it, like stop.
 func (s *Store) start() error {
-	if s.disk.Log == nil {
-		if err := s.disk.Reopen(); err != nil {
+	if s.storage.disk.Log == nil {
+		if err := s.storage.disk.Reopen(); err != nil {
 			return err
 		}
 	}

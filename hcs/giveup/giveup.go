@@ -91,6 +91,10 @@ func (x *disaster) name(ctx context.Context, nodes []string, site string) error 
 	if err := x.look(ctx); err != nil {
 		return err
 	}
+	hasView := func() bool { return x.look(ctx) == nil && x.view.Ring.Seq != 0 } // corosyncd may have just started
+	if x.view.Ring.Seq == 0 {
+		session.Until(ctx, patience, hasView)
+	}
 	if site != "" {
 		doc, err := x.s.Document(ctx)
 		if err != nil {

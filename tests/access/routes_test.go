@@ -40,9 +40,9 @@ crmd      GET    /v1/status               anyone
 crmd      POST   /v1/attrs                judged
 crmd      GET    /v1/attrs                judged
 crmd      POST   /v1/cleanup              judged
-crmd      POST   /v1/give-up              administrator
 crmd      POST   /v1/fail                 administrator
 crmd      DELETE /v1/nodes                administrator
+crmd      POST   /v1/give-up              administrator
 crmd      POST   /v1/shutdown             administrator
 crmd      GET    /v1/health-check         anyone
 crmd      GET    /v1/throttle             reader

@@ -16,7 +16,8 @@ var literalRead = regexp.MustCompile(`\bcib\.(Value|Values|Option|Sets|CloneMeta
 // literalReaders are the folders and files that may do so, by the reason. All others use internal/effective.
 var literalReaders = map[string][]string{
 	"the layers that internal/effective is built on": {"cib", "sched/rule"},
-	"editors": {"clusterfile/merge", "crmd/controller/internal/managed", "hcs/acl", "hcs/edit", "hcs/node/attribute.go",
+	"editors": {"crmd/internal/fencerepair",
+		"clusterfile/merge", "crmd/controller/internal/managed", "hcs/acl", "hcs/edit", "hcs/node/attribute.go",
 		"hcs/property", "hcs/removal", "hcs/resource/define", "hcs/resource/operate", "hcs/stonith/disks.go",
 		"tools/attr", "tools/resource/parameter.go"},
 	"importers": {"clusterfile/cmanconf", "clusterfile/crm", "clusterfile/crmshell", "hcs/adopt", "hcs/foreign"},

@@ -1,5 +1,7 @@
 package detect
 
+import "github.com/holdfast-ha/holdfast/api"
+
 var configStore = Rule{
 	Name:  "config.store",
 	Title: "the stored configuration needs attention",
@@ -10,7 +12,8 @@ var configStore = Rule{
 	look: func(l *look) []Finding {
 		var out []Finding
 		for _, p := range l.now.Store {
-			out = append(out, Finding{Subject: p.Subject, Summary: p.Text, Level: Warning})
+			out = append(out, Finding{Subject: p.Subject, Summary: p.Text, Level: Warning,
+				Evidence: []api.Evidence{fact("problem", p.Subject, "")}})
 		}
 		return out
 	},

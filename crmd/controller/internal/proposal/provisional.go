@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/document"
 	"github.com/holdfast-ha/holdfast/crmd/internal/fencerepair"
 )
 
@@ -33,7 +34,7 @@ func (m *Machine) writeWithoutRaft(now time.Time, w Write, res cib.Result) {
 		refusal = Temporary{refusal}
 	case repair != nil && c.View.Quorum.Quorate && w.With == nil && !res.Status &&
 		res.Doc.Get("validate-with") == c.Config.Get("validate-with"):
-		m.head = cib.WithConfiguration(c.Config, res.Doc.Child("configuration"))
+		m.head = document.Stored(cib.WithVersion(res.Doc, cib.VersionOf(c.Config)))
 		m.repairs = append(m.repairs, Proposal{New: res.Doc, Request: w.Request})
 		m.setConfig(m.head)
 		m.out.Add(Provisional{*repair}, Answer{Ticket: w.Ticket, Result: &cib.Result{Doc: m.head}})
