@@ -2,6 +2,7 @@ package ocf
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -64,6 +65,12 @@ func (c *Call) Timeout() time.Duration {
 		}
 	}
 	return 20 * time.Second
+}
+
+// WithTimeout returns a context that ends just before the cluster would kill the agent, so that the agent can still
+// report a reason. Call it once, when the action begins.
+func (c *Call) WithTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, c.Timeout()-min(time.Second, c.Timeout()/10))
 }
 
 // StateFile returns a path for a file in which the agent can keep data about this resource. It is on a file system that is

@@ -6,10 +6,17 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+var (
+	errNotStarted = errors.New("the start command succeeded, but the status command reports that the service is " +
+		"not running")
+	errNotStopped = errors.New("the stop command succeeded, but the status command reports that the service is " +
+		"still running")
 )
 
 func startCommand(ctx context.Context, c *ocf.Call) error {
@@ -24,14 +31,25 @@ func startCommand(ctx context.Context, c *ocf.Call) error {
 	if !a.ok() {
 		return ocf.Errorf(ocf.ErrGeneric, "the start command %v", a.asError())
 	}
-	if err := until(ctx, c, "the start command succeeded, but the status command reports that the service is not "+
-		"running", true); err != nil {
+	if err := awaitStatus(ctx, c, true, errNotStarted); err != nil {
+		return err
+	}
+	if err := (&state{Boot: proc.BootID(), Started: true}).save(c); err != nil {
+		return err
+	}
+	err = awaitProbe(ctx, c, func() error {
+		if running, err := status(ctx, c); err == nil && !running {
+			return errNotStarted
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 	if path := c.Text("pidfile"); path != "" && processOf(path).PID == 0 {
 		c.Logf("the pidfile %s names no running process; a hung service cannot be detected until it does", path)
 	}
-	return (&state{Boot: proc.BootID(), Started: true}).save(c)
+	return nil
 }
 
 // plainCommand matches a line that begins with the name of a program, and not with shell syntax.
@@ -69,8 +87,10 @@ func stopCommand(ctx context.Context, c *ocf.Call) error {
 	if err == nil || s != nil && s.Started && !s.Adopted {
 		return err
 	}
-	if running, _ := status(ctx, c); !running {
-		return err
+	if !errors.Is(err, errNotStopped) {
+		if running, _ := status(ctx, c); !running {
+			return err
+		}
 	}
 	return ocf.Errorf(ocf.ErrConfigured, "the status command reports a service that the cluster never started here, "+
 		"even after the stop command: check both commands by hand (%v)", err)
@@ -92,8 +112,7 @@ func stopService(ctx context.Context, c *ocf.Call, started bool) error {
 		c.Logf("%v; the service was not started here and is not running", failed)
 		return forgetState(c)
 	}
-	err := until(ctx, c, "the stop command succeeded, but the status command reports that the service is still running",
-		false)
+	err := awaitStatus(ctx, c, false, errNotStopped)
 	if err != nil && (started || !unclear(err)) {
 		return err
 	}
@@ -135,25 +154,15 @@ func unclear(err error) bool {
 	return unable(err) || errors.As(err, &f) && !f.silent
 }
 
-// until runs the status command until it reports the wanted state.
-func until(ctx context.Context, c *ocf.Call, complaint string, want bool) error {
-	limit := time.Now().Add(c.Timeout() / 2)
-	for wait := look; ; wait = min(2*wait, time.Second) {
+// awaitStatus runs the status command until it reports the wanted state. mismatch is the error for the other state.
+func awaitStatus(ctx context.Context, c *ocf.Call, want bool, mismatch error) error {
+	return retry.Do(ctx, maxPause, func(err error) bool { return !unable(err) }, func() error {
 		running, err := status(ctx, c)
-		switch {
-		case err == nil && running == want:
-			return nil
-		case time.Now().After(limit) || ctx.Err() != nil || unable(err):
-			if err == nil {
-				err = ocf.Errorf(ocf.ErrGeneric, "%s", complaint)
-			}
-			return err
+		if err == nil && running != want {
+			return mismatch
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
-	}
+		return err
+	})
 }
 
 // status runs the status command. For a stopped service it accepts the codes of LSB and OCF, and also 1, which pgrep

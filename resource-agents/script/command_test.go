@@ -63,14 +63,14 @@ func TestCommand_MisspelledVerbs(t *testing.T) {
 // This service needs a moment after its start command has ended.
 // The exit code 6 blocks the resource. Any other failure of a stop has the node fenced.
 func TestCommand_StatusThatAlwaysSucceedsIsAConfigurationError(t *testing.T) {
-	l := service(t, "status=true", "timeout=1000")
+	l := service(t, "status=true")
 	l.want(0, "", "monitor", "interval=0")
-	l.want(6, "never started here", "stop")
+	l.want(6, "never started here", "stop", "timeout=4000")
 	l.want(6, "the stop command exited with status 1", "stop", "stop=false")
 	l.want(0, "", "monitor")
-	l.want(6, "never started here", "stop")
+	l.want(6, "never started here", "stop", "timeout=4000")
 	l.want(0, "", "start")
-	l.want(1, "the status command reports that the service is still running", "stop")
+	l.want(1, "the status command reports that the service is still running", "stop", "timeout=4000")
 }
 
 func TestCommand_StartWaitsForTheStatus(t *testing.T) {
@@ -97,10 +97,10 @@ func TestCommand_HangIsSeenThroughThePidFile(t *testing.T) {
 
 func TestCommand_ProbeCounts(t *testing.T) {
 	l := service(t, "probe=exit 9", "probe_count=2")
-	l.want(0, "", "start")
+	l.want(0, "", "start", "probe=true")
 	l.want(0, "", "monitor")
 	l.want(1, "the probe exited with status 9, 2 times in a row", "monitor")
-	l.want(0, "", "start") // forgets the failures
+	l.want(0, "", "start", "probe=true") // forgets the failures
 	l.want(0, "", "monitor")
 	l.want(0, "", "stop")
 }
@@ -157,7 +157,7 @@ func TestCommand_StopOfWhatRanNeedsAnAnswer(t *testing.T) {
 	l.want(1, "the stop command exited with status 127", "stop", "stop=/mnt/app stop", "status=/mnt/app status")
 	l.want(1, "the status command exited with status 127", "monitor", "interval=0", "status=/mnt/app status")
 	l.want(1, "the stop command exited with status 127: the parameter is not set", "stop", "stop=", "status=")
-	l.want(1, "this node has no user nobody-knows", "stop", "user=nobody-knows")
+	l.want(1, "this node has no user nobody-knows", "stop", "user=nobody-knows", "timeout=500")
 	l.want(0, "", "stop", "directory=/no/such/directory")
 	l.want(7, "", "monitor")
 }
@@ -193,4 +193,29 @@ func TestValidate_OneWayOrTheOther(t *testing.T) {
 	}
 	newLab(t, "command=a").want(0, "", "validate-all")
 	service(t).want(0, "", "validate-all")
+}
+
+func TestCommand_StartWaitsForTheProbe(t *testing.T) {
+	l := service(t, "probe=echo >>DIR/probes; test $(wc -l <DIR/probes) = 3")
+	l.want(0, "", "start", "timeout=60000")
+	if probes, _ := os.ReadFile(l.dir + "/probes"); len(probes) != 3 {
+		t.Errorf("the start ended after %d probes, want 3", len(probes))
+	}
+	l.set("probe=rm DIR/on; false")
+	l.want(1, "the service is not running", "start", "timeout=60000")
+}
+
+func TestCommand_StopSurvivesAFailedUserLookup(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("needs root to change the user")
+	}
+	l := service(t)
+	l.want(0, "", "start")
+	for name, text := range map[string]string{"id": "echo 0", "getent": "mkdir $0.failed && exit 2; echo a:x:0:0::/"} {
+		if err := os.WriteFile(l.dir+"/"+name, []byte("#!/bin/sh\n"+text+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", l.dir+":"+os.Getenv("PATH"))
+	l.want(0, "", "stop", "user=a", "timeout=60000")
 }

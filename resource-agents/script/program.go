@@ -13,11 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
 // look is how often a program is checked while it starts or stops.
 const look = 20 * time.Millisecond
+
+// maxPause is the longest pause before a command or a user look-up is repeated.
+const maxPause = 500 * time.Millisecond
 
 func startProgram(ctx context.Context, c *ocf.Call) error {
 	s, err := locateProgram(c)
@@ -43,12 +47,15 @@ func startProgram(ctx context.Context, c *ocf.Call) error {
 	if err := s.save(c); err != nil {
 		return err
 	}
-	ended, size, err := launch(c, s)
+	ended, size, err := launch(ctx, c, s)
 	if err == nil {
 		err = s.save(c)
 	}
 	if err == nil {
 		err = settled(ctx, c, ended, size)
+	}
+	if err != nil && ctx.Err() != nil {
+		return err // the stop that follows a failed start has the time to end the program cleanly
 	}
 	if err != nil {
 		return errors.Join(err, end(ctx, c, s))
@@ -59,14 +66,14 @@ func startProgram(ctx context.Context, c *ocf.Call) error {
 
 // launch starts the program in a session of its own and, where possible, in a cgroup of its own. The channel receives the
 // end of the program while this process is running. After that, the program is a child of init.
-func launch(c *ocf.Call, s *state) (ended <-chan error, logSize int64, err error) {
+func launch(ctx context.Context, c *ocf.Call, s *state) (ended <-chan error, logSize int64, err error) {
 	log, size, err := openLog(c)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer log.Close()
 	begin := func(cgroup int) (*exec.Cmd, error) {
-		cmd, err := shell(c, c.Text("command"), log, markVariable+"="+s.Mark)
+		cmd, err := shell(ctx, c, c.Text("command"), log, markVariable+"="+s.Mark)
 		if err != nil {
 			return nil, err
 		}
@@ -114,28 +121,29 @@ func settled(ctx context.Context, c *ocf.Call, ended <-chan error, size int64) e
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	line := c.Text("probe")
-	if line == "" {
-		return nil
-	}
-	// Some time is left to end a program that does not answer.
-	limit := time.Now().Add(c.Timeout() / 2)
-	for wait := look; ; wait = min(2*wait, time.Second) {
-		a, err := runShell(ctx, c, line, c.Duration("probe_timeout"))
-		switch {
-		case err != nil:
-			return err
-		case a.ok():
-			return nil
-		case time.Now().After(limit):
-			return ocf.Errorf(ocf.ErrGeneric, "the program has started, but the probe %v", a.asError())
-		}
+	return awaitProbe(ctx, c, func() error {
 		select {
 		case err := <-ended:
 			return gone(err)
-		case <-time.After(wait):
+		default:
+			return nil
 		}
+	})
+}
+
+// awaitProbe repeats the probe, if there is one, until it succeeds. An error of checkAlive ends the wait.
+func awaitProbe(ctx context.Context, c *ocf.Call, checkAlive func() error) error {
+	if c.Text("probe") == "" {
+		return nil
 	}
+	var dead error
+	return retry.Do(ctx, maxPause, func(error) bool { return dead == nil }, func() error {
+		a, err := runShell(ctx, c, c.Text("probe"), c.Duration("probe_timeout"))
+		if dead = checkAlive(); dead != nil || err != nil || a.ok() {
+			return cmp.Or(dead, err)
+		}
+		return ocf.Errorf(ocf.ErrGeneric, "the program has started, but the probe %v", a.asError())
+	})
 }
 
 func stopProgram(ctx context.Context, c *ocf.Call) error {

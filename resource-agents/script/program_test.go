@@ -50,7 +50,7 @@ func TestProgram_StartThatFails(t *testing.T) {
 	l.want(1, "the working directory /no/such/directory", "start")
 	l.want(1, `the parameter settle is "200", which is 3m20s, but the whole start may take only 10s`, "start", "settle=200", "directory=/")
 	l.set("directory=/", "user=nobody-knows")
-	l.want(1, "this node has no user nobody-knows", "start")
+	l.want(1, "this node has no user nobody-knows", "start", "timeout=500", "settle=1ms")
 	l.want(0, "", "stop")
 }
 
@@ -165,6 +165,7 @@ func TestProgram_Probe(t *testing.T) {
 	l.want(0, "", "stop")
 	l.set("command=exec sleep 600", "probe=exit 4")
 	l.want(1, "the program has started, but the probe exited with status 4", "start", "timeout=2000")
+	l.want(0, "", "stop")
 	l.want(7, "", "monitor")
 }
 

@@ -119,7 +119,7 @@ type action = func(context.Context, *ocf.Call) error
 // limited ends an action that hangs before the cluster would do it, so that a reason can be reported.
 func limited(do action) action {
 	return func(ctx context.Context, c *ocf.Call) error {
-		ctx, cancel := context.WithTimeout(ctx, c.Timeout()-min(time.Second, c.Timeout()/10))
+		ctx, cancel := c.WithTimeout(ctx)
 		defer cancel()
 		return do(ctx, c)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -88,14 +89,14 @@ func lastLine(path string, from int64) string {
 }
 
 // shell prepares a shell command that runs as the configured user. Its output goes to the log.
-func shell(c *ocf.Call, line string, log *os.File, extraEnv ...string) (*exec.Cmd, error) {
+func shell(ctx context.Context, c *ocf.Call, line string, log *os.File, extraEnv ...string) (*exec.Cmd, error) {
 	cmd := exec.Command("/bin/sh", "-c", line)
 	cmd.Dir = c.Text("directory")
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), extraEnv...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{}
 	if name := c.Text("user"); name != "" && name != "root" {
-		cred, home, err := lookup(name)
+		cred, home, err := awaitUser(ctx, c, name)
 		if err != nil {
 			return nil, err
 		}
@@ -116,6 +117,20 @@ func shell(c *ocf.Call, line string, log *os.File, extraEnv ...string) (*exec.Cm
 type noUser struct{ name string }
 
 func (e *noUser) Error() string { return "this node has no user " + e.name }
+
+// awaitUser repeats a failed look-up, because an outage of the directory service looks like an unknown user. A node
+// on which the service was never started need not know the user, so only a start waits there.
+func awaitUser(ctx context.Context, c *ocf.Call, name string) (cred *syscall.Credential, home string, err error) {
+	expected := func(error) bool {
+		s, _ := loadState(c) // the action itself reports an unreadable state
+		return s != nil || c.Action == "start"
+	}
+	err = retry.Do(ctx, maxPause, expected, func() (err error) {
+		cred, home, err = lookup(name)
+		return err
+	})
+	return cred, home, err
+}
 
 // lookup finds a user with the commands of the system, because these also use sources other than /etc/passwd.
 func lookup(name string) (*syscall.Credential, string, error) {
@@ -178,7 +193,7 @@ func runShell(ctx context.Context, c *ocf.Call, line string, within time.Duratio
 		return answer{}, err
 	}
 	defer log.Close()
-	cmd, err := shell(c, line, log)
+	cmd, err := shell(ctx, c, line, log)
 	if err != nil {
 		return answer{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -135,6 +136,8 @@ func start(ctx context.Context, c *ocf.Call) error {
 }
 
 func stop(ctx context.Context, c *ocf.Call) error {
+	retries, cancel := c.WithTimeout(ctx) // a running LVM command is not interrupted
+	defer cancel()
 	l := lvm{c}
 	name := c.Text("vgname")
 	if devices, err := l.active(ctx, name); err != nil || len(devices) == 0 {
@@ -143,28 +146,23 @@ func stop(ctx context.Context, c *ocf.Call) error {
 		}
 		return err
 	}
-	// A quarter of the time is left for LVM itself, which may have to wait for locks and slow disks.
-	limit := time.Now().Add(c.Timeout() * 3 / 4)
 	told := false
-	for wait := 100 * time.Millisecond; ; wait = min(2*wait, time.Second) {
+	err := retry.Do(retries, time.Second, retry.Always, func() error {
 		left, err := l.deactivate(ctx, name)
 		if len(left) == 0 && err == nil {
-			_ = os.Remove(l.borrowedIDFile()) // there is seldom one
-			return l.release(ctx, name)
+			return nil
 		}
 		if users := describeUsers(left); !told && users != "" {
 			told = true
 			c.Logf("waiting for the users of %s: %s", name, users)
 		}
-		if time.Now().After(limit) {
-			return stillActive(name, left, err)
-		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		return stillActive(name, left, err)
+	})
+	if err != nil {
+		return err
 	}
+	_ = os.Remove(l.borrowedIDFile()) // there is seldom one
+	return l.release(ctx, name)
 }
 
 // deactivate returns the volumes that stay active. The error says why.

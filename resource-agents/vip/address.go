@@ -13,14 +13,18 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
 type link = netlink.Link
 
 const (
-	// carrierWait is how long an interface may take to get its carrier after start has switched it on.
+	// carrierWait is how long a start waits for the carrier of an interface that was already up. Its cable may be
+	// pulled, so another node should try soon; crmd retries here when the carrier returns.
 	carrierWait = 2 * time.Second
+	// pollInterval is the longest pause between two checks of the carrier, or for a duplicate address.
+	pollInterval = 100 * time.Millisecond
 	// dumpTries: the kernel interrupts a list that changes while it is being read.
 	dumpTries = 10
 )
@@ -199,24 +203,22 @@ func up(ctx context.Context, l link, needCarrier bool) (link, error) {
 		if err := netlink.LinkSetUp(l); err != nil {
 			return nil, fmt.Errorf("cannot bring up interface %s: %w", name, err)
 		}
+	} else {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, carrierWait)
+		defer cancel()
 	}
-	for limit := time.Now().Add(carrierWait); ; {
-		now, err := netlink.LinkByIndex(l.Attrs().Index)
-		if err != nil {
-			return nil, fmt.Errorf("interface %s: %w", name, err)
+	index := l.Attrs().Index
+	err := retry.Do(ctx, pollInterval, isRefusal, func() (err error) {
+		if l, err = netlink.LinkByIndex(index); err != nil {
+			return fmt.Errorf("interface %s: %w", name, err)
 		}
-		if carrier(now) || !needCarrier {
-			return now, nil
+		if needCarrier && !carrier(l) {
+			return ocf.Errorf(ocf.ErrGeneric, "interface %s has no carrier", name)
 		}
-		if time.Now().After(limit) {
-			return nil, ocf.Errorf(ocf.ErrGeneric, "interface %s has no carrier", name)
-		}
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
+		return nil
+	})
+	return l, err
 }
 
 // carrier reports whether the interface is up and its cable (or the equivalent) is connected.

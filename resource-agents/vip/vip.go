@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -50,9 +51,9 @@ is 32 (128 for IPv6).`},
 		{Name: "iflabel", Type: ocf.Text, Short: "Label of the IPv4 address",
 			Long: "A label for old tools such as ifconfig: the address is shown as eth0:LABEL. Interface name and label have at most 15 characters together."},
 		{Name: "duplicate_check", Type: ocf.Duration, Default: "50ms", Reloadable: true, Short: "Time for the duplicate address check",
-			Long: `How long to probe for a duplicate address before the start. If another host still answers after
-8 seconds, the start fails. 0 disables the check, which is necessary where switches answer for hosts that are gone
-(proxy ARP, ARP suppression).`},
+			Long: `How long to probe for a duplicate address before the start. If another host still answers at
+the start timeout, the start fails. 0 disables the check, which is necessary where switches answer for hosts that are
+gone (proxy ARP, ARP suppression).`},
 		{Name: "arp_count", Type: ocf.Integer, Default: "5", Min: 1, Reloadable: true, Short: "Number of announcements",
 			Long: `How many times the address is announced (gratuitous ARP, or unsolicited neighbor advertisement
 for IPv6). The first announcement is sent before the start completes, the others in the background.`},
@@ -84,6 +85,8 @@ type settings struct {
 const forever = 1<<32 - 1
 
 func start(ctx context.Context, c *ocf.Call) error {
+	ctx, cancel := c.WithTimeout(ctx)
+	defer cancel()
 	s, err := parse(c)
 	if err != nil {
 		return err
@@ -194,26 +197,16 @@ func monitor(ctx context.Context, c *ocf.Call) error {
 	return nil
 }
 
-// releaseWait is how long a start waits for another machine to give the address up. A node that was fenced from its
-// disks does that once it has noticed, which can take five seconds.
-const releaseWait = 8 * time.Second
-
-// awaitFree repeats the duplicate check until nobody answers, within half of the start's timeout.
+// awaitFree repeats the duplicate check until nobody answers. A node that was fenced from its disks needs some seconds
+// to notice that and give the address up.
 func awaitFree(ctx context.Context, c *ocf.Call, w *wire, ip netip.Addr) error {
-	within := c.Duration("duplicate_check")
-	limit := time.Now().Add(min(releaseWait, c.Timeout()/2-within))
-	for {
-		err := conflict(ctx, w, ip, within)
-		if taken := (*ocf.Error)(nil); !errors.As(err, &taken) || time.Now().After(limit) {
-			return err
-		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
-			return err
-		}
-	}
+	return retry.Do(ctx, pollInterval, isRefusal, func() error {
+		return conflict(ctx, w, ip, c.Duration("duplicate_check"))
+	})
 }
+
+// isRefusal tells a state of the network, which may pass, from a failed system call.
+func isRefusal(err error) bool { return errors.As(err, new(*ocf.Error)) }
 
 // conflict fails if another machine answers for the address.
 func conflict(ctx context.Context, w *wire, ip netip.Addr, within time.Duration) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/ondemand"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/retry"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -67,17 +68,7 @@ func call(ctx context.Context, daemon, method, path string, in, out any) error {
 
 // poll repeats check until it succeeds. At the end of ctx it returns the last failure before that.
 func poll(ctx context.Context, check func() error) error {
-	for err := check(); err != nil; {
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
-			return err
-		}
-		if next := check(); next == nil || ctx.Err() == nil {
-			err = next
-		}
-	}
-	return nil
+	return retry.Do(ctx, pollInterval, retry.Always, check)
 }
 
 // findDaemon returns the pid of dlm_controld, or 0. A zombie has no executable.
@@ -124,7 +115,7 @@ func monitor(_ context.Context, c *ocf.Call) error {
 }
 
 func start(ctx context.Context, c *ocf.Call) error {
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout()*9/10)
+	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	if pid := findDaemon(); pid != 0 && checkFenceAgent(inspectDaemon(pid)) != nil { // dlm.service was faster
 		if err := stop(ctx, c); err != nil {
@@ -202,7 +193,7 @@ func launch(ctx context.Context, c *ocf.Call) error {
 }
 
 func stop(ctx context.Context, c *ocf.Call) error {
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout()*9/10)
+	ctx, cancel := c.WithTimeout(ctx)
 	defer cancel()
 	err := poll(ctx, func() error {
 		pid := findDaemon()
