@@ -2,6 +2,9 @@ module github.com/holdfast-ha/holdfast
 
 go 1.26.0
 
+// Some BMCs have certificates with a negative serial number.
+godebug x509negativeserial=1
+
 require (
 	github.com/BurntSushi/toml v1.6.0
 	github.com/anishathalye/porcupine v1.3.1

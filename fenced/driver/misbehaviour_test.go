@@ -92,7 +92,7 @@ func TestMisbehaviour_NeverAFalseSuccess(t *testing.T) {
 				params := map[string]string{"ip": "127.0.0.1", "username": bmc.User, "password": bmc.Password, "plug": "n2", "login_timeout": "5", "shell_timeout": "3", "disable_timeout": "0"}
 				if agent == "fence_ipmilan" {
 					c := bmc.NewIPMI(t, m, row.suites...)
-					params["ipport"] = strconv.Itoa(c.Addr.Port)
+					params["ipport"], params["lanplus"], params["power_wait"] = strconv.Itoa(c.Addr.Port), "1", "0"
 				} else {
 					c := bmc.NewRedfish(t, m)
 					params["ipport"], params["ssl_fingerprint"] = strconv.Itoa(c.Addr().Port), c.Fingerprint()

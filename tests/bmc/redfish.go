@@ -33,6 +33,8 @@ type Redfish struct {
 	InInfo  bool
 	// NoSessions knows no sessions, only the password with every request.
 	NoSessions bool
+	// SessionsOnly refuses basic authentication. NoLocation names a new session only in the body.
+	SessionsOnly, NoLocation bool
 	// BasicWhenFull takes the password with every request when no session is free.
 	BasicWhenFull bool
 	// FullID is the message that tells that no session is free; "" is the standard's.
@@ -157,7 +159,7 @@ func (c *Redfish) serve(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "<html>Welcome to your card</html>")
 		return
 	}
-	if c.Slashes && r.Header.Get("X-Auth-Token") != "" {
+	if c.Slashes && r.Header.Get("X-Auth-Token")+r.Header.Get("Authorization") != "" {
 		if path, ok := strings.CutSuffix(r.URL.Path, "/"); ok {
 			r.URL.Path = path
 		} else {
@@ -230,8 +232,11 @@ func (c *Redfish) login(w http.ResponseWriter, r *http.Request) {
 		c.sessions[token] = true
 		c.opened++
 		w.Header().Set("X-Auth-Token", token)
-		w.Header().Set("Location", "/redfish/v1/SessionService/Sessions/"+token)
-		answer(w, http.StatusCreated, map[string]string{"Id": token})
+		path := "/redfish/v1/SessionService/Sessions/" + token
+		if !c.NoLocation {
+			w.Header().Set("Location", path)
+		}
+		answer(w, http.StatusCreated, map[string]string{"Id": token, "@odata.id": path})
 	}
 }
 
@@ -247,7 +252,8 @@ func (c *Redfish) allowed(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		user, password, basic := r.BasicAuth()
 		c.mu.Lock()
-		ok := c.sessions[r.Header.Get("X-Auth-Token")] || basic && user == User && password == Password
+		ok := c.sessions[r.Header.Get("X-Auth-Token")] ||
+			basic && !c.SessionsOnly && user == User && password == Password
 		c.mu.Unlock()
 		switch {
 		case c.Faults().Full && basic && !c.BasicWhenFull:

@@ -7,8 +7,6 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
 )
 
-// names are the agents, with what their default for lanplus is: the boards of the others have known nothing
-// older for fifteen years.
 var names = fencekind.IPMI.Agents()
 
 // IPMINames are the names of the agents that the IPMI driver serves.
@@ -24,13 +22,22 @@ func IPMI() []*param.Agent {
 }
 
 func ipmi(name string) *param.Agent {
+	powerWait, lanplus := "2", "" // the defaults of the external agents
+	switch name {
+	case "fence_ilo3":
+		powerWait, lanplus = "4", "1"
+	case "fence_ilo4", "fence_ilo5", "fence_ipmilanplus":
+		lanplus = "1"
+	}
+	common := param.Fencing()
+	common[slices.IndexFunc(common, func(s param.Spec) bool { return s.Name == "power_wait" })].Default = powerWait
 	return &param.Agent{
 		Name: name, Short: "Power fencing with IPMI over LAN",
 		Actions: param.Power(), Split: true, Proves: true, Notice: cardNotice,
 		Long: "Powers a machine off and on through its BMC, with IPMI over LAN (RMCP+). Off is confirmed when the " +
 			"BMC has reported it twice. A BMC shares its machine's power supply, so add a second fencing level for " +
 			"a total power loss.",
-		Params: append(param.Fencing(),
+		Params: append(common,
 			param.Spec{Name: "ip", Old: "ipaddr", Kind: param.String, Text: "Address or host name of the BMC"},
 			param.Spec{Name: "ipport", Kind: param.Integer, Default: "623", Text: "UDP port of the BMC"},
 			param.Spec{Name: "username", Old: "login", Kind: param.String, Text: "User of the BMC"},
@@ -39,8 +46,8 @@ func ipmi(name string) *param.Agent {
 			param.Spec{Name: "cipher", Kind: param.Integer, Text: "Cipher suite (default: 17, or 3 if the BMC " +
 				"rejects that)"},
 			param.Spec{Name: "privlvl", Kind: param.Select, Default: "administrator", Options: []string{"callback", "user", "operator", "administrator"}, Text: "Privilege level of the session"},
-			param.Spec{Name: "lanplus", Kind: param.Boolean, Text: "false selects IPMI 1.5, whose password " +
-				"protection is weak (default: true)"},
+			param.Spec{Name: "lanplus", Kind: param.Boolean, Default: lanplus, Text: "true selects IPMI 2.0, false " +
+				"IPMI 1.5, whose password protection is weak (unset: 2.0, or 1.5 if the BMC accepts nothing else)"},
 			param.Spec{Name: "auth", Kind: param.Select, Options: []string{"md5", "password", "none"},
 				Text: "Ignored: " +
 					"the BMC's offer is used"},

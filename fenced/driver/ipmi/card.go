@@ -3,12 +3,12 @@ package ipmi
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"github.com/holdfast-ha/holdfast/fenced/driver/ipmi/lanplus"
-	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/driver/power"
 )
 
@@ -18,10 +18,9 @@ type card struct {
 	address, host string
 	port          int
 	lanplus.Login
-	suiteGiven bool
+	suites []types.CipherSuiteID // what to try, in this order
 	// login bounds the wait for the first answer of a card, request each exchange after it.
 	login, request time.Duration
-	old            bool // IPMI 1.5
 }
 
 const (
@@ -29,8 +28,6 @@ const (
 	resend = time.Second
 	// patience is the same for a card that has been seen to be slower than that.
 	patience = 4 * time.Second
-	// fullPause lies between two attempts to get a session from a card that has none free.
-	fullPause = 500 * time.Millisecond
 	// farewell bounds the end of a session.
 	farewell = 400 * time.Millisecond
 )
@@ -39,47 +36,55 @@ const (
 const (
 	modern = types.CipherSuiteID17
 	common = types.CipherSuiteID3
+	// version15 is a reserved ID that stands for IPMI 1.5, which has no cipher suites.
+	version15 types.CipherSuiteID = 0xff
 )
 
-// open logs in. It goes on trying while the card has no session free, and with another suite or more patience
-// where that was the problem.
+// open logs in with the first cipher suite that the BMC accepts. The one that worked last is tried first, but a
+// firmware update may have removed it.
 func (c *card) open(ctx context.Context) (power.Switch, error) {
 	host, err := resolve(ctx, c.host)
 	if err != nil {
 		return nil, err
 	}
 	c.host = host
-	if c.old {
-		return c.openOld(ctx)
+	suites := c.suites
+	if known, ok := c.driver.known(c.address); ok {
+		if i := slices.Index(suites, known); i > 0 {
+			suites = slices.Concat(suites[i:i+1], suites[:i], suites[i+1:])
+		}
 	}
-	if known, ok := c.driver.known(c.address); !c.suiteGiven && ok {
-		c.Suite = known
-	} else if !c.suiteGiven {
-		c.Suite = modern
-	}
-	wait := resend
-	deadline := time.Now().Add(c.login)
-	for {
-		var login *loginError
-		s, err := c.connect(ctx, wait)
-		switch why := reason(err); {
-		case err == nil:
+	for i := 0; ; i++ {
+		c.Suite = suites[i]
+		s, err := c.openSuite(ctx)
+		if err == nil {
 			c.driver.agreed(c.address, c.Suite)
 			return s, nil
-		case ctx.Err() != nil:
-			return nil, c.problem(err)
-		case why == noSuite && c.Suite == modern && !c.suiteGiven:
-			c.Suite = common
-		case why == full && time.Now().Add(fullPause).Before(deadline):
-			if native.Sleep(ctx, fullPause) != nil {
-				return nil, c.problem(err)
-			}
-		case why != silent && wait == resend && errors.As(err, &login) && login.repeated:
-			wait = patience
-		case why == silent && c.Suite == modern && !c.suiteGiven && wait == resend && c.answers(ctx):
-			c.Suite = common // some old cards say nothing to a suite that they do not know
-		default:
+		}
+		if i == len(suites)-1 || ctx.Err() != nil || !c.lacksSuite(ctx, err) {
 			return nil, c.problem(err)
 		}
 	}
+}
+
+// lacksSuite reports whether another suite may help. Some BMCs do not answer to one that they do not know.
+func (c *card) lacksSuite(ctx context.Context, err error) bool {
+	if reason(err) == silent {
+		return c.answers(ctx)
+	}
+	return reason(err) == noSuite || c.Suite == version15
+}
+
+// openSuite logs in with c.Suite. If a resent datagram has confused a slow BMC, it tries once more with longer pauses.
+func (c *card) openSuite(ctx context.Context) (power.Switch, error) {
+	if c.Suite == version15 {
+		return c.openOld(ctx)
+	}
+	s, err := c.connect(ctx, resend)
+	var login *loginError
+	why := reason(err)
+	if why != silent && why != noSuite && errors.As(err, &login) && login.repeated && ctx.Err() == nil {
+		return c.connect(ctx, patience)
+	}
+	return s, err
 }

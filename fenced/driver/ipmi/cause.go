@@ -84,7 +84,7 @@ func ofCompletion(code uint8) cause {
 	switch code {
 	case 0xd4, 0x81: // insufficient privilege; 0x81 of Set Session Privilege Level: exceeds the user's limit
 		return noPrivilege
-	case 0xc0, 0xc3, 0xd3: // node busy, timeout, destination unavailable
+	case 0xc0, 0xc3, 0xd2, 0xd3: // node busy, timeout, initializing, destination unavailable
 		return busy
 	}
 	return other
@@ -111,6 +111,7 @@ func (c *card) problem(err error) error {
 	case noSuite:
 		set("it refuses the cipher suite", "set the parameter cipher to one that it offers (`ipmitool channel getciphers ipmi`)")
 	case full:
+		p.Transient = true
 		set("it has no free session",
 			"close other programs' sessions, or wait until they expire; restart the BMC if it leaks sessions")
 	case badUser:
@@ -124,6 +125,7 @@ func (c *card) problem(err error) error {
 		p.Silent = true
 		set("its responses are invalid", "it may be too slow: raise login_timeout; otherwise update its firmware")
 	case busy:
+		p.Transient = true
 		set("it is busy", "try again; restart the BMC if this persists")
 	default:
 		set("a request failed", "check the BMC's log; driver=legacy runs the external agent instead")

@@ -113,11 +113,25 @@ func (d *Driver) perform(ctx context.Context, call device.Call, v *param.Values)
 		return native.Failed(lrm.Invalid, lrm.RCInvalidParam, "%v", err)
 	}
 	c := &card{
-		driver: d, address: net.JoinHostPort(host(v), v.Str("ipport")), host: host(v), port: v.Int("ipport"), Login: l, suiteGiven: v.Given("cipher"),
+		driver: d, address: net.JoinHostPort(host(v), v.Str("ipport")), host: host(v), port: v.Int("ipport"), Login: l,
 		login: max(v.Limit("login_timeout"), time.Second), request: max(v.Limit("shell_timeout"), time.Second),
-		old: v.Given("lanplus") && !v.Bool("lanplus"),
+		suites: listSuites(v, l),
 	}
 	return power.From("BMC "+c.address, v, c.open).Perform(ctx, call)
+}
+
+// listSuites returns what a login may try. Without lanplus, the external agent speaks IPMI 1.5, so that is the last
+// resort unless a parameter asks for a feature of IPMI 2.0.
+func listSuites(v *param.Values, l lanplus.Login) []types.CipherSuiteID {
+	switch {
+	case v.Given("lanplus") && !v.Bool("lanplus"):
+		return []types.CipherSuiteID{version15}
+	case v.Given("cipher"):
+		return []types.CipherSuiteID{l.Suite}
+	case v.Bool("lanplus") || len(l.Key) > 0:
+		return []types.CipherSuiteID{modern, common}
+	}
+	return []types.CipherSuiteID{modern, common, version15}
 }
 
 // known is the cipher suite that a card has agreed to before.
@@ -145,7 +159,10 @@ func resolve(ctx context.Context, host string) (string, error) {
 	if ip := net.ParseIP(host); ip == nil {
 		addrs, err := net.DefaultResolver.LookupIPAddr(ctx, host)
 		if err != nil {
-			return "", &native.Problem{Subject: "BMC " + host, Cause: "its name cannot be resolved", Err: err, Remedy: "use its address, so that fencing does not depend on a name server"}
+			var lookup *net.DNSError
+			return "", &native.Problem{Subject: "BMC " + host, Cause: "its name cannot be resolved", Err: err,
+				Transient: errors.As(err, &lookup) && !lookup.IsNotFound,
+				Remedy:    "use its address, so that fencing does not depend on a name server"}
 		}
 		host = addrs[0].String()
 	}

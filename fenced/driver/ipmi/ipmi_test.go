@@ -29,6 +29,7 @@ func newDriver(t *testing.T) *Driver {
 func run(t *testing.T, d *Driver, addr *net.UDPAddr, action string, change ...string) device.Result {
 	t.Helper()
 	set := map[string]string{"ip": addr.IP.String(), "ipport": strconv.Itoa(addr.Port), "username": bmc.User, "password": bmc.Password, "port": "n1"}
+	set["power_wait"] = "0"
 	for i := 0; i+1 < len(change); i += 2 {
 		set[change[i]] = change[i+1]
 	}
@@ -157,7 +158,7 @@ func TestParameters_ThatCannotBeServedAreRefused(t *testing.T) {
 	want(t, run(t, d, addr, device.Status, "username", "user-of-17-chars-"), lrm.Invalid, 2, "at most 16")
 	want(t, run(t, d, addr, device.Status, "cipher", "77"), lrm.Invalid, 2, "17 and 3")
 	want(t, run(t, d, addr, device.Status, "ipport", "0"), lrm.Invalid, 2, "not a port")
-	want(t, run(t, d, addr, device.Status, "ip", "no.such.host.invalid"), lrm.Error, 1, "cannot be resolved", "use its address")
+	want(t, run(t, d, addr, device.Status, "ip", "no..host"), lrm.Error, 1, "cannot be resolved", "use its address")
 	if got := run(t, d, addr, "metadata"); !strings.Contains(got.Output, `<resource-agent name="fence_ipmilan"`) {
 		t.Error("no metadata")
 	}
@@ -183,4 +184,18 @@ func TestPassword_FromAProgramOrAFile(t *testing.T) {
 	}
 	want(t, run(t, d, c.Addr, device.Status, "password", "lrm://"), lrm.Done, 0)
 	want(t, run(t, d, c.Addr, device.Status, "ip", "", "port", c.Addr.IP.String(), "port_as_ip", "1"), lrm.Done, 0)
+}
+
+func TestSuites_RememberedOneWasRemoved(t *testing.T) {
+	t.Parallel()
+	d, c := newDriver(t), bmc.NewIPMI(t, bmc.NewMachine(bmc.Faults{}, nil), modern)
+	d.agreed(c.Addr.String(), common)
+	want(t, run(t, d, c.Addr, device.Status, "lanplus", "1"), lrm.Done, 0)
+}
+
+func TestSuites_Version15OnlyWithoutLanplus(t *testing.T) {
+	t.Parallel()
+	d, c := newDriver(t), bmc.NewIPMI(t, bmc.NewMachine(bmc.Faults{}, nil), types.CipherSuiteID1)
+	want(t, run(t, d, c.Addr, device.Status), lrm.Done, 0)
+	want(t, run(t, d, c.Addr, device.Status, "lanplus", "1"), lrm.Error, 1, "refuses the cipher suite")
 }

@@ -47,7 +47,7 @@ func (c *card) connect(ctx context.Context, wait time.Duration) (*session, error
 			limit = c.login
 		}
 		if err := s.exchange(ctx, max(limit, wait), step); err != nil {
-			if errors.Is(err, lanplus.ErrPassword) {
+			if i > 0 { // the BMC has reserved a session
 				_, _ = conn.Write(s.talk.GiveUp()) // the card ends it by itself after a minute
 			}
 			conn.Close()

@@ -169,6 +169,8 @@ type Problem struct {
 	Err     error // may be nil
 	// Silent tells that there was no answer: what was asked for may have been done.
 	Silent bool
+	// Transient marks a request that had no effect and may succeed later, such as one to a busy device.
+	Transient bool
 }
 
 func (p *Problem) Error() string {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/driver/param"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/retry"
 )
 
 // State is a machine's power state.
@@ -52,7 +53,7 @@ type Procedure struct {
 	Poll time.Duration
 	// Tries is how often switching on is attempted.
 	Tries int
-	// Again is after how long a machine that still runs is told to switch off once more: cards have been seen to
+	// Again is after how long a request that has had no effect is repeated: cards have been seen to
 	// accept an order and forget it. 0 is never, for orders that are not the same the second time.
 	Again time.Duration
 }
@@ -74,7 +75,20 @@ const (
 	closing = 500 * time.Millisecond
 	// firstPoll is the first pause between readings; it doubles up to Poll.
 	firstPoll = 100 * time.Millisecond
+	// maxPause is the longest pause before a failed request is repeated.
+	maxPause = 2 * time.Second
 )
+
+func isTransient(err error) bool {
+	var problem *native.Problem
+	return errors.As(err, &problem) && problem.Transient
+}
+
+// isSilent reports whether a request got no answer. BMCs have been seen to switch the power without answering.
+func isSilent(err error) bool {
+	var problem *native.Problem
+	return errors.As(err, &problem) && problem.Silent
+}
 
 // Run performs an action: on, off, reboot, status or monitor.
 func (p Procedure) Run(ctx context.Context, action string) device.Result {
@@ -83,7 +97,11 @@ func (p Procedure) Run(ctx context.Context, action string) device.Result {
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-min(closing, time.Until(deadline)/4)))
 		defer cancel()
 	}
-	s, err := p.Open(ctx)
+	var s Switch
+	err := retry.Do(ctx, maxPause, isTransient, func() (err error) {
+		s, err = p.Open(ctx)
+		return err
+	})
 	if err != nil {
 		return native.Error(ctx, err)
 	}
@@ -112,7 +130,11 @@ func (p Procedure) Run(ctx context.Context, action string) device.Result {
 
 // status reads the state. A device whose state cannot be told does not work.
 func (p Procedure) status(ctx context.Context, s Switch, action string) device.Result {
-	state, err := s.State(ctx)
+	var state State
+	err := retry.Do(ctx, maxPause, isTransient, func() (err error) {
+		state, err = s.State(ctx)
+		return err
+	})
 	switch {
 	case err != nil:
 		return native.Error(ctx, err)
@@ -128,41 +150,50 @@ func (p Procedure) status(ctx context.Context, s Switch, action string) device.R
 
 // off switches off and proves it. A machine that is off already is a success, once that is proven.
 func (p Procedure) off(ctx context.Context, s Switch) error {
-	state, err := s.State(ctx)
-	if err != nil {
-		return err
-	}
-	if state == Off {
-		if err := p.confirm(ctx, s); err == nil {
-			return nil
-		} else if ctx.Err() != nil {
+	var requested bool
+	var unanswered error
+	err := retry.Do(ctx, maxPause, isTransient, func() error {
+		state, err := s.State(ctx)
+		if err != nil {
 			return err
 		}
-	}
-	// Cards have been seen to lose their tongue over an order that they obey.
-	var problem *native.Problem
-	err = s.Turn(ctx, Off)
-	if err != nil && !(errors.As(err, &problem) && problem.Silent) {
+		if state == Off {
+			if err := p.confirm(ctx, s); err == nil || ctx.Err() != nil {
+				return err
+			}
+		}
+		if err = s.Turn(ctx, Off); err == nil || isSilent(err) {
+			requested, unanswered = true, err
+			return nil
+		}
 		// Some refuse to switch off what has just gone off by itself.
 		if state, _ := s.State(ctx); state == Off && p.confirm(ctx, s) == nil {
 			return nil
 		}
 		return err
+	})
+	if !requested {
+		return err
 	}
 	if over := native.Sleep(ctx, p.Wait); over != nil {
-		return cmp.Or(err, fmt.Errorf("%s was told to power off; its state was not read yet: %w", p.Who, over))
+		return cmp.Or(unanswered, fmt.Errorf("%s was told to power off; its state was not read yet: %w", p.Who, over))
 	}
-	return p.reach(ctx, s, Off, err)
+	return p.reach(ctx, s, Off, unanswered)
 }
 
-// on switches on.
-func (p Procedure) on(ctx context.Context, s Switch) error {
-	state, err := s.State(ctx)
-	if err == nil && state == On {
-		return nil
-	}
+// on switches on. Every refusal is retried: a BMC may not be ready just after a power-off, and no code is standard
+// for that.
+func (p Procedure) on(ctx context.Context, s Switch) (err error) {
 	for range max(p.Tries, 1) {
-		if err = s.Turn(ctx, On); err == nil {
+		isOn := false
+		err = retry.Do(ctx, maxPause, retry.Always, func() error {
+			state, err := s.State(ctx)
+			if isOn = err == nil && state == On; isOn {
+				return nil
+			}
+			return s.Turn(ctx, On)
+		})
+		if err == nil && !isOn {
 			if err = native.Sleep(ctx, p.Wait); err == nil {
 				err = p.reach(ctx, s, On, nil)
 			}
@@ -207,8 +238,8 @@ func (p Procedure) reach(ctx context.Context, s Switch, want State, last error) 
 				"the machine and its BMC by hand; a second fencing level helps when a BMC fails"}
 		}
 		unread = unread && err != nil
-		if want == Off && err == nil && state == On && p.Again > 0 && time.Since(ordered) >= p.Again {
-			_ = s.Turn(ctx, Off) // what counts is read
+		if err == nil && state != Unknown && p.Again > 0 && time.Since(ordered) >= p.Again {
+			_ = s.Turn(ctx, want) // what counts is read
 			ordered = time.Now()
 		}
 		if native.Sleep(ctx, pause) != nil {

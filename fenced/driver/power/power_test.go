@@ -26,8 +26,9 @@ type fake struct {
 	closed   int
 	hang     bool
 	turnFail error
-	obeys    bool // although turning fails
-	forgets  int  // orders that it accepts without doing anything
+	obeys    bool    // although turning fails
+	refusals []error // what the next requests to switch fail with
+	forgets  int     // orders that it accepts without doing anything
 }
 
 func (f *fake) State(ctx context.Context) (State, error) {
@@ -56,6 +57,11 @@ func (f *fake) State(ctx context.Context) (State, error) {
 
 func (f *fake) Turn(_ context.Context, to State) error {
 	f.turned = append(f.turned, to)
+	if len(f.refusals) > 0 {
+		err := f.refusals[0]
+		f.refusals = f.refusals[1:]
+		return err
+	}
 	if f.forgets > 0 {
 		f.forgets--
 		return nil
@@ -192,4 +198,29 @@ func TestOrders_RefusedForWhatIsDoneAlready(t *testing.T) {
 			t.Errorf("on: %v (%s)", r.Status, r.Reason)
 		}
 	})
+}
+
+func TestRun_RetriesTransientFailures(t *testing.T) {
+	busy, notReady := &native.Problem{Transient: true}, errors.New("not ready")
+	for action, f := range map[string]*fake{
+		device.Status: {state: On, failing: []error{busy, busy}},
+		device.Off:    {state: On, failing: []error{busy}, refusals: []error{busy, busy}},
+		device.On:     {state: Off, refusals: []error{notReady, notReady}, forgets: 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			begin := time.Now()
+			r, _ := run(t, f, action, time.Minute, func(p *Procedure) {
+				p.Again = orderAgain
+				p.Open = func(context.Context) (Switch, error) {
+					if time.Since(begin) < 40*time.Second {
+						return nil, busy
+					}
+					return f, nil
+				}
+			})
+			if r.Status != lrm.Done || r.RC != 0 || (f.state == Off) != (action == device.Off) {
+				t.Errorf("%s: %+v, and the machine is %v", action, r, f.state)
+			}
+		})
+	}
 }

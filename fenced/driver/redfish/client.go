@@ -2,6 +2,7 @@ package redfish
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -24,18 +25,20 @@ const (
 	// maxBody bounds what is read of an answer; a system's description is some 10 kB.
 	maxBody = 4 << 20
 	// farewell bounds the end of a session: cards have few of them, so that it is worth the time.
-	farewell = 400 * time.Millisecond
+	farewell = 3 * time.Second
 )
 
 // client is a session with a card.
 type client struct {
 	address        string
 	http           *http.Client
-	request        time.Duration // bounds each request
+	request        time.Duration // bounds each request; 0 leaves it to the context
+	deadline       time.Time     // of the whole call, including the logout
 	user, password string
 	// token is the session's; with basic every request carries the password instead.
 	token, session string
 	basic          bool
+	sessions       string // where to log in; "" if the BMC has no sessions, or after the attempt
 	systems        string // the collection of systems
 	accounts       string // the account service, "" for none
 }
@@ -57,9 +60,9 @@ func redirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// begin reads where things are and opens a session. A card that opens none, for whatever reason but the password, gets the
-// password with every request, which takes no session on most of them.
-func (c *client) begin(ctx context.Context, root string) error {
+// begin reads the service root without credentials, which shows quickly whether the BMC is there. From then on each
+// request carries the password, as with fence_redfish, and may take as long as limit.
+func (c *client) begin(ctx context.Context, root string, limit time.Duration) error {
 	var service struct {
 		Systems struct {
 			ID string `json:"@odata.id"`
@@ -71,31 +74,43 @@ func (c *client) begin(ctx context.Context, root string) error {
 			}
 		}
 	}
-	if _, err := c.do(ctx, http.MethodGet, strings.TrimSuffix(root, "/")+"/", nil, &service); err != nil {
-		return err
+	root = strings.TrimSuffix(root, "/") + "/"
+	_, err := c.send(ctx, http.MethodGet, root, nil, &service)
+	c.basic, c.request = true, limit
+	if hasStatus(err, http.StatusUnauthorized) || hasStatus(err, http.StatusForbidden) {
+		_, err = c.send(ctx, http.MethodGet, root, nil, &service)
 	}
-	c.systems, c.accounts = service.Systems.ID, service.AccountService.ID
-	sessions := service.Links.Sessions.ID
-	if c.basic = sessions == ""; c.basic {
-		return nil
-	}
-	header, err := c.do(ctx, http.MethodPost, sessions, map[string]string{"UserName": c.user, "Password": c.password}, nil)
-	var status *statusError
-	switch {
-	case err == nil:
-		c.token, c.session = header.Get("X-Auth-Token"), header.Get("Location")
-		return nil
-	case errors.As(err, &status) && status.code != http.StatusUnauthorized:
-		c.basic = true
-		return nil
-	}
+	c.systems, c.accounts, c.sessions = service.Systems.ID, service.AccountService.ID, service.Links.Sessions.ID
 	return err
+}
+
+func hasStatus(err error, code int) bool {
+	var status *statusError
+	return errors.As(err, &status) && status.code == code
+}
+
+// do performs a request. Sessions are scarce and can leak, so it opens one only if basic authentication is refused.
+func (c *client) do(ctx context.Context, method, path string, in, out any) (http.Header, error) {
+	header, err := c.send(ctx, method, path, in, out)
+	if c.sessions == "" || !hasStatus(err, http.StatusUnauthorized) {
+		return header, err
+	}
+	var created link
+	c.basic = false
+	credentials := map[string]string{"UserName": c.user, "Password": c.password}
+	header, err = c.send(ctx, http.MethodPost, c.sessions, credentials, &created)
+	c.basic, c.sessions = true, ""
+	if header == nil { // the body is optional
+		return nil, err
+	}
+	c.token, c.session = header.Get("X-Auth-Token"), cmp.Or(header.Get("Location"), created.ID)
+	return c.send(ctx, method, path, in, out)
 }
 
 // end closes the session.
 func (c *client) end() {
 	if c.session != "" {
-		ctx, cancel := context.WithTimeout(context.Background(), farewell)
+		ctx, cancel := context.WithTimeout(context.Background(), min(farewell, time.Until(c.deadline)))
 		defer cancel()
 		path := c.session
 		if u, err := url.Parse(path); err == nil {
@@ -106,10 +121,13 @@ func (c *client) end() {
 	c.http.CloseIdleConnections()
 }
 
-// do performs a request within its time.
-func (c *client) do(ctx context.Context, method, path string, in, out any) (http.Header, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.request)
-	defer cancel()
+// send performs one request. It returns the header of every successful response, even if the body is invalid.
+func (c *client) send(ctx context.Context, method, path string, in, out any) (http.Header, error) {
+	if c.request > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.request)
+		defer cancel()
+	}
 	var body io.Reader
 	if in != nil {
 		raw, err := json.Marshal(in)
@@ -148,7 +166,7 @@ func (c *client) do(ctx context.Context, method, path string, in, out any) (http
 		// Cards have numbers where the standard has text; what matters is looked at by the caller.
 		var kind *json.UnmarshalTypeError
 		if err := json.Unmarshal(raw, out); err != nil && !(errors.As(err, &kind) && kind.Field != "") {
-			return nil, c.problem(method, path, &nonsenseError{err})
+			return resp.Header, c.problem(method, path, &nonsenseError{err})
 		}
 	}
 	return resp.Header, nil
@@ -191,6 +209,11 @@ func (e *statusError) full() bool {
 	return strings.Contains(e.id, "SessionLimitExceeded") || strings.Contains(e.id, "CreateLimitReached") || strings.Contains(e.id, "RAC0218") || e.code == http.StatusServiceUnavailable && e.id == ""
 }
 
+func (e *statusError) busy() bool {
+	return e.code == http.StatusConflict || e.code == http.StatusServiceUnavailable ||
+		e.code == http.StatusTooManyRequests
+}
+
 // problem says what is wrong with the card and what to do about it.
 func (c *client) problem(method, path string, err error) error {
 	p := &native.Problem{Subject: "BMC " + c.address, Err: err}
@@ -224,6 +247,7 @@ func (c *client) problem(method, path string, err error) error {
 	case errors.As(err, &record):
 		return set("it does not speak TLS there", "check the port, and enable HTTPS on the BMC")
 	case errors.As(err, &lookup):
+		p.Transient = !lookup.IsNotFound
 		return set("its name cannot be resolved", "use its address, so that fencing does not depend on a name server")
 	case errors.Is(err, unix.ECONNREFUSED):
 		return set("nothing listens there", "check the port, and enable the web server or Redfish on the BMC")
@@ -232,7 +256,11 @@ func (c *client) problem(method, path string, err error) error {
 	case errors.As(err, &nonsense):
 		return set(fmt.Sprintf("its response to %s %s is invalid",
 			method, path), "check redfish_uri and systems_uri; update its firmware")
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, unix.ECONNRESET):
+		p.Transient, p.Silent = method == http.MethodGet, true
+		return set("it has closed the connection", "restart the BMC if this persists")
 	case errors.As(err, &status):
+		p.Transient = status.full() || status.busy()
 		return set(status.cause(c.user, method, path))
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &timeout) && timeout.Timeout():
 		p.Silent = true
@@ -256,7 +284,7 @@ func (e *statusError) cause(user, method, path string) (cause, remedy string) {
 			"give the user the role Operator or Administrator on the BMC"
 	case e.code == http.StatusNotFound:
 		return path + " does not exist", "check systems_uri and redfish_uri"
-	case e.code == http.StatusConflict || e.code == http.StatusServiceUnavailable || e.code == http.StatusTooManyRequests:
+	case e.busy():
 		return fmt.Sprintf("it cannot accept %s %s now", method, path), "try again; restart the BMC if this persists"
 	case e.code/100 == 3:
 		return path + " has moved", "check systems_uri and redfish_uri"

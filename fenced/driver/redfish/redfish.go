@@ -65,8 +65,8 @@ func place(v *param.Values) (host, port string) {
 	return strings.Trim(host, "[]"), port
 }
 
-// patience bounds a request to a card that has answered before: it works, and may be busy. That a card does not
-// answer at all is noticed sooner, so that another device can be tried.
+// patience bounds a request after the login, so that time remains to read the state if an answer is lost. A fence
+// needs four requests, so a BMC that is slower than this cannot finish anyway.
 func patience(ctx context.Context, v *param.Values) time.Duration {
 	limit := max(v.Limit("shell_timeout"), time.Second)
 	if deadline, ok := ctx.Deadline(); ok && !v.Given("shell_timeout") {
@@ -85,20 +85,26 @@ func perform(ctx context.Context, call device.Call, v *param.Values) device.Resu
 	if err != nil {
 		return native.Error(ctx, err)
 	}
+	deadline, _ := ctx.Deadline() // native.Driver always sets one
+	var loginLimit time.Duration
+	if !v.Bool("disable_timeout") {
+		loginLimit = v.Limit("login_timeout")
+	}
 	var unmapped mappingError
 	open := func(ctx context.Context) (power.Switch, error) {
 		c := newClient(address, tlsConfig, v.Str("username"), password, max(v.Limit("login_timeout"), time.Second))
+		c.deadline = deadline
 		s := &system{client: c, offType: v.Str("off_type")}
-		if err := c.begin(ctx, v.Str("redfish_uri")); err != nil {
+		if err := c.begin(ctx, v.Str("redfish_uri"), loginLimit); err != nil {
 			c.end()
 			return nil, err
 		}
-		c.request = patience(ctx, v)
 		if err := s.find(ctx, selectorOf(call, v)); err != nil {
 			c.end()
 			errors.As(err, &unmapped)
 			return nil, err
 		}
+		c.request = patience(ctx, v)
 		return s, nil
 	}
 	p := power.From("BMC "+address, v, open)

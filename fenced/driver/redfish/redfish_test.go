@@ -1,7 +1,9 @@
 package redfish
 
 import (
+	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
 	"log/slog"
 	"net/http"
@@ -57,6 +59,7 @@ func want(t *testing.T, got device.Result, status lrm.Status, rc int, words ...s
 
 func TestPower_OffOnRebootAndNoSessionLeft(t *testing.T) {
 	c := newCard(t, bmc.Faults{})
+	c.SessionsOnly, c.NoLocation = true, true
 	want(t, run(t, c, device.Monitor), lrm.Done, 0)
 	want(t, run(t, c, device.Off), lrm.Done, 0)
 	if c.On() {
@@ -139,6 +142,7 @@ func TestTLS_CardsThatKnowOnlyTheRSAKeyExchange(t *testing.T) {
 
 func TestCertificates_PinnedSignedOrNotTrusted(t *testing.T) {
 	c := newCard(t, bmc.Faults{})
+	c.SessionsOnly = true // so that logins can be counted
 	want(t, run(t, c, device.Status, "ssl_fingerprint", ""), lrm.Error, 1, "not signed by a trusted CA", "pin it with ssl_fingerprint", "ssl_ca")
 	want(t, run(t, c, device.Status, "ssl_fingerprint", "", "ssl_insecure", "1"), lrm.Done, 0)
 	file := filepath.Join(t.TempDir(), "ca.pem")
@@ -234,4 +238,24 @@ func TestParameters_AsFenceRedfishReadsThem(t *testing.T) {
 	short := []string{"login_timeout", "1", "shell_timeout", "1", "power_timeout", "1"}
 	want(t, run(t, slow, device.Off, short...), lrm.Done, 0)
 	want(t, run(t, slow, device.Off, append(short, "disable_timeout", "false")...), lrm.Error, 1, "does not answer")
+}
+
+func TestLogin_OpensNoSessionIfThePasswordIsAccepted(t *testing.T) {
+	c := newCard(t, bmc.Faults{})
+	want(t, run(t, c, device.Status), lrm.Done, 0)
+	if c.Opened() != 0 {
+		t.Errorf("%d sessions were opened", c.Opened())
+	}
+}
+
+func TestCertificates_NegativeSerialNumber(t *testing.T) {
+	der := bytes.Clone(newCard(t, bmc.Faults{}).Certificate())
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		t.Fatal(err)
+	}
+	der[bytes.Index(der, cert.SerialNumber.Bytes())] = 0x80
+	if _, err := x509.ParseCertificate(der); err != nil {
+		t.Error(err)
+	}
 }

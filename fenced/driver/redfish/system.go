@@ -179,7 +179,7 @@ func (s *system) State(ctx context.Context) (power.State, error) {
 	if _, err := s.do(ctx, http.MethodGet, s.path, nil, &d); err != nil {
 		return power.Unknown, err
 	}
-	switch d.PowerState {
+	switch strings.TrimSpace(d.PowerState) {
 	case "Off":
 		return power.Off, nil
 	case "On", "PoweringOn", "PoweringOff", "Paused":

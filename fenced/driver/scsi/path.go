@@ -32,7 +32,7 @@ const (
 	atOnce = 8
 	// laterPause lies between two attempts while a unit is busy.
 	laterPause = 50 * time.Millisecond
-	// laterTries bounds them.
+	// laterTries bounds them, so that a busy path does not hold up the others. The unit retries until the timeout.
 	laterTries = 20
 )
 

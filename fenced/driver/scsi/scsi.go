@@ -112,11 +112,12 @@ func (d *Driver) perform(ctx context.Context, call device.Call, v *param.Values)
 		var mu sync.Mutex
 		report := map[string]string{}
 		r := a.onAll(ctx, devices, func(ctx context.Context, u *unit) (string, error) {
+			warning, err := a.monitor(ctx, u)
 			text := u.describe(ctx)
 			mu.Lock()
 			report[u.device] = text
 			mu.Unlock()
-			return a.monitor(ctx, u)
+			return warning, err
 		})
 		for _, name := range devices {
 			r.Output += report[name]

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/scsipr"
+	"github.com/holdfast-ha/holdfast/internal/retry"
 )
 
 // unit is a logical unit with the paths to it from this node.
@@ -52,7 +54,11 @@ func overFirst[T any](ctx context.Context, u *unit, do func(p *path) (T, error))
 	var zero T
 	var problems []error
 	for _, p := range u.paths {
-		v, err := do(p)
+		var v T
+		err := retry.Do(ctx, time.Second, isBusy, func() (err error) {
+			v, err = do(p)
+			return err
+		})
 		var said *scsipr.Error
 		if err == nil || errors.As(err, &said) || ctx.Err() != nil {
 			return v, err
@@ -60,6 +66,12 @@ func overFirst[T any](ctx context.Context, u *unit, do func(p *path) (T, error))
 		problems = append(problems, err)
 	}
 	return zero, errors.Join(problems...)
+}
+
+// isBusy reports whether a unit asks for the command to be sent later, as during a failover of its controller.
+func isBusy(err error) bool {
+	var said *scsipr.Error
+	return errors.As(err, &said) && scsipr.Judge(said.Status, said.Sense) == scsipr.Later
 }
 
 func (u *unit) keys(ctx context.Context) (scsipr.Keys, error) {
@@ -95,6 +107,14 @@ func (u *unit) send(ctx context.Context, o scsipr.Out) error {
 // register registers a key over every path. Paths that do not work are problems, not errors, as long as one
 // does: a path without registration cannot write.
 func (u *unit) register(ctx context.Context, key scsipr.Key, aptpl bool) (problems []error, err error) {
+	err = retry.Do(ctx, time.Second, isBusy, func() (err error) {
+		problems, err = u.registerPaths(ctx, key, aptpl)
+		return err
+	})
+	return problems, err
+}
+
+func (u *unit) registerPaths(ctx context.Context, key scsipr.Key, aptpl bool) (problems []error, err error) {
 	problems = slices.Clone(u.broken)
 	good := 0
 	for _, p := range u.paths {
