@@ -177,7 +177,8 @@ func TestList_WhatIsInstalled(t *testing.T) {
 func TestService_IsNotAbsentWhileDBusIsDown(t *testing.T) {
 	l := newLab(t, func(c *Config) { c.Systemd.DropIns = t.TempDir() })
 	for _, task := range []string{"monitor", "stop"} {
-		if r := l.do(Op{Rsc: "s", Class: "service", Type: "web", Task: task}); r.Status != lrm.Error {
+		r := l.do(Op{Rsc: "s", Class: "service", Type: "web", Task: task, TimeoutMs: 300})
+		if r.Status != lrm.Error && r.Status != lrm.Timeout {
 			t.Errorf("%s: %v rc %d", task, r.Status, r.RC)
 		}
 	}

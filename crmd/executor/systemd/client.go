@@ -5,17 +5,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/dbus"
 	godbus "github.com/godbus/dbus/v5"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/holdfast-ha/holdfast/internal/retry"
 )
 
 // Options say how to reach systemd. The zero value means the machine's own.
@@ -118,6 +122,35 @@ func (c *Client) connection(ctx context.Context) (*dbus.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// maxPause is the longest pause before a call is repeated.
+const maxPause = 500 * time.Millisecond
+
+// withBus runs an idempotent operation, and repeats it while systemd re-executes or the bus restarts.
+func (c *Client) withBus(ctx context.Context, op func(*dbus.Conn) error) error {
+	var conn *dbus.Conn
+	transient := func(err error) bool { return c.IsInit() && (conn == nil || !conn.Connected() || isDropped(err)) }
+	return retry.Do(ctx, maxPause, transient, func() (err error) {
+		if conn, err = c.connection(ctx); err != nil {
+			return err
+		}
+		return op(conn)
+	})
+}
+
+// isDropped reports whether a call has failed without an answer from systemd.
+func isDropped(err error) bool {
+	var call godbus.Error
+	if !errors.As(err, &call) {
+		return errors.Is(err, io.EOF) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET)
+	}
+	switch strings.TrimPrefix(call.Name, "org.freedesktop.DBus.Error.") {
+	case "NoReply", "Disconnected", "ServiceUnknown", "NameHasNoOwner", "TimedOut", "Timeout", "LimitsExceeded",
+		"Spawn.ChildExited":
+		return true
+	}
+	return false
 }
 
 // suffixes are the unit types that can be resources.

@@ -52,6 +52,7 @@ type fakeSystemd struct {
 	units   map[string]*fakeUnit
 	bus     *godbus.Conn
 	reloads atomic.Int32
+	drops   atomic.Int32 // how many property reads get no reply
 	// subscribed is set by Subscribe. Like systemd, the fake sends no signals before.
 	subscribed atomic.Bool
 	hang       chan struct{} // when set, StartUnit waits for it
@@ -183,6 +184,9 @@ type unitObjects struct{ f *fakeSystemd }
 
 // Get is org.freedesktop.DBus.Properties.Get.
 func (o unitObjects) Get(msg godbus.Message, iface, name string) (godbus.Variant, *godbus.Error) {
+	if o.f.drops.Add(-1) >= 0 {
+		return godbus.Variant{}, godbus.NewError("org.freedesktop.DBus.Error.NoReply", nil)
+	}
 	path, _ := msg.Headers[godbus.FieldPath].Value().(godbus.ObjectPath)
 	o.f.mu.Lock()
 	defer o.f.mu.Unlock()

@@ -273,3 +273,11 @@ func TestMonitor_UnsettledUnitIsNotStopped(t *testing.T) {
 		}
 	}
 }
+
+func TestClient_RepeatsCallsThatAReexecDrops(t *testing.T) {
+	f, c := startFake(t, map[string]*fakeUnit{"a.service": {active: "inactive"}})
+	for i, op := range []func(context.Context, string) Answer{c.Start, c.Monitor, c.Stop} {
+		f.drops.Store(3)
+		wantAnswer(t, fmt.Sprint("operation ", i), op(within(t, time.Minute), "a"), answerOK)
+	}
+}

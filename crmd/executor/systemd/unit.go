@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/retry"
 )
 
 // Answer is the result of an operation.
@@ -107,18 +108,17 @@ var errNotFound = errors.New("not found")
 // answer runs an operation and translates its error to what Pacemaker reports for it.
 func (c *Client) answer(ctx context.Context, typ string, op func(*dbus.Conn, string) (Answer, error)) Answer {
 	unit := UnitName(typ)
-	conn, err := c.connection(ctx)
 	var a Answer
-	if err == nil {
-		a, err = op(conn, unit)
-	}
-	if isUnknownUnit(err) {
-		err = cmp.Or(confirmDown(ctx, conn, unit), err)
-	}
+	err := c.withBus(ctx, func(conn *dbus.Conn) (err error) {
+		if a, err = op(conn, unit); isUnknownUnit(err) {
+			err = cmp.Or(confirmDown(ctx, conn, unit), err)
+		}
+		return err
+	})
 	switch {
 	case err == nil:
 		return a
-	case ctx.Err() != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
+	case errors.Is(ctx.Err(), context.DeadlineExceeded) && !errors.Is(err, errNoBus):
 		return Answer{Status: lrm.Timeout, RC: lrm.RCError,
 			Reason: "Investigate reason for timeout, and adjust configured operation timeout if necessary"}
 	case errors.Is(err, errNoBus), errors.Is(err, godbus.ErrClosed):
@@ -201,7 +201,7 @@ func settled(ctx context.Context, conn *dbus.Conn, unit string) (state string, e
 
 // poll asks until the answer is yes: often at first, for units that start at once, and less often later.
 func poll(ctx context.Context, done func() (bool, error)) error {
-	for wait := 5 * time.Millisecond; ; wait = min(2*wait, 500*time.Millisecond) {
+	for wait := 5 * time.Millisecond; ; wait = min(2*wait, maxPause) {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
@@ -311,7 +311,7 @@ func (c *Client) reload(ctx context.Context, conn *dbus.Conn) error {
 		return nil
 	}
 	c.reloads.Add(1)
-	c.reloadErr = conn.ReloadContext(ctx)
+	c.reloadErr = retry.Do(ctx, maxPause, isDropped, func() error { return conn.ReloadContext(ctx) })
 	if c.reloadErr != nil {
 		return fmt.Errorf("cannot reload systemd's configuration: %w", c.reloadErr)
 	}
