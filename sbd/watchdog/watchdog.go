@@ -152,8 +152,8 @@ func (w *Watchdog) Disarm() error {
 		}
 	}
 	err := w.port.Close()
-	if magic != nil && disable != nil {
-		return fmt.Errorf("cannot stop %s: %w; it keeps counting and will reset this machine",
+	if disable != nil { // only the ioctl tells: with nowayout, the kernel accepts the magic character and ignores it
+		return fmt.Errorf("cannot stop %s: %w; with nowayout it keeps counting and will reset this machine",
 			w.path, errors.Join(disable, magic))
 	}
 	if err != nil {

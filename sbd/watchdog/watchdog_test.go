@@ -58,7 +58,7 @@ func (p *fakePort) BootStatus() (int, error) { return p.boot, nil }
 func (p *fakePort) Close() error             { p.closed = true; p.log = append(p.log, "close"); return nil }
 func (p *fakePort) Disable() error {
 	if p.noWayOut {
-		return unix.EOPNOTSUPP
+		return unix.EBUSY
 	}
 	p.running = false
 	return nil
@@ -66,10 +66,10 @@ func (p *fakePort) Disable() error {
 
 func (p *fakePort) Write(b []byte) (int, error) {
 	if b[0] == 'V' {
-		if p.magicLater--; p.magicLater >= 0 || p.noWayOut {
+		if p.magicLater--; p.magicLater >= 0 {
 			return 0, unix.EBUSY
 		}
-		p.running = false
+		p.running = p.noWayOut
 		p.log = append(p.log, "magic")
 		return 1, nil
 	}
