@@ -9,7 +9,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
+	"syscall"
 	"time"
+
+	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
@@ -34,10 +38,18 @@ type arrivals struct {
 func (a *arrivals) run(ctx context.Context) {
 	tick := time.NewTicker(arrivalsEvery)
 	defer tick.Stop()
-	had := a.inventory()
+	losses := make(chan string)
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	watchers.Go(func() { watchLosses(ctx, netlink.LinkSubscribe, lostCarrier, losses) })
+	watchers.Go(func() { watchLosses(ctx, netlink.AddrSubscribe, lostAddress, losses) })
+	had, began := a.inventory(), time.Now()
 	for {
 		select {
 		case <-tick.C:
+		case thing := <-losses: // so it counts as new even if it returns before the next tick
+			delete(had, thing)
+			continue
 		case <-ctx.Done():
 			return
 		}
@@ -49,17 +61,49 @@ func (a *arrivals) run(ctx context.Context) {
 			}
 		}
 		had = has
-		if a.control.calls.Post(func(now time.Time) { a.tryAgain(now, come) }) != nil {
+		if a.control.calls.Post(func(now time.Time) { a.tryAgain(now, now.Sub(began), come) }) != nil {
 			return
 		}
 	}
+}
+
+// watchLosses sends the inventory entries that netlink reports as gone, until ctx ends. It subscribes again after a
+// failure or an overflow; meanwhile the inventory still shows every loss that lasts for a tick.
+func watchLosses[U any](ctx context.Context, subscribe func(chan<- U, <-chan struct{}) error,
+	lost func(U) (string, bool), losses chan<- string) {
+	for ctx.Err() == nil {
+		subscription, cancel := context.WithCancel(ctx)
+		if updates := make(chan U); subscribe(updates, subscription.Done()) == nil {
+			for u := range updates {
+				if thing, ok := lost(u); ok {
+					select {
+					case losses <- thing:
+					case <-ctx.Done():
+					}
+				}
+			}
+		}
+		cancel()
+		select {
+		case <-time.After(arrivalsEvery):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func lostCarrier(u netlink.LinkUpdate) (string, bool) {
+	return "carrier " + u.Attrs().Name, u.Flags&syscall.IFF_RUNNING == 0
+}
+
+func lostAddress(u netlink.AddrUpdate) (string, bool) {
+	return "address " + u.LinkAddress.String(), !u.NewAddr
 }
 
 var instance = regexp.MustCompile(`:[0-9]+$`)
 
 // tryAgain has the resources probed anew that were refused before something came, and forgets that they failed here. Only the
 // loop calls it.
-func (a *arrivals) tryAgain(now time.Time, arrived []string) {
+func (a *arrivals) tryAgain(now time.Time, uptime time.Duration, arrived []string) {
 	come := ""
 	for _, thing := range arrived {
 		if !a.worker.HasParameter(func(value string) bool { return isNamedBy(thing, value) }) {
@@ -69,7 +113,7 @@ func (a *arrivals) tryAgain(now time.Time, arrived []string) {
 	if come != "" {
 		a.worker.Arrived()
 	}
-	tried := a.worker.TryAgain(now.Unix(), a.control.machine.RunsElsewhere)
+	tried := a.worker.TryAgain(int64(uptime.Seconds()), a.control.machine.RunsElsewhere)
 	for _, rsc := range tried {
 		text := fmt.Sprintf("retrying %s on %s, where it could not run: the missing prerequisite may be available now",
 			rsc, a.node)
@@ -102,13 +146,16 @@ func isNamedBy(thing, value string) bool {
 	return false
 }
 
-// inventory is what resources may need of a node: interfaces that are up, with their addresses, mounts and block devices.
+// inventory is what resources may need of a node: interfaces that are up, carriers, addresses, mounts and disks.
 func inventory() map[string]bool {
 	out := make(map[string]bool)
 	nics, _ := net.Interfaces() // without an answer nothing has come
 	for _, nic := range nics {
 		if nic.Flags&net.FlagUp != 0 {
 			out["interface "+nic.Name] = true
+		}
+		if nic.Flags&net.FlagRunning != 0 {
+			out["carrier "+nic.Name] = true
 		}
 	}
 	addrs, _ := net.InterfaceAddrs()

@@ -12,7 +12,7 @@ import (
 type refusal struct {
 	due    bool  // something has appeared since
 	tries  int   // number of further attempts
-	next   int64 // when the next attempt may be made, in seconds since the epoch
+	next   int64 // when the next attempt may be made, in seconds of a monotonic clock
 	single bool  // it runs on one node at a time
 }
 
