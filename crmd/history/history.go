@@ -129,6 +129,7 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 		if op.IntervalMs == 0 && !foundRunning(op) { // that one has what a reload needs
 			f.HasRestart, f.HasSecure = false, false
 		}
+		e.backdateBefore(f)
 		e.lastFailure = f
 	}
 	switch {
@@ -148,6 +149,16 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 		e.last = set(r.Resource.ID + "_last_0")
 		if op.Task != "monitor" && !lrm.Reloads(r.Op.Task) {
 			e.recurring = nil // they end with whatever changes the resource's state
+		}
+	}
+}
+
+// backdateBefore keeps a failure the newest record of its operation after the clock was set back. All results of a
+// recurring operation share a call ID, so readers of the CIB can order them only by last-rc-change.
+func (e *entry) backdateBefore(failure *lrm.Op) {
+	for _, op := range e.recurring {
+		if op.Key == failure.Key && failure.LastRCChange > 0 && op.LastRCChange > failure.LastRCChange {
+			op.LastRCChange = failure.LastRCChange - 1
 		}
 	}
 }

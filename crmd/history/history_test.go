@@ -168,3 +168,16 @@ func TestRecord_AReloadedInstanceStaysPromoted(t *testing.T) {
 		}
 	}
 }
+
+func TestRecord_FailureIsNewestAfterTheClockWasSetBack(t *testing.T) {
+	good, bad := result("monitor", 10000, 0, 0), result("monitor", 10000, 7, 0)
+	good.Op.LastRCChange, bad.Op.LastRCChange = 5000, 1400
+	h := New("n1")
+	h.Record(good)
+	h.Record(bad)
+	for e := range h.Element("d1").Tags("lrm_rsc_op") {
+		if op := lrm.ParseOp(e); op.Failed() != (op.LastRCChange >= 1400) {
+			t.Errorf("%s is dated %d", op.ID, op.LastRCChange)
+		}
+	}
+}
