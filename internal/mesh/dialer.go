@@ -70,7 +70,7 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 
 func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (net.Conn, error) {
 	// Not by a tls.Dialer, whose timeout is for the handshake too.
-	raw, err := d.links.dialer(addr).DialContext(ctx, "tcp", addr)
+	raw, err := d.links.dialer(addr, d.ownAddress(config.ServerName, addr)).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

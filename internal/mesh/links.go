@@ -142,16 +142,27 @@ func (t *Links) order(addrs []string) []string {
 }
 
 // dialer returns the settings for a connection to addr. It is bound to this node's address on that link, because the
-// kernel might choose a floating address, which goes away.
-func (t *Links) dialer(addr string) *net.Dialer {
+// kernel might choose a floating address, which goes away. configured applies until corosyncd has reported the link.
+func (t *Links) dialer(addr string, configured netip.Addr) *net.Dialer {
 	d, link := &net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}, t.lookUp(addr)
-	if link.Local.IsValid() {
-		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(link.Local, 0))
+	if local := cmp.Or(link.Local, configured); local.IsValid() {
+		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, 0))
 	}
 	if size := link.segmentSize(); size > 0 {
 		d.Control = func(_, _ string, c syscall.RawConn) error { return setTCPOption(c, unix.TCP_MAXSEG, size) }
 	}
 	return d
+}
+
+// ownAddress returns this node's configured address on the link to an address of a peer, or the zero Addr.
+func (d *Dialer) ownAddress(peer, addr string) netip.Addr {
+	ours, theirs := d.resolve(d.self.Identity().Name), d.resolve(peer)
+	i := slices.Index(theirs, addr)
+	if i < 0 || len(ours) != len(theirs) || ours[i] == addr { // the resolver of a command knows only the peer
+		return netip.Addr{}
+	}
+	local, _ := netip.ParseAddrPort(ours[i]) // for a host name, the kernel chooses
+	return local.Addr()
 }
 
 // addListener keeps the connections that a listener accepts within the path MTU.

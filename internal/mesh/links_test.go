@@ -149,3 +149,12 @@ func TestLinks_DisabledOnesCarryNoConnections(t *testing.T) {
 		t.Error("the server still accepts")
 	}
 }
+
+func TestDial_UsesTheConfiguredAddressBeforeLinksAreKnown(t *testing.T) {
+	p := newPair(t)
+	addrs := map[string][]string{"n1": {"127.0.0.7:1"}, "n2": p.addrs[:1]}
+	p.dialer.resolve = func(node string) []string { return addrs[node] }
+	if got := p.dial().LocalAddr().(*net.TCPAddr).IP.String(); got != "127.0.0.7" {
+		t.Errorf("the connection comes from %s", got)
+	}
+}
