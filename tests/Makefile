@@ -12,7 +12,7 @@ SIMFUZZ  ?= 2000
 SEED     ?= 1
 RUNS     ?= 50
 
-.PHONY: lab fuzz simfuzz bench stress histories replicas simulate planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm pictures web
+.PHONY: lab fuzz simfuzz bench stress histories replicas simulate store planted soak chaos databases qnetd watch live peers adopt systemd upgrade vm pictures web
 
 lab: deps ## only the tests with real clusters
 	$(SUITE) lab -race ./tests/lab/... ./tests/demo ./tests/bench

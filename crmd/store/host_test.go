@@ -76,7 +76,8 @@ func (h *host) recordCommit(c Commit) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if c.Before.Doc != c.After.Doc {
-		h.history = append(h.history, revision.Header{Before: describeContent(c.Before), After: describeContent(c.After),
+		h.history = append(h.history, revision.Header{
+			Before: describeContent(c.Before), After: describeContent(c.After),
 			Key: revision.Key{Epoch: c.After.Epoch, Index: c.After.Index, At: c.At.UnixMilli()}})
 	}
 }

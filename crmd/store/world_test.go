@@ -124,7 +124,8 @@ func (w *world) updateView(h *host) {
 	v := api.View{Ring: api.RingID{Seq: w.ring}, Local: h.id}
 	for _, o := range w.hosts {
 		v.Nodes = append(v.Nodes, api.ConfiguredNode{ID: o.id, Name: o.name, Votes: 1})
-		wasSeen := h.view.Has(o.id) || slices.ContainsFunc(h.view.Departed, func(d api.Departed) bool { return d.ID == o.id })
+		wasSeen := h.view.Has(o.id) ||
+			slices.ContainsFunc(h.view.Departed, func(d api.Departed) bool { return d.ID == o.id })
 		if h.reaches(o) {
 			v.Members = append(v.Members, api.Member{ID: o.id, Name: o.name, Incarnation: o.incarnation, Votes: 1})
 		} else if wasSeen {
@@ -148,7 +149,8 @@ func (w *world) fence(dc *host) {
 	for _, o := range w.hosts {
 		if !dc.reaches(o) {
 			o.powerOff()
-			dc.step(controller.FenceHappened{Event: api.FenceEvent{Target: o.name, State: api.FenceDone, Action: "off"}})
+			dc.step(controller.FenceHappened{
+				Event: api.FenceEvent{Target: o.name, State: api.FenceDone, Action: "off"}})
 		}
 	}
 }

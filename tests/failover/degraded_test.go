@@ -82,7 +82,8 @@ func TestRecovery_OnlyOneNodeSurvivesAPowerCut(t *testing.T) {
 		w.awaitOutput(n1, "cibadmin -Q", "j1")
 		w.awaitOutput(n1, "hcs quorum status", "no quorum")
 
-		if out := w.runShell(n1, "hcs node give-up --yes "+strings.Join(names, " ")); !strings.Contains(out, "are lost") {
+		out := w.runShell(n1, "hcs node give-up --yes "+strings.Join(names, " "))
+		if !strings.Contains(out, "are lost") {
 			w.T.Errorf("give-up does not say what may be lost: %s", out)
 		}
 		w.runShell(n1, "hcs node attribute n1 note=kept; hcs cluster token")

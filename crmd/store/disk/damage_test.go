@@ -96,7 +96,8 @@ func TestLog_IsSharedWithVersionsWithoutChecksums(t *testing.T) {
 		t.Fatal(err)
 	}
 	var e raft.Log
-	err = errors.Join(old.GetLog(1, &e), old.StoreLog(&raft.Log{Index: 2, Extensions: []byte("id.author")}), old.Close())
+	err = errors.Join(old.GetLog(1, &e), old.StoreLog(&raft.Log{Index: 2, Extensions: []byte("id.author")}),
+		old.Close())
 	if _, author, _ := strings.Cut(string(e.Extensions), "."); err != nil || string(e.Data)+author != "newauthor" {
 		t.Errorf("the older version reads %+v: %v", e, err)
 	}
