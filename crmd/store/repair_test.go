@@ -152,6 +152,26 @@ func TestFallback_SurvivorLeadsAndWritesWhenItsDiskIsBack(t *testing.T) {
 	})
 }
 
+func TestFallback_DiskThatFailsAgainCostsNoConfiguration(t *testing.T) {
+	inWorld(t, 2, func(w *world) {
+		n2 := w.hosts[1]
+		w.awaitWrite()
+		w.hosts[0].powerOff()
+		for round := range time.Duration(2) {
+			n2.diskError.Store(&errDiskFailed)
+			w.must(n2.SetHeartbeat(w.t.Context(), DefaultHeartbeat+1+round)) // reopens the directory
+			n2.kill()
+			n2.boot()
+			n2.diskError.Store(nil)
+			w.await("n2 is back on its disk", n2.isHealthy)
+			if _, err := n2.Export(w.t.Context(), "n3"); err != nil {
+				w.t.Fatal(err)
+			}
+		}
+		w.judge()
+	})
+}
+
 // The controllers do not run here, so nobody takes the vote away.
 func TestFallback_VolatileVoterCommitsNothing(t *testing.T) {
 	inWorld(t, 2, func(w *world) {

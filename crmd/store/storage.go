@@ -234,6 +234,9 @@ func (s *storage) returnToPrimary(stopped *instance, d openDir) {
 	}
 	if isKept := call.result; isKept && pointOf(c).before(pointOf(stored.content())) {
 		s.fsm.adopt(stored)
+	} else { // the position may be known only from a snapshot in the fallback directory
+		_, id := stopped.readApplied()
+		s.fsm.current.Store(&applied{c, id})
 	}
 	s.disk.Close()
 	s.removeFallback()
