@@ -115,7 +115,7 @@ func (d *Daemon) use(f *clusterfile.File) {
 // it says goodbye first, unless a client holds resources here. It is called once.
 func (d *Daemon) Run(ctx context.Context) error {
 	config := d.engineConfig(d.file.Load())
-	d.store.begin(config.Incarnation)
+	d.store.change(func(s *saved) { s.Incarnation = config.Incarnation })
 	d.hub = newHub(d)
 	listener, err := d.open(config.Nodes)
 	if err != nil {
@@ -132,7 +132,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	group.Go(func() error { return d.links.Run(wire) })
 	group.Go(func() error { return d.core.run(gctx, d.links) })
 	group.Go(func() error { return d.hub.run(gctx) })
-	group.Go(func() error { d.store.run(gctx); return nil })
+	group.Go(func() error { d.store.files.Run(gctx); return nil })
 	group.Go(func() error { return d.commands(gctx) })
 	group.Go(func() error { d.followKey(gctx); return nil })
 	group.Go(func() error { d.answerKnocks(gctx); return nil })

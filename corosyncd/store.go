@@ -1,7 +1,6 @@
 package corosyncd
 
 import (
-	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -13,7 +12,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 )
 
 // saved is what outlives a restart. All of it is convenience: without it others tell this node what it needs.
@@ -23,23 +22,23 @@ type saved struct {
 	Expected    int             `json:"expected_votes,omitempty"`
 }
 
+const stateFile = "state.json"
+
 // store keeps saved on disk. Writing happens in a goroutine of its own, which nothing waits for.
 type store struct {
-	path  string
-	log   *slog.Logger
-	dirty chan struct{}
+	files *statefile.Writer
 	mu    sync.Mutex
 	state saved
 }
 
 func openStore(dir string, log *slog.Logger) *store {
-	s := &store{path: filepath.Join(dir, "state.json"), log: log, dirty: make(chan struct{}, 1)}
-	raw, err := os.ReadFile(s.path)
+	s := &store{files: statefile.New(dir, 0o640, log)}
+	raw, err := os.ReadFile(s.files.Path(stateFile))
 	if err == nil {
 		err = json.Unmarshal(raw, &s.state)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("cannot read the saved state; starting without it", "file", s.path, "err", err)
+		log.Warn("cannot read the saved state; starting without it", "file", s.files.Path(stateFile), "err", err)
 	}
 	return s
 }
@@ -50,46 +49,12 @@ func (s *store) saved() saved {
 	return s.state
 }
 
-// begin writes down that a new incarnation begins, before anybody hears of it.
-func (s *store) begin(incarnation api.Incarnation) {
-	if err := os.MkdirAll(filepath.Dir(s.path), 0o750); err != nil {
-		s.log.Warn("cannot create the state directory; nothing is saved for the next start", "err", err)
-	}
-	s.change(func(v *saved) { v.Incarnation = incarnation })
-	s.write()
-}
-
 // change changes the state; it is written soon.
 func (s *store) change(f func(*saved)) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	f(&s.state)
-	s.mu.Unlock()
-	select {
-	case s.dirty <- struct{}{}:
-	default:
-	}
-}
-
-// run writes what has changed until ctx ends.
-func (s *store) run(ctx context.Context) {
-	for {
-		select {
-		case <-s.dirty:
-			s.write()
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-func (s *store) write() {
-	raw, err := json.Marshal(s.saved())
-	if err == nil {
-		err = atomicfile.Write(s.path, raw, 0o640)
-	}
-	if err != nil {
-		s.log.Warn("cannot save the ring sequence for the next start", "err", err)
-	}
+	s.files.SaveJSON(stateFile, s.state)
 }
 
 // loadBootID returns a random number that lasts as long as the runtime directory, so a copy of the disks lacks it. The

@@ -5,29 +5,29 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"log/slog"
 	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 )
 
 // An entry of the log that a node does not understand ends its store. So changes in one step (content.Batch) wait until every
 // node knows of them, also one that is down: it comes back with the version that it had. Each node keeps what the others had
 // when it saw them last.
 
+const abilitiesFile = "abilities.json"
+
 // abilities remember for each other node whether it knows of changes in one step.
 type abilities struct {
-	path   string
+	files  *statefile.Writer
 	node   string // this one
 	view   func() *api.View
 	client func(node string) *ipc.Client
 	tasks  *tasks
-	log    *slog.Logger
 
 	mu   sync.Mutex
 	by   map[string]bool
@@ -40,7 +40,7 @@ type abilities struct {
 func (a *abilities) load() error {
 	a.by, a.last = make(map[string]bool), make(map[string]api.Incarnation)
 	a.protocols = make(map[string]protocol)
-	raw, err := os.ReadFile(a.path)
+	raw, err := os.ReadFile(a.files.Path(abilitiesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -66,20 +66,16 @@ func (a *abilities) allSpeak(p protocol) bool {
 	})
 }
 
-func (a *abilities) note(node string, p protocol) error {
+func (a *abilities) note(node string, p protocol) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.protocols[node] = p
 	able := p >= protocolBatches
 	if had, known := a.by[node]; known && had == able {
-		return nil
+		return
 	}
 	a.by[node] = able
-	raw, err := json.Marshal(a.by)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Write(a.path, raw, 0o640)
+	a.files.SaveJSON(abilitiesFile, a.by)
 }
 
 // fresh lists the members that are there with an incarnation that was not asked yet.
@@ -120,10 +116,7 @@ func (a *abilities) ask(ctx context.Context, node string) bool {
 	if err != nil {
 		return false
 	}
-	if err := a.note(node, p); err != nil {
-		a.log.Warn("cannot save a node's version; if this node restarts while that node is down, changes to the "+
-			"cluster file and the CIB are not atomic until it returns", "node", node, "err", err)
-	}
+	a.note(node, p)
 	return true
 }
 

@@ -40,6 +40,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/pki"
 	"github.com/holdfast-ha/holdfast/internal/scrape"
 	"github.com/holdfast-ha/holdfast/internal/sdnotify"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 	"github.com/holdfast-ha/holdfast/internal/version"
 	"github.com/holdfast-ha/holdfast/vitals"
 	"github.com/holdfast-ha/holdfast/vitals/observer"
@@ -100,6 +101,7 @@ type Daemon struct {
 	reconfiguration reconfiguration
 	abilities       abilities
 	revisions       *revstore.Store
+	files           *statefile.Writer
 
 	// The other nodes.
 	links        mesh.Links
@@ -152,6 +154,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.peers.Handle(d.peerHandler())
 	d.peers.HandleJoin(joinHandler(d.cfg.Dirs, &d.raft))
 	d.publish()
+	d.incidents.resume(time.Now())
 	d.raft.applied(store.Applied{Content: d.store.Content()})
 	d.remotes.host.Resume()
 	left := errors.New("this node has left the cluster")
@@ -175,7 +178,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
-		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run,
+		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run, d.files.Run,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},

@@ -31,7 +31,8 @@ type incidents struct {
 	log      *slog.Logger
 }
 
-// resume tells the machine of the incidents that were not over when the last crmd ended. Only the loop calls it.
+// resume tells the machine of the incidents that were not over when the last crmd ended. It reads files, so it is
+// called before the loop starts.
 func (i *incidents) resume(now time.Time) {
 	for _, head := range i.archive.List() {
 		if head.Ended != 0 && head.Kind != api.IncidentAlarm || now.UnixMilli()-head.Started > time.Hour.Milliseconds() {

@@ -20,7 +20,6 @@ const maxCalls = 4096
 
 // loop owns the machines until ctx ends.
 func (d *Daemon) loop(ctx context.Context) {
-	d.incidents.resume(time.Now())
 	d.publish()
 	d.calls.Run(ctx, loop.Owner{
 		Before: d.views.Doubt,

@@ -42,6 +42,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
 	"github.com/holdfast-ha/holdfast/internal/pki"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
 	"github.com/holdfast-ha/holdfast/internal/version"
 	"github.com/holdfast-ha/holdfast/vitals"
@@ -198,6 +199,7 @@ func (d *Daemon) openExecutor() (err error) {
 
 // wireConfiguration connects what keeps and changes the CIB and the cluster file.
 func (d *Daemon) wireConfiguration(file *config) {
+	d.files = statefile.New(d.cfg.Dirs.State("crmd"), 0o640, d.log)
 	d.file = clusterFile{path: d.cfg.Dirs.ClusterFile(), givenUp: filepath.Join(d.cfg.Dirs.State("crmd"), "given-up.toml"), conf: d.cfg.Dirs.CorosyncConf(), node: d.node, store: d.store, control: &d.control, corosync: d.corosync,
 		news: make(chan struct{}, 1), log: d.log, level: d.cfg.Level}
 	d.file.now.Store(file)
@@ -206,10 +208,10 @@ func (d *Daemon) wireConfiguration(file *config) {
 	d.raft.branch.Store(&branch{epoch: d.store.Epoch()})
 	d.once = once{log: d.store, open: make(map[string]chan struct{})}
 	d.reconfiguration = reconfiguration{node: d.node, store: d.store, control: &d.control, snaps: &d.snaps, abilities: &d.abilities, log: d.log}
-	d.abilities = abilities{path: d.cfg.Dirs.State("crmd") + "/abilities.json", node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks, log: d.log}
+	d.abilities = abilities{files: d.files, node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks}
 	if err := d.abilities.load(); err != nil {
 		d.log.Warn("cannot read the saved versions of the other nodes; querying them again",
-			"file", d.abilities.path, "err", err)
+			"file", d.files.Path(abilitiesFile), "err", err)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -19,16 +18,12 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
-	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/sbd/sbdconf"
 )
 
-// path is a file in fenced's own directory.
-func (d *Daemon) path(name string) string { return filepath.Join(d.cfg.Dirs.State("fenced"), name) }
-
 // restore takes what an earlier fenced has left on disk, so that this one can fence before crmd has spoken.
-// Only the loop calls it.
+// It is called before the loop starts.
 func (d *Daemon) restore(now time.Time) {
 	var c api.FenceConfig
 	if d.read("config.json", &c) {
@@ -55,7 +50,7 @@ func (d *Daemon) restore(now time.Time) {
 
 // read loads a file of ours. One that cannot be read counts as missing: its content comes again.
 func (d *Daemon) read(name string, v any) bool {
-	raw, err := os.ReadFile(d.path(name))
+	raw, err := os.ReadFile(d.files.Path(name))
 	if errors.Is(err, os.ErrNotExist) {
 		return false
 	}
@@ -63,7 +58,7 @@ func (d *Daemon) read(name string, v any) bool {
 		err = json.Unmarshal(raw, v)
 	}
 	if err != nil {
-		d.log.Error("cannot read a saved file; ignoring it", "file", d.path(name), "err", err)
+		d.log.Error("cannot read a saved file; ignoring it", "file", d.files.Path(name), "err", err)
 		return false
 	}
 	return true
@@ -107,26 +102,18 @@ var ioFence = map[string]plan.IOFence{clusterfile.IOFenceOff: plan.IOAsConfigure
 // The watchdog is configured like a device, but is the target's own.
 const watchdogDevice = "watchdog"
 
-// isSaved reports whether config.json has a configuration, apart from its version. Every change of the CIB brings a new
-// version, and to flush the file for that would slow down raft on the same disk. crmd resends it after a restart.
-func (d *Daemon) isSaved(c api.FenceConfig) bool {
-	var saved api.FenceConfig
-	old, err := os.ReadFile(d.path("config.json"))
-	if err != nil || json.Unmarshal(old, &saved) != nil {
-		return false
+// saveConfig queues a configuration for the disk, unless only its version is new. Every change of the CIB brings a new
+// version, and to flush the file for that would slow down raft on the same disk. Only the loop calls it.
+func (d *Daemon) saveConfig(c api.FenceConfig) {
+	version := c.Version
+	c.Version = ""
+	raw, _ := json.Marshal(c) // it was decoded from JSON
+	if bytes.Equal(raw, d.state.savedConfig) {
+		return
 	}
-	c.Version = saved.Version
-	raw, err := json.Marshal(c)
-	return err == nil && bytes.Equal(old, raw)
-}
-
-// save keeps the configuration on disk. It holds passwords.
-func (d *Daemon) save(c api.FenceConfig) error {
-	raw, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Write(d.path("config.json"), raw, 0o600)
+	d.state.savedConfig, c.Version = raw, version
+	d.log.Info("new fencing configuration", "version", c.Version, "devices", len(c.Devices), "levels", len(c.Levels))
+	d.files.SaveJSON("config.json", c)
 }
 
 // catchUpTime is how long a request waits for the configuration that it is about: crmd is about to send it.

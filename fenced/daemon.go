@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,6 +36,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/pki"
 	"github.com/holdfast-ha/holdfast/internal/scrape"
 	"github.com/holdfast-ha/holdfast/internal/sdnotify"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 	"github.com/holdfast-ha/holdfast/sbd/sbdhost"
 )
 
@@ -83,7 +84,7 @@ type Daemon struct {
 	// calls are executed one after the other by the loop, which alone touches state.
 	calls *loop.Queue
 	state state
-	dirty chan struct{} // capacity 1: the history is to be written
+	files *statefile.Writer
 
 	addrs    atomic.Pointer[map[string][]string] // of the nodes, for the dialer
 	corosync *ipc.Client
@@ -110,12 +111,10 @@ func New(cfg Config) (*Daemon, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(cfg.Dirs.State("fenced"), 0o700); err != nil {
-		return nil, fmt.Errorf("cannot create fenced's state directory: %w", err)
-	}
 	d := &Daemon{cfg: cfg, log: cfg.Log, file: read, identity: pki.Keep(cfg.Dirs.PKI(), id), node: self.Name, port: file.Cluster.FencedPort,
-		calls: loop.New(maxCalls, errStopping), dirty: make(chan struct{}, 1), learning: make(chan struct{}, maxLearning),
+		calls: loop.New(maxCalls, errStopping), learning: make(chan struct{}, maxLearning),
 		corosync: ipc.NewClient(cfg.Dirs.Socket("corosyncd"))}
+	d.files = statefile.New(cfg.Dirs.State("fenced"), 0o600, cfg.Log)
 	d.view = views.New(views.Config{Corosync: d.corosync, Token: file.Totem.Effective(), Queue: d.calls, Adopt: d.adopt,
 		Links: &d.links, Pause: "nothing is fenced", Log: cfg.Log})
 	d.links.Log = cfg.Log
@@ -164,7 +163,7 @@ func seed() uint64 {
 func (d *Daemon) open() (err error) {
 	d.drivers, err = driver.New(driver.Config{Node: d.node, AgentDirs: d.cfg.AgentDirs, SBDDevices: sbdDevices, Cluster: d.keySource, Member: d.isMember, Alarm: d.alarm,
 		Preempted: d.preempted, SCSI: d.cfg.SCSI,
-		Cache: d.path("agents.json"), SecretsDir: d.cfg.SecretsDir, Log: d.log})
+		Cache: filepath.Join(d.cfg.Dirs.Run, "fence-agents.json"), SecretsDir: d.cfg.SecretsDir, Log: d.log})
 	if err != nil {
 		return err
 	}
@@ -189,14 +188,14 @@ func (d *Daemon) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	d.ctx = ctx
 	g.Go(func() error { return d.drivers.Run(ctx) })
-	g.Go(func() error { d.loop(ctx); return nil })
+	g.Go(func() error { d.restore(time.Now()); d.loop(ctx); return nil })
 	g.Go(func() error { return d.mesh.Run(ctx) })
 	g.Go(func() error {
 		return ipc.ServeConn(ctx, d.mesh.Proto(mesh.HTTP), d.peerHandler(), d.log, mesh.ConnContext)
 	})
 	g.Go(func() error { return ipc.Serve(ctx, d.socket, d.socketHandler(), d.log) })
 	g.Go(func() error { d.view.Run(ctx); return nil })
-	g.Go(func() error { d.keepHistory(ctx); return nil })
+	g.Go(func() error { d.files.Run(ctx); return nil })
 	g.Go(func() error { return scrape.Serve(ctx, d.metricsAddress, d.collect, d.log) })
 	g.Go(func() error { d.probePaths(ctx); return nil })
 	g.Go(func() error { d.watchMappings(ctx); return nil })
@@ -207,10 +206,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.tasks.Wait()
 	d.corosync.Close()
 	// The loop has ended, so that its state is nobody's.
-	if serr := errors.Join(d.saveHistory(d.state.fencer.History("")), d.keep("guards.json", d.state.fencer.Guards()), d.keep("pace.json", d.state.exec.Paces()),
-		d.keep("mappings.json", d.state.mappings.book.Saved())); serr != nil {
-		d.log.Error("cannot save the fencing history", "err", serr)
-	}
+	d.saveState()
+	d.files.Flush()
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -224,6 +221,9 @@ func (d *Daemon) spawn(task func(ctx context.Context)) {
 
 // state is what the loop owns.
 type state struct {
+	unsaved     bool   // see changed
+	savedConfig []byte // without its version
+
 	fencer *plan.Fencer
 	exec   *device.Executor
 	inputs []any // plan.Input and device.Input that are to be processed, in order

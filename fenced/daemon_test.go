@@ -195,14 +195,22 @@ func TestPutConfig_SavesOnlyWhatChangesFencing(t *testing.T) {
 	n1 := c.nodes["n1"]
 	for _, step := range []struct{ version, action, saved string }{
 		{"0.1.0", "reboot", "0.1.0"}, {"0.2.0", "reboot", "0.1.0"}, {"0.3.0", "off", "0.3.0"},
+		{"0.4.0", "off", "0.3.0"},
 	} {
 		n1.Must(http.MethodPut, api.PathFenceConfig, api.FenceConfig{Version: step.version, Action: step.action}, nil)
 		var status api.FenceStatus
 		n1.Must(http.MethodGet, api.PathFenceStatus, nil, &status)
 		var saved api.FenceConfig
-		if !n1.daemon.read("config.json", &saved) || saved.Version != step.saved || status.Config != step.version {
+		c.Eventually("version "+step.saved+" is saved", func() bool {
+			return n1.daemon.read("config.json", &saved) && saved.Version == step.saved
+		})
+		if status.Config != step.version {
 			t.Errorf("%+v: saved %q, in force %q", step, saved.Version, status.Config)
 		}
+	}
+	n1.Stop() // which writes what is queued
+	if saved := (api.FenceConfig{}); !n1.daemon.read("config.json", &saved) || saved.Version != "0.3.0" {
+		t.Errorf("saved %q in the end", saved.Version)
 	}
 }
 

@@ -1,57 +1,21 @@
 package fenced
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"os"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
-	"github.com/holdfast-ha/holdfast/fenced/plan/device"
-	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 )
 
-// keepHistory writes the history whenever it has changed, until ctx ends. A disk that is slow or full holds
-// up nothing: the peers know the same.
-func (d *Daemon) keepHistory(ctx context.Context) {
-	failed := false
-	for {
-		select {
-		case <-d.dirty:
-		case <-ctx.Done():
-			return
-		}
-		var guards []plan.Guarded
-		var paces []device.Pace
-		var saved mapping.Saved
-		events, err := query(ctx, d, func() []api.FenceEvent {
-			saved = d.state.mappings.book.Saved()
-			guards, paces = d.state.fencer.Guards(), d.state.exec.Paces()
-			return d.state.fencer.History("")
-		})
-		if err != nil {
-			return
-		}
-		err = errors.Join(d.saveHistory(events), d.keep("guards.json", guards), d.keep("pace.json", paces),
-			d.keep("mappings.json", saved))
-		if err != nil && !failed {
-			d.log.Error("cannot save the fencing history", "err", err)
-		}
-		failed = err != nil
-	}
-}
-
-func (d *Daemon) saveHistory(events []api.FenceEvent) error { return d.keep("history.json", events) }
-
-func (d *Daemon) keep(name string, v any) error {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	return atomicfile.Write(d.path(name), raw, 0o600)
+// saveState queues the history, the guards, the measured times and the mappings for the disk. Only the loop calls it.
+func (d *Daemon) saveState() {
+	d.state.unsaved = false
+	d.files.SaveJSON("history.json", d.state.fencer.History(""))
+	d.files.SaveJSON("guards.json", d.state.fencer.Guards())
+	d.files.SaveJSON("pace.json", d.state.exec.Paces())
+	d.files.SaveJSON("mappings.json", d.state.mappings.book.Saved())
 }
 
 // cleanup forgets what is finished about a target, on the peers too if tell is set. Only the loop calls it.
@@ -66,17 +30,29 @@ func (d *Daemon) cleanup(now time.Time, target string, tell bool) {
 	d.changed()
 }
 
-// changed has the history, the guards and the measured times written.
-func (d *Daemon) changed() {
+// changed has saveState called once for all calls that have piled up. Only the loop calls it.
+func (d *Daemon) changed() { d.state.unsaved = true }
+
+// auditTimeout is how long the reply to a confirmation waits for audit.log. The confirmation itself does not wait.
+const auditTimeout = 5 * time.Second
+
+// audit records who confirmed that a node is down, in audit.log or else in the daemon's log. refused says why the
+// confirmation was not accepted.
+func (d *Daemon) audit(c api.FenceConfirm, refused string) {
+	done := make(chan error, 1)
+	go func() { done <- d.appendAudit(c, refused) }() // abandoned if the disk hangs
+	err := os.ErrDeadlineExceeded
 	select {
-	case d.dirty <- struct{}{}:
-	default: // they will be
+	case err = <-done:
+	case <-time.After(auditTimeout):
+	}
+	if err != nil {
+		d.log.Error("cannot record a confirmation in audit.log", "node", c.Target, "by", c.By, "refused", refused,
+			"err", err)
 	}
 }
 
-// audit records who vouched for a node being down, in a file that is only ever added to. refused says why the
-// word was not taken.
-func (d *Daemon) audit(c api.FenceConfirm, refused string) error {
+func (d *Daemon) appendAudit(c api.FenceConfirm, refused string) error {
 	line, err := json.Marshal(struct {
 		At string `json:"at"`
 		api.FenceConfirm
@@ -85,7 +61,10 @@ func (d *Daemon) audit(c api.FenceConfirm, refused string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(d.path("audit.log"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err := os.MkdirAll(d.cfg.Dirs.State("fenced"), 0o700); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(d.files.Path("audit.log"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}

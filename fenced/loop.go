@@ -26,11 +26,15 @@ func query[T any](ctx context.Context, d *Daemon, read func() T) (T, error) {
 
 // loop owns the state. It ends with ctx.
 func (d *Daemon) loop(ctx context.Context) {
-	d.restore(time.Now())
 	d.calls.Run(ctx, loop.Owner{
 		Before:   d.view.Doubt,
 		Deadline: func() time.Time { return loop.Earliest(d.state.fencer.Deadline(), d.state.exec.Deadline()) },
 		Wake:     func(now time.Time) { d.give(now, plan.Wake{}, device.Wake{}) },
+		After: func() {
+			if d.state.unsaved {
+				d.saveState()
+			}
+		},
 	})
 }
 

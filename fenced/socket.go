@@ -101,21 +101,12 @@ func (d *Daemon) putConfig(w http.ResponseWriter, r *http.Request) {
 		ipc.Fail(w, err)
 		return
 	}
-	_, err := query(r.Context(), d, func() bool { d.configure(time.Now(), c); return true })
+	_, err := query(r.Context(), d, func() bool { d.configure(time.Now(), c); d.saveConfig(c); return true })
 	if err != nil {
 		ipc.Fail(w, err)
 		return
 	}
 	d.spawn(d.checkBudget)
-	if d.isSaved(c) {
-		ipc.Reply(w, nil)
-		return
-	}
-	d.log.Info("new fencing configuration", "version", c.Version, "devices", len(c.Devices), "levels", len(c.Levels))
-	if err := d.save(c); err != nil {
-		d.log.Error("cannot save the fencing configuration: after a restart, this node cannot fence until crmd has "+
-			"sent it again", "err", err)
-	}
 	ipc.Reply(w, nil)
 }
 
@@ -163,10 +154,6 @@ func (d *Daemon) serveConfirm(w http.ResponseWriter, r *http.Request) {
 		c.Origin = d.node
 	}
 	c.By = d.who(r.Context())
-	if err := d.audit(c, ""); err != nil {
-		ipc.Fail(w, ipc.Errorf(api.CodeIO, "cannot record who confirmed that %s is down: %v", c.Target, err))
-		return
-	}
 	id := newID()
 	result := make(chan api.FenceResult, 1)
 	if err := d.post(func(now time.Time) {
@@ -176,12 +163,11 @@ func (d *Daemon) serveConfirm(w http.ResponseWriter, r *http.Request) {
 		ipc.Fail(w, err)
 		return
 	}
+	d.audit(c, "")
 	select {
 	case res := <-result:
 		if !res.Proven() {
-			if err := d.audit(c, res.Reason); err != nil {
-				d.log.Error("cannot record a refused confirmation in audit.log", "node", c.Target, "err", err)
-			}
+			d.audit(c, res.Reason)
 			ipc.Fail(w, ipc.Errorf(api.CodeUnsafe, "confirm %s: %s", c.Target, res.Reason))
 			return
 		}

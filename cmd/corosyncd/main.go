@@ -33,9 +33,7 @@ func run() int {
 	ctx, stop := signals.Context()
 	defer stop()
 	queue := realtime.NewLogQueue(os.Stderr)
-	written := make(chan struct{})
-	go func() { queue.Run(); close(written) }()
-	defer func() { queue.Close(); <-written }()
+	defer queue.Start()()
 	log, level, err := logx.New(os.Stderr, queue, "")
 	if err != nil {
 		fmt.Fprintln(queue, err)

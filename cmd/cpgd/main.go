@@ -34,9 +34,8 @@ func run() int {
 	debug.SetMemoryLimit(math.MaxInt64) // the backlog of a slow client exceeds the heartbeat's limit
 	ctx, stop := signals.Context()
 	defer stop()
-	queue, written := realtime.NewLogQueue(os.Stderr), make(chan struct{})
-	go func() { queue.Run(); close(written) }()
-	defer func() { queue.Close(); <-written }()
+	queue := realtime.NewLogQueue(os.Stderr)
+	defer queue.Start()()
 	log, _, err := logx.New(os.Stderr, queue, "")
 	if err != nil {
 		fmt.Fprintln(queue, err)

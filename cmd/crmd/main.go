@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/realtime"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
 
@@ -34,7 +35,9 @@ func main() {
 }
 
 func run(level string) (code int, err error) {
-	log, free, err := logx.New(os.Stderr, os.Stderr, level)
+	queue := realtime.NewLogQueue(os.Stderr)
+	defer queue.Start()()
+	log, free, err := logx.New(os.Stderr, queue, level)
 	if err != nil {
 		return 0, err
 	}

@@ -61,12 +61,9 @@ func Open(cfg Config) (*Archive, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	a := &Archive{cfg: cfg, wake: make(chan struct{}, 1), heads: make(map[string]api.Incident), unwritten: make(map[string]api.Incident), inputs: make(map[string][]byte)}
-	if err := os.MkdirAll(cfg.Dir, 0o750); err != nil {
-		return nil, fmt.Errorf("cannot store incidents: %w", err)
-	}
 	entries, err := os.ReadDir(cfg.Dir)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the incidents: %w", err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		cfg.Log.Warn("cannot read the incidents; continuing without them", "err", err)
 	}
 	for _, e := range entries {
 		id, ok := strings.CutSuffix(e.Name(), ".json")
@@ -258,7 +255,8 @@ func (a *Archive) Run(ctx context.Context) error {
 		case <-a.wake:
 		case <-again:
 		case <-ctx.Done():
-			return a.flush()
+			_ = a.flush() // it logs a failure, and the other nodes have copies
+			return nil
 		}
 	}
 }
@@ -303,6 +301,9 @@ func (a *Archive) written(name string, seq int, whole bool) {
 }
 
 func (a *Archive) write(name string, in api.Incident, whole bool, data []byte) error {
+	if err := os.MkdirAll(a.cfg.Dir, 0o750); err != nil {
+		return err
+	}
 	if !whole {
 		if data == nil {
 			return nil

@@ -132,10 +132,10 @@ func TestOpen_ABrokenFileIsSetAside(t *testing.T) {
 
 func TestPut_ADiskThatFailsCostsNothingButTheCopy(t *testing.T) {
 	dir := t.TempDir() + "/x"
-	a := open(t, Config{Dir: dir})
-	if err := os.RemoveAll(dir); err != nil {
+	if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file is in the way from the start
 		t.Fatal(err)
 	}
+	a := open(t, Config{Dir: dir})
 	for i := range 2 * maxUnwritten {
 		a.Put(one(fmt.Sprint("i", i), 1))
 	}

@@ -2,10 +2,11 @@ package supervisor
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,8 +44,10 @@ can be PID 1 of a container, because it also reaps orphaned processes.`,
 			}
 			out := s.Err
 			if logFile != "" {
-				f, err := newRotating(logFile, maxLogFile)
-				if err != nil {
+				f := &rotating{path: logFile, max: maxLogFile}
+				if err := f.open(); errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC) {
+					s.Warn("%v; the node starts without it", err)
+				} else if err != nil {
 					return err
 				}
 				defer f.Close()
@@ -78,11 +81,6 @@ type rotating struct {
 	size int64
 }
 
-func newRotating(path string, max int64) (io.WriteCloser, error) {
-	r := &rotating{path: path, max: max}
-	return r, r.open()
-}
-
 func (r *rotating) open() error {
 	f, err := os.OpenFile(r.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o640)
 	if err != nil {
@@ -98,6 +96,11 @@ func (r *rotating) open() error {
 }
 
 func (r *rotating) Write(p []byte) (int, error) {
+	if r.f == nil {
+		if err := r.open(); err != nil {
+			return 0, err
+		}
+	}
 	if r.size+int64(len(p)) > r.max && r.size > 0 {
 		r.f.Close()
 		if err := os.Rename(r.path, r.path+".1"); err != nil {

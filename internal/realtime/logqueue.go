@@ -16,11 +16,18 @@ type LogQueue struct {
 }
 
 // maxLines bounds the queue.
-const maxLines = 1024
+const maxLines = 8192
 
 // NewLogQueue makes a queue. Run must be called.
 func NewLogQueue(to io.Writer) *LogQueue {
 	return &LogQueue{to: to, lines: make(chan []byte, maxLines), done: make(chan struct{})}
+}
+
+// Start runs the queue in the background. stop returns when all lines are written.
+func (q *LogQueue) Start() (stop func()) {
+	written := make(chan struct{})
+	go func() { q.Run(); close(written) }()
+	return func() { q.Close(); <-written }
 }
 
 // Write queues a line.

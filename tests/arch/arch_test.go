@@ -26,6 +26,7 @@ type pkg struct {
 	Dir, ImportPath, Name string
 	GoFiles, TestGoFiles  []string
 	XTestGoFiles, Imports []string
+	Deps                  []string
 }
 
 func (p pkg) rel() string {

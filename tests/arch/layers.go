@@ -113,6 +113,20 @@ var placed = map[string]string{"internal/effective": "sched"}
 // imports another one that is not below it.
 var daemons = []string{"corosyncd", "crmd", "fenced"}
 
+// loops are the goroutines that do no file I/O, and take no lock that is held across it.
+var loops = map[string]string{"crmd": "(*crmd.Daemon).loop", "fenced": "(*fenced.Daemon).loop"}
+
+// loopFiles are the exceptions, with the location of their files: never the state directory, and for crmd only memory.
+var loopFiles = map[string]string{
+	"(*crmd.attributes).keep":     "/run",
+	"(*crmd.departure).markLeft":  "/run",
+	"(*crmd/started.Files).Drop":  "/run",
+	"(*crmd/started.Files).Keep":  "/run",
+	"internal/sysrq.End":          "/proc",
+	"fenced.sbdSetting":           "/etc",
+	"(*fenced/driver.Set).Choose": "agents and CA files, when devices are configured",
+}
+
 // doors are shells of a daemon that a command uses, with the reason.
 var doors = map[string]string{
 	"tools/agent crmd/executor":  "runs an agent by hand exactly as the cluster would",
