@@ -22,6 +22,8 @@ type core struct {
 	// latest is the last view, for whoever was too slow for events; missed counts views that did not fit.
 	latest atomic.Pointer[api.View]
 	missed atomic.Uint64
+	// checkpoint is never older than latest.
+	checkpoint atomic.Pointer[engine.Checkpoint]
 	// nodes are the configured nodes with all addresses in use, nil until they change. The hub looks at every event.
 	nodes  atomic.Pointer[[]engine.Node]
 	beat   frame.Heartbeat
@@ -159,6 +161,7 @@ func (c *core) act(now time.Time, outs []engine.Output) {
 			c.engine.FillProbe(now, o.Peer, o.Link, &c.beat)
 			c.links.SendProbe(n.ID, o.Link, n.Addrs[o.Link], &c.beat, o.Size)
 		case engine.View:
+			c.checkpoint.Store(c.engine.Checkpoint())
 			c.latest.Store(o.View)
 			if !c.post(event{view: o.View}) {
 				c.missed.Add(1)

@@ -123,6 +123,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	}
 	config.Boot = loadBootID(d.cfg.Dirs.Run)
 	d.core = newCore(config, &d.routes)
+	d.core.engine.Resume(d.loadCheckpoint())
 	sdnotify.Status("in no view yet")
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -168,6 +169,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 		d.cfg.Log.Info("a key of the cluster file has no effect", "key", i.Key, "line", i.Line, "why", i.Why)
 	}
 	err = group.Wait()
+	if !d.mayRunResources() {
+		d.saveCheckpoint(nil)
+	}
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}

@@ -81,6 +81,7 @@ func (h *hub) publish(v *api.View) {
 	if v.Ring.Seq == 0 {
 		return
 	}
+	h.d.saveCheckpoint(h.d.core.checkpoint.Load()) // before any client can act on the view
 	h.count(v)
 	changed := h.current == nil || h.current.Ring != v.Ring
 	h.current = v
@@ -114,6 +115,9 @@ func (h *hub) restart() {
 
 // pulse tells every client that core and hub are at work. As long as one of them hangs, the last view may be over.
 func (h *hub) pulse() {
+	if c := h.d.core.checkpoint.Load(); c != nil {
+		h.d.saveCheckpoint(c) // renews its time
+	}
 	for s := range h.subs {
 		if len(s.views) == 0 { // else it has views to read, which say more; only the hub sends
 			s.views <- nil

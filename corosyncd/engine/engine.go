@@ -81,6 +81,8 @@ type Engine struct {
 	relink   relink
 	refused  []refused
 	blocked  blocked
+	// checkpoint is nil from the first view on.
+	checkpoint *Checkpoint
 	// duplicate is why this node seems to be a clone of a member, or "".
 	duplicate string
 	// shared tells that this incarnation has been in a view with others.

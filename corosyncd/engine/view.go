@@ -44,6 +44,7 @@ func (e *Engine) memberSaid(now time.Time, outs []member.Output) {
 // adopt publishes a new view with its quorum. The verdict goes back to the member machine, which may then
 // decide more.
 func (e *Engine) adopt(now time.Time) {
+	e.applyCheckpoint()
 	v := quorum.View{}
 	view := e.member.View()
 	for i, n := range e.cfg.Nodes {

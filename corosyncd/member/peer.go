@@ -175,6 +175,20 @@ func (m *Machine) Departed(i int) (how api.Departure, incarnation api.Incarnatio
 	return g.how, g.incarnation, g.why, g.heard
 }
 
+// RestoreDown records that a node had left, or was lost and fenced, before this machine was made.
+func (m *Machine) RestoreDown(i int, d api.Departed) {
+	p := &m.peers[i]
+	p.gone = departure{silence: silence{incarnation: d.Incarnation, why: d.Reason, code: d.Code}, how: d.How}
+	if d.LastHeard != 0 {
+		p.gone.heard = time.UnixMilli(d.LastHeard)
+	}
+	if d.How == api.DepartureLeft {
+		p.left = max(p.left, d.Incarnation)
+	} else {
+		p.fenced = max(p.fenced, d.Incarnation)
+	}
+}
+
 // LossCode classifies the reason of a node that Departed reports as lost.
 func (m *Machine) LossCode(i int) api.EvidenceCode { return m.peers[i].gone.code }
 

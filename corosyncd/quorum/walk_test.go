@@ -30,8 +30,9 @@ type walk struct {
 	off          []api.NodeID
 	incarnations map[api.NodeID]int
 	// ends is what each node knows about the last end of others, as members tell each other.
-	ends map[api.NodeID]map[api.NodeID]end
-	told []string
+	ends     map[api.NodeID]map[api.NodeID]end
+	told     []string
+	restarts bool
 	// wrong is what a removal has broken.
 	wrong string
 }
@@ -225,6 +226,12 @@ func (w *walk) disturb() {
 	for w.event(); w.rng.IntN(4) == 0; {
 		w.event()
 	}
+	for id, m := range w.ms { // corosyncd restarts wherever it can resume, in every other round
+		if c, alone := m.Checkpoint(); alone && w.restarts && len(w.told)%2 == 0 {
+			w.ms[id], w.part[id] = New(w.cfg(id)), nil
+			w.ms[id].Resume(c)
+		}
+	}
 	w.settle()
 	if w.rng.IntN(2) == 0 {
 		w.now = w.now.Add(11 * time.Second)
@@ -319,8 +326,9 @@ func TestWalk_NeverTwoQuoratePartitions(t *testing.T) {
 	if text := os.Getenv("QUORUM_RUNS"); text != "" {
 		runs, _ = strconv.Atoi(text)
 	}
-	for seed := range uint64(runs) {
-		w := newWalk(seed)
+	for seed := range uint64(2 * runs) {
+		w := newWalk(seed / 2)
+		w.restarts = seed%2 == 1
 		for range 25 {
 			w.disturb()
 			if w.wrong != "" {
