@@ -3,10 +3,13 @@ package main
 
 import (
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/cmd/internal/notice"
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
 	"github.com/holdfast-ha/holdfast/hcs"
 	"github.com/holdfast-ha/holdfast/hcs/session"
@@ -15,6 +18,10 @@ import (
 
 func main() {
 	ctx, hurry := signals.Command()
+	isJSON := func(arg string) bool { return strings.HasPrefix(arg, "--json") }
+	if !slices.ContainsFunc(os.Args, isJSON) { // otherwise stderr is JSON too
+		ctx = notice.Enable(ctx, true)
+	}
 	width, terminal := screen(os.Stdout)
 	_, answers := screen(os.Stdin)
 	program, err := os.Executable()

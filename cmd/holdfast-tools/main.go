@@ -8,6 +8,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/holdfast-ha/holdfast/cmd/internal/notice"
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
 	"github.com/holdfast-ha/holdfast/tools"
 	"github.com/holdfast-ha/holdfast/tools/cli"
@@ -24,5 +25,5 @@ func main() {
 		os.Exit(code)
 	}
 	ctx, _ := signals.Command()
-	os.Exit(tools.Run(ctx, cli.OSEnv()))
+	os.Exit(tools.Run(notice.Enable(ctx, false), cli.OSEnv()))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/slowwait"
 )
 
 // pollInterval is how often the DC is asked whether it is done. quietPolls is how often in a row it must say so:
@@ -83,6 +84,7 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 	}
 	crm := s.CRM()
 	defer crm.Close()
+	defer slowwait.Begin(ctx, slowwait.Wait{For: "the cluster to finish its actions; see: hcs status"})()
 	deadline := time.Now().Add(s.Wait)
 	quiet, reached, heard := 0, 0, time.Now()
 	for polls := 1; ; polls++ {
@@ -218,6 +220,7 @@ func DCStatus(ctx context.Context, crm *ipc.Client) (*api.CRMStatus, error) {
 
 // Until calls done until it is true or the time is over, and reports which.
 func Until(ctx context.Context, limit time.Duration, done func() bool) bool {
+	defer slowwait.Begin(ctx, slowwait.Wait{For: "the change to take effect; see: hcs status"})()
 	deadline := time.Now().Add(limit)
 	for !done() {
 		if time.Now().After(deadline) {

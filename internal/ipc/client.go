@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/rawio"
+	"github.com/holdfast-ha/holdfast/internal/slowwait"
 )
 
 // Error is the body of every answer that reports a failure.
@@ -97,6 +98,7 @@ func (c *Client) Call(ctx context.Context, method, path string, in, out any) err
 }
 
 func (c *Client) do(ctx context.Context, method, path string, in any) (*http.Response, error) {
+	defer slowwait.Begin(ctx, slowwait.Wait{For: "an answer from " + c.who, Request: in})()
 	for retries := c.readRetries; ; {
 		resp, err := c.send(ctx, method, path, in)
 		if method == http.MethodGet && retries > 0 && isConnectionLost(err) {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/cib/upgrade"
+	"github.com/holdfast-ha/holdfast/internal/slowwait"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/action"
@@ -41,6 +42,7 @@ const interval = 500 * time.Millisecond
 // Settle waits until the cluster has nothing to do. For a resource that is started and stopped again and again nobody
 // waits: it is named, and the rest counts.
 func (w *Waiter) Settle(ctx context.Context) error {
+	defer slowwait.Begin(ctx, slowwait.Wait{For: "the cluster to finish its actions; see: hcs status"})()
 	deadline := time.Now().Add(w.Timeout)
 	repeats := account.Repeats{}
 	for {
