@@ -97,6 +97,9 @@ type CRMStatus struct {
 	StaleStatus string `json:"stale_status,omitempty"`
 	// Unreachable lists members whose crmd does not answer, with the reason.
 	Unreachable map[string]string `json:"unreachable,omitempty"`
+	// ClockProblems lists members with which TLS fails because of a clock or a certificate's dates, with the reason.
+	// It has only this node if its own certificate is not valid by its clock.
+	ClockProblems map[string]string `json:"clock_problems,omitempty" older:"omit"`
 	// RemoteProblems says, on the DC, which cluster nodes cannot reach each remote node, and why.
 	RemoteProblems map[string]string `json:"remote_problems,omitempty"`
 	// Unfenced lists nodes that could not be fenced, with the reason; nothing that they may run is started

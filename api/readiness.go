@@ -122,6 +122,8 @@ type NodeFacts struct {
 	// Clock is the node's time when it answered. ClockOffset is how far it is ahead of the asking node at least, in ms.
 	Clock       int64 `json:"clock,omitempty"`
 	ClockOffset int64 `json:"clock_offset,omitempty"`
+	// ClockProblem says which clock makes TLS with the node fail. See CRMStatus.ClockProblems.
+	ClockProblem string `json:"clock_problem,omitempty" older:"omit"`
 	// Missing are the things that resources, alerts or hooks need and that the node lacks.
 	Missing []Prerequisite `json:"missing,omitempty"`
 	// Autostart are the services of resources that the node starts at boot.

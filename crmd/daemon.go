@@ -114,6 +114,8 @@ type Daemon struct {
 	neighbours   *neighbours.Neighbours
 	certificates certificates
 	remotes      remoteNodes
+	// clockProblems is that of api.CRMStatus. The loop owns it.
+	clockProblems map[string]string
 
 	// This node.
 	worker     *worker.Worker
@@ -179,6 +181,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
 		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run, d.files.Run,
+		d.watchClocks,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},

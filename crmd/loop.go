@@ -48,7 +48,7 @@ func (d *Daemon) publish() {
 	s.status.Version, s.status.Node, s.status.NodeID = version.Number, d.node, d.id
 	epoch := s.status.ClusterEpoch
 	s.status.ClusterEpoch, s.status.ClusterEpochBy = content.Number(epoch), api.NodeID(content.BegunBy(epoch))
-	s.status.StaleStatus = d.staleStatus
+	s.status.StaleStatus, s.status.ClockProblems = d.staleStatus, d.clockProblems
 	s.status.Fencing = d.fencer.State()
 	s.status.Unconfirmed = unconfirmed(d.store.Content().Trial)
 	if v := d.views.Load(); v != nil {

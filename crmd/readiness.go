@@ -149,7 +149,9 @@ func (c *readinessChecks) ask(ctx context.Context, node string, how depth) (fact
 	path := fmt.Sprintf("%s?within=%d&active=%t", pathNodeFacts, how.within.Milliseconds(), how.active)
 	asked := time.Now().UnixMilli()
 	if err := c.client(node).Call(ctx, http.MethodGet, path, nil, &facts); err != nil {
-		return api.NodeFacts{Node: node, Error: err.Error(), Outdated: ipc.IsUnknownRoute(err)}
+		clocks := c.snaps.load().status.ClockProblems
+		return api.NodeFacts{Node: node, Error: err.Error(), Outdated: ipc.IsUnknownRoute(err),
+			ClockProblem: cmp.Or(clocks[c.node], clocks[node])}
 	}
 	// The node has read its clock between the question and the answer. Only what lies outside is skew.
 	facts.ClockOffset = facts.Clock - min(max(facts.Clock, asked), time.Now().UnixMilli())
@@ -170,6 +172,7 @@ func (c *readinessChecks) inspect(how depth) api.NodeFacts {
 	r.Booth = readiness.ListBoothConfigs(s.doc)
 	facts := c.inspector.Inspect(c.tasks.ctx, r, how.within)
 	facts.Unchecked = append(unchecked, facts.Unchecked...)
+	facts.ClockProblem = s.status.ClockProblems[c.node]
 	facts.Certificates, facts.Clock = c.certificates(), time.Now().UnixMilli()
 	return facts
 }

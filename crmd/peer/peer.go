@@ -87,6 +87,9 @@ func (p *Peer) Client(node string) *ipc.Client {
 	return c
 }
 
+// ClockProblem says why connections to a node fail because of a clock, "" if they do not.
+func (p *Peer) ClockProblem(node string) string { return p.dialer.ClockProblem(node) }
+
 // Forget drops the connections to a node that is no longer a member, or whose addresses have changed.
 func (p *Peer) Forget(node string) {
 	p.mu.Lock()

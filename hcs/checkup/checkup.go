@@ -99,7 +99,12 @@ func (c *checker) membership() {
 			c.add(Bad, "start "+missing+"; or, if you are certain that it is off and stays off: hcs quorum unblock",
 				"nothing is started yet, because %s has not been seen since the cluster started: %s", missing, q.Reason)
 		} else if !q.Quorate {
-			c.add(Bad, "start the missing nodes; hcs quorum status shows the votes", "this partition has no quorum: %s", q.Reason)
+			advice := "start the missing nodes; hcs quorum status shows the votes"
+			if missing != "" && 0 < q.Votes && q.Votes < q.Needed && q.Device.Votes == 0 {
+				advice = fmt.Sprintf("start the missing nodes (%s); or, if you are certain that they are off and stay "+
+					"off: hcs quorum expected-votes %d", missing, q.Votes)
+			}
+			c.add(Bad, advice, "this partition has no quorum: %s", q.Reason)
 		}
 		for _, r := range cs.Refused {
 			c.add(Attention, "", "%s (%s) may not join: %s", r.Name, r.Addr, r.Reason)
@@ -120,6 +125,10 @@ func (c *checker) membership() {
 	if crm == nil {
 		return
 	}
+	for _, n := range slices.Sorted(keys(crm.ClockProblems)) {
+		c.add(Bad, "compare the clocks (timedatectl); if they are right, run on "+n+": hcs cluster renew",
+			"connections with %s fail: %s", n, crm.ClockProblems[n])
+	}
 	if crm.DC == "" && c.quorate() { // without quorum there cannot be one
 		c.add(Bad, "wait a moment; if this persists, see crmd's log",
 			"there is no DC: the cluster cannot react to failures")
@@ -135,6 +144,9 @@ func (c *checker) membership() {
 			crm.StaleStatus)
 	}
 	for _, n := range slices.Sorted(keys(crm.Unreachable)) {
+		if crm.ClockProblems[n] != "" || crm.ClockProblems[crm.Node] != "" {
+			continue
+		}
 		c.add(Bad, "see crmd's log on "+n+", and check whether a firewall blocks its port",
 			"crmd on %s does not answer: %s", n, crm.Unreachable[n])
 	}

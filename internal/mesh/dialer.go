@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/ipc"
@@ -34,6 +35,8 @@ type Dialer struct {
 	self    Credentials
 	resolve Resolve
 	links   *Links
+	// clockProblems has a text for each node, see ClockProblem.
+	clockProblems sync.Map
 }
 
 // NewDialer makes a dialer that identifies itself by the certificate of self.
@@ -49,10 +52,9 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 		return nil, fmt.Errorf("cannot connect to %s: its address is not known", node)
 	}
 	id := d.self.Identity()
-	if id.Now().After(id.Ends()) { // the other node would close the connection without a word that helps
-		return nil, fmt.Errorf(
-			"cannot connect to %s: the certificate of this node, %s, expired on %s: renew it with `hcs cluster renew`",
-			node, id.Name, id.Ends().Format(time.DateOnly))
+	if err := id.CheckClock(); err != nil { // the other node would close the connection without a word that helps
+		return nil, fmt.Errorf("cannot connect to %s: %w: correct the clock, or if it is right, run `hcs cluster renew`",
+			node, err)
 	}
 	config := &tls.Config{
 		Certificates: []tls.Certificate{id.Cert}, RootCAs: id.Pool, Time: id.Clock, ServerName: node,
@@ -63,7 +65,7 @@ func (d *Dialer) Dial(ctx context.Context, node, proto string) (net.Conn, error)
 		return c, Explain(err, node)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot connect to %s: %w", node, err)
+		return nil, fmt.Errorf("cannot connect to %s: %w", node, d.noteClock(node, err))
 	}
 	return c, nil
 }
@@ -145,7 +147,11 @@ func Explain(err error, node string) error {
 func (d *Dialer) Client(node string) *ipc.Client {
 	return ipc.NewClientOn("the daemon on "+node, &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return d.Dial(ctx, node, HTTP)
+			c, err := d.Dial(ctx, node, HTTP)
+			if err != nil {
+				return nil, err
+			}
+			return clockConn{c, d, node}, nil
 		},
 		MaxIdleConnsPerHost: 8,
 		IdleConnTimeout:     time.Minute,

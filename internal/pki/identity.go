@@ -55,6 +55,20 @@ func (id *Identity) Now() time.Time {
 	return id.Clock()
 }
 
+// CheckClock returns an error if the node's certificate is not valid by its own clock.
+func (id *Identity) CheckClock() error {
+	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+	switch now, start := id.Now(), id.Cert.Leaf.NotBefore; {
+	case now.Before(start):
+		return fmt.Errorf("the clock of %s shows %s, before the start of its certificate (%s)", id.Name, day(now),
+			start.UTC().Format(time.RFC3339))
+	case now.After(id.Ends()):
+		return fmt.Errorf("the certificate of this node, %s, expired on %s by its clock, which shows %s", id.Name,
+			day(id.Ends()), day(now))
+	}
+	return nil
+}
+
 // Due reports whether it is time for a new certificate. A clock from before the cluster is wrong, and says nothing.
 func (id *Identity) Due(now time.Time) bool {
 	left := min(id.Ends().Sub(now)-nodeRenewal, id.CAEnds.Sub(now)-caRenewal)

@@ -42,6 +42,9 @@ func (c *checker) checkMembers() {
 	}
 	for _, n := range c.Facts.Nodes {
 		switch {
+		case n.ClockProblem != "":
+			c.fail("clock-certificate", n.Node, "connections with "+n.Node+" fail because of a clock or a certificate",
+				"compare the clocks (timedatectl); if they are right: hcs cluster renew", n.ClockProblem)
 		case n.Outdated:
 			c.skip("%s: its version of Holdfast does not report its state", n.Node)
 		case n.Error != "":

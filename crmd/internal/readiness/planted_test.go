@@ -108,6 +108,9 @@ devices = ["power", "strip"]
 		f.Nodes[0].ClosedPorts = []api.ClosedPort{{Node: "n3", Daemon: "crmd", Address: "10.0.0.3:5420",
 			Error: "refused"}}
 	}},
+	{name: "a dead clock battery", want: "clock-certificate n3", facts: func(f *api.ReadinessFacts) {
+		f.Nodes[2] = api.NodeFacts{Node: "n3", Error: "expired certificate", ClockProblem: "the clock of n3 shows 1970"}
+	}},
 	{name: "crmd does not answer", want: "crmd-unreachable n3", facts: func(f *api.ReadinessFacts) {
 		f.Nodes[2].Error = "timeout"
 	}},

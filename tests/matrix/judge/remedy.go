@@ -21,7 +21,8 @@ type Situation struct {
 var (
 	// remedyPattern matches the commands that recover a service without deleting or reconfiguring anything.
 	remedyPattern = regexp.MustCompile(
-		`hcs (stonith confirm|stonith fence|quorum unblock|cluster start|resource cleanup|resource refresh)([\w -]*)`)
+		`hcs (stonith confirm|stonith fence|quorum unblock|quorum expected-votes|cluster start|` +
+			`resource cleanup|resource refresh)([\w -]*)`)
 	// placePattern matches the words before a command, if they send the operator to another node.
 	placePattern = regexp.MustCompile(`(?:^|[;:] |or )on (\w+)[\w, ]*: $|hcs explain (\w+);.* there: $`)
 )
@@ -42,7 +43,7 @@ func FindRemedies(problem, advice string, s Situation) []Remedy {
 		switch m[1] {
 		case "stonith confirm":
 			assertedOff = strings.Fields(m[2])
-		case "quorum unblock":
+		case "quorum unblock", "quorum expected-votes":
 			assertedOff = s.Missing
 		case "stonith fence":
 			if len(s.Missing) > 0 {

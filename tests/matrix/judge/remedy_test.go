@@ -17,6 +17,8 @@ func TestFindRemedies_AssertsOnlyWhatIsTrue(t *testing.T) {
 		{confirm, "n3", "[]"},
 		{unblock, "n2", "[{n1 hcs quorum unblock}]"},
 		{unblock, "n3", "[]"},
+		{"or: hcs quorum expected-votes 1", "n2", "[{n1 hcs quorum expected-votes 1}]"},
+		{"or: hcs quorum expected-votes 1", "n3", "[]"},
 		{start, "n3", "[{n2 hcs cluster start}]"},
 		{start, "n2", "[]"},
 		{"hcs explain app; or on n2, n3: hcs cluster start", "n3", "[{n2 hcs cluster start}]"},
