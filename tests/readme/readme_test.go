@@ -36,6 +36,7 @@ var runs = []run{
 		"docs/security.md", "docs/upgrade.md", "docs/history.md", "docs/recovery.md"}},
 	{"everyday work", 3, "", nil, nil, []string{"README.md", "docs/agents.md", "docs/resources.md",
 		"docs/troubleshooting.md", "docs/operations.md"}},
+	{"recovery of two nodes", 2, "", nil, nil, []string{"README.md", "docs/recovery.md"}},
 	{"two nodes", 2, "/usr/lib/ocf/resource.d/heartbeat/anything", map[string]string{
 		"testdata/corosync.conf": "/etc/corosync/corosync.conf", "testdata/cib.xml": "/var/lib/pacemaker/cib/cib.xml",
 	}, []string{
@@ -131,7 +132,11 @@ func (d *desk) follow(page string) {
 		if b.info != "console" {
 			continue
 		}
-		for _, s := range b.listSteps() {
+		todo := b.listSteps()
+		if len(d.c.Nodes()) == 2 {
+			todo = adaptToTwoNodes(todo)
+		}
+		for _, s := range todo {
 			steps++
 			if order, ok := strings.CutPrefix(s.line, "lab> "); ok {
 				err = d.order(strings.Fields(order))

@@ -27,6 +27,25 @@ func (b block) listSteps() (steps []step) {
 	return steps
 }
 
+// adaptToTwoNodes leaves n3 out. Where n3 returns while n2 is still lost, n2 returns instead and is lost again.
+func adaptToTwoNodes(steps []step) (adapted []step) {
+	for _, s := range steps {
+		lines := []string{strings.ReplaceAll(s.line, " n3", "")}
+		switch {
+		case s.line == "lab> on n3":
+			lines = []string{"lab> on n2"}
+		case s.line == "n3# hcs cluster start":
+			lines = []string{"n2# hcs cluster start", "lab> off n2"}
+		case strings.HasPrefix(s.line, "n3# "):
+			continue
+		}
+		for _, s.line = range lines {
+			adapted = append(adapted, s)
+		}
+	}
+	return adapted
+}
+
 var tableHeader = regexp.MustCompile(`^[A-Z]+( +[A-Z]+)+$`)
 
 // findMissingColumns returns the columns of the tables on the page that the real output lacks. Rows vary by run.
