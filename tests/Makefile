@@ -117,7 +117,7 @@ systemd: ## hosts with the real systemd and the deb: Ansible, rolling upgrade fr
 	@tests/deps.sh all
 	HOLDFAST_SYSTEMD=1 HOLDFAST_RUNS=$(RUNS) $(SUITE) -v systemd -race -p 1 -timeout 2h -run 'TestHosts_|ClusterOfPCS' ./tests/systemd ./tests/adopt
 
-upgrade: deps ## clusters of commits a84c57c and 0de2ac97 are upgraded, stopped and node by node, and work with both versions
+upgrade: deps ## clusters of commits a84c57c, 0de2ac97 and 9a184aae are upgraded, stopped and node by node, and work with both versions
 	HOLDFAST_UPGRADE=1 $(SUITE) -v upgrade -race -timeout 60m ./tests/upgrade
 
 vm: ## watchdogs, IPMI, reservations, volume groups, GFS2, the package, systemd and bad networks on virtual machines with Debian's kernel, by qemu; IDLE=5m and LOAD=5m without a reset, LOSS=1m in each network, CUTS=2 of the link with reservations, REBOOTS=2 of an installed node

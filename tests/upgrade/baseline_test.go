@@ -14,7 +14,7 @@ import (
 )
 
 // baselines are the commits that every later version works beside, and whose stored state it opens.
-var baselines = []string{"a84c57c", "0de2ac97"}
+var baselines = []string{"a84c57c", "0de2ac97", "9a184aae"}
 
 // enabledEnv selects the tests that build the baselines.
 const enabledEnv = "HOLDFAST_UPGRADE"

@@ -24,6 +24,7 @@ func powered(n *lab.Node) func(context.Context) (bool, error) {
 func (w *world) lead(n *lab.Node) {
 	w.T.Helper()
 	w.Until(n.Name+" is the DC", func(ctx context.Context) (bool, error) {
+		w.Idle() // first, because a node can lose the role again before the cluster has settled
 		s, err := holdfast.Status(ctx, n)
 		if err != nil || s.DC == n.Name {
 			return err == nil, err
@@ -33,7 +34,6 @@ func (w *world) lead(n *lab.Node) {
 		err = client.Call(ctx, "POST", api.PathTransfer+"?node="+n.Name, nil, nil)
 		return false, errors.Join(fmt.Errorf("the DC is %s", s.DC), err)
 	})
-	w.Idle()
 }
 
 // write changes the configuration through a node in each way that there is, and waits until every node has it.
@@ -143,7 +143,11 @@ func (w *world) checkHistory(baseline string) {
 		if dc == n1 && baseline == "a84c57c" { // this DC drops the name of a request, and the author with it
 			own = `\+ migration-limit = 7\n`
 		}
-		want := fmt.Sprintf(`(?s)root on or through n1\n.*batch-limit[^\n]*%d\n.*%s.*- migration-limit`, 10+i, own)
+		author := `root[^\n]* on n1`
+		if baseline == "a84c57c" || baseline == "0de2ac97" { // their requests carry no author
+			author = "root on or through n1"
+		}
+		want := fmt.Sprintf(`(?s)%s\n.*batch-limit[^\n]*%d\n.*%s.*- migration-limit`, author, 10+i, own)
 		if got := w.sh(n2, "hcs config history --limit 3"); !regexp.MustCompile(want).MatchString(got) {
 			w.T.Errorf("with %s as the DC and %s on n1, the history ends with\n%s", dc.Name, baseline, got)
 		}
