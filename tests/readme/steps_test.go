@@ -36,7 +36,7 @@ func adaptToTwoNodes(steps []step) (adapted []step) {
 			lines = []string{"lab> on n2"}
 		case s.line == "n3# hcs cluster start":
 			lines = []string{"n2# hcs cluster start", "lab> off n2"}
-		case strings.HasPrefix(s.line, "n3# "):
+		case strings.HasPrefix(s.line, "n3# "), strings.Contains(s.line, "move web n2"): // n2 already runs web
 			continue
 		}
 		for _, s.line = range lines {

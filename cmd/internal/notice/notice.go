@@ -111,6 +111,8 @@ func explainWrite(s api.CRMStatus) string {
 		return ""
 	case !s.View.Quorum.Quorate:
 		return "waiting for quorum (" + s.View.Quorum.Reason + "); see: hcs status"
+	case s.DC == "":
+		return "waiting for a DC to be elected without " + strings.Join(absent, ", ") + "; see: hcs status"
 	case !s.Acting:
 		return ""
 	}

@@ -22,7 +22,7 @@ func (d slowDaemon) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 func TestNotices(t *testing.T) {
-	fencing := api.CRMStatus{Acting: true, View: api.View{Quorum: api.Quorum{Quorate: true},
+	fencing := api.CRMStatus{DC: "n1", Acting: true, View: api.View{Quorum: api.Quorum{Quorate: true},
 		Members: []api.Member{{ID: 1}}, Nodes: []api.ConfiguredNode{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}}}}
 	for name, c := range map[string]struct {
 		op       string
