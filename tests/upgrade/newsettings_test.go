@@ -17,13 +17,15 @@ func TestMixed_NewSettingsWaitForTheLastNode(t *testing.T) {
 		w.lead(n2)
 		commands := []string{"hcs health-check enable", "hcs throttle set cluster_limit=true",
 			"hcs throttle mode off --node n2"}
-		for _, command := range commands {
-			r, err := n2.Run(w.Ctx, strings.Fields(command)...)
-			if err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "on n1 cannot read it") {
-				t.Errorf("%s with an older member: %+v (%v)", command, r, err)
+		if baseline != "9a184aae" { // which can read them, so they must work at once
+			for _, command := range commands {
+				r, err := n2.Run(w.Ctx, strings.Fields(command)...)
+				if err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "on n1 cannot read it") {
+					t.Errorf("%s with an older member: %+v (%v)", command, r, err)
+				}
 			}
+			w.upgrade(n1, holdfast.Present)
 		}
-		w.upgrade(n1, holdfast.Present)
 		for _, command := range commands {
 			w.sh(n2, command)
 		}
