@@ -115,7 +115,7 @@ func (d *Daemon) use(f *clusterfile.File) {
 // it says goodbye first, unless a client holds resources here. It is called once.
 func (d *Daemon) Run(ctx context.Context) error {
 	config := d.engineConfig(d.file.Load())
-	d.store.begin(config.Incarnation)
+	d.store.change(func(s *saved) { s.Incarnation = config.Incarnation })
 	d.hub = newHub(d)
 	listener, err := d.open(config.Nodes)
 	if err != nil {
@@ -123,6 +123,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	}
 	config.Boot = loadBootID(d.cfg.Dirs.Run)
 	d.core = newCore(config, &d.routes)
+	d.core.engine.Resume(d.loadCheckpoint())
 	sdnotify.Status("in no view yet")
 	inner, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -132,7 +133,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	group.Go(func() error { return d.links.Run(wire) })
 	group.Go(func() error { return d.core.run(gctx, d.links) })
 	group.Go(func() error { return d.hub.run(gctx) })
-	group.Go(func() error { d.store.run(gctx); return nil })
+	group.Go(func() error { d.store.files.Run(gctx); return nil })
 	group.Go(func() error { return d.commands(gctx) })
 	group.Go(func() error { d.followKey(gctx); return nil })
 	group.Go(func() error { d.answerKnocks(gctx); return nil })
@@ -168,6 +169,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 		d.cfg.Log.Info("a key of the cluster file has no effect", "key", i.Key, "line", i.Line, "why", i.Why)
 	}
 	err = group.Wait()
+	if !d.mayRunResources() {
+		d.saveCheckpoint(nil)
+	}
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}

@@ -40,6 +40,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/pki"
 	"github.com/holdfast-ha/holdfast/internal/scrape"
 	"github.com/holdfast-ha/holdfast/internal/sdnotify"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 	"github.com/holdfast-ha/holdfast/internal/version"
 	"github.com/holdfast-ha/holdfast/vitals"
 	"github.com/holdfast-ha/holdfast/vitals/observer"
@@ -102,6 +103,7 @@ type Daemon struct {
 	revisions       *revstore.Store
 	fenceRepairs    fenceRepairs
 	configAlarms    configAlarms
+	files           *statefile.Writer
 
 	// The other nodes.
 	links        mesh.Links
@@ -114,6 +116,8 @@ type Daemon struct {
 	neighbours   *neighbours.Neighbours
 	certificates certificates
 	remotes      remoteNodes
+	// clockProblems is that of api.CRMStatus. The loop owns it.
+	clockProblems map[string]string
 
 	// This node.
 	worker     *worker.Worker
@@ -154,6 +158,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.peers.Handle(d.peerHandler())
 	d.peers.HandleJoin(joinHandler(d.cfg.Dirs, &d.raft))
 	d.publish()
+	d.incidents.resume(time.Now())
 	d.raft.applied(store.Applied{Content: d.store.Content()})
 	d.remotes.host.Resume()
 	left := errors.New("this node has left the cluster")
@@ -177,8 +182,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
-		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run,
-		d.fenceRepairs.run, d.fenceRepairs.persist,
+		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run, d.files.Run,
+		d.watchClocks, d.fenceRepairs.run,
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},

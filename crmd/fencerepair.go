@@ -19,25 +19,26 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/internal/fencerepair"
-	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 )
 
 // fenceRepairs keeps the repairs that this node has accepted as the acting DC, and submits them until raft has them.
 type fenceRepairs struct {
-	path   string
-	raft   *raft
-	lag    *lag
-	alarms *configAlarms
-	log    *slog.Logger
-	// changed and unsaved have capacity 1, and wake run and persist.
-	changed, unsaved chan struct{}
+	files   *statefile.Writer
+	raft    *raft
+	lag     *lag
+	alarms  *configAlarms
+	log     *slog.Logger
+	changed chan struct{} // capacity 1
 
 	mu        sync.Mutex
 	pending   []fencerepair.Repair
 	discarded []fencerepair.Repair
 }
 
-// savedRepairs is the format of the file.
+const repairsFile = "fence-repairs.json"
+
+// savedRepairs is the format of that file.
 type savedRepairs struct {
 	Pending   []fencerepair.Repair `json:"pending"`
 	Discarded []fencerepair.Repair `json:"discarded,omitempty"` // at the last conflict
@@ -53,11 +54,10 @@ func (f *fenceRepairs) edit(change func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	change()
-	for _, wake := range []chan struct{}{f.changed, f.unsaved} {
-		select {
-		case wake <- struct{}{}:
-		default:
-		}
+	f.files.SaveJSON(repairsFile, savedRepairs{f.pending, f.discarded})
+	select {
+	case f.changed <- struct{}{}:
+	default:
 	}
 }
 
@@ -71,31 +71,17 @@ func (f *fenceRepairs) add(r fencerepair.Repair) {
 	})
 }
 
-// persist reads the file, and then keeps it current. It has its own goroutine, because the disk may hang.
-func (f *fenceRepairs) persist(ctx context.Context) {
+func (f *fenceRepairs) load() {
 	var saved savedRepairs
-	raw, err := os.ReadFile(f.path)
+	raw, err := os.ReadFile(f.files.Path(repairsFile))
 	if err == nil {
 		err = json.Unmarshal(raw, &saved)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		f.log.Error("cannot read the provisional changes of fence devices", "file", f.path, "err", err)
-	} else if len(saved.Pending) > 0 {
-		f.edit(func() { f.pending, f.discarded = append(saved.Pending, f.pending...), saved.Discarded })
+		f.log.Error("cannot read the provisional changes of fence devices", "file", f.files.Path(repairsFile), "err", err)
+		return
 	}
-	for {
-		select {
-		case <-f.unsaved:
-		case <-ctx.Done():
-			return
-		}
-		f.mu.Lock()
-		raw, _ := json.MarshalIndent(savedRepairs{f.pending, f.discarded}, "", "  ") // of plain values
-		f.mu.Unlock()
-		if err := atomicfile.Write(f.path, raw, 0o600); err != nil {
-			f.log.Error("cannot save the provisional changes of fence devices", "file", f.path, "err", err)
-		}
-	}
+	f.pending, f.discarded = saved.Pending, saved.Discarded
 }
 
 func (f *fenceRepairs) run(ctx context.Context) {
@@ -143,7 +129,7 @@ func (f *fenceRepairs) reconcile(ctx context.Context, pending []fencerepair.Repa
 func (f *fenceRepairs) discard(oldest []fencerepair.Repair, why error) {
 	f.edit(func() { f.pending, f.discarded = f.pending[len(oldest):], oldest })
 	f.alarms.record("fence-repair", fmt.Sprintf("a provisional change of fence devices was discarded: %v; it is "+
-		"kept in %s", why, f.path))
+		"kept in %s", why, f.files.Path(repairsFile)))
 }
 
 // makeRepairCommand returns the write of a repair, or an error if the result would be invalid.

@@ -29,7 +29,7 @@ func (n *testNode) addFenceDevice(id string) {
 		n.c.t.Fatal(err)
 	}
 	n.c.until("the repair is saved", func() bool {
-		saved, _ := os.ReadFile(n.d.fenceRepairs.path)
+		saved, _ := os.ReadFile(n.d.files.Path(repairsFile))
 		return strings.Contains(string(saved), id)
 	})
 }

@@ -42,6 +42,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
 	"github.com/holdfast-ha/holdfast/internal/pki"
+	"github.com/holdfast-ha/holdfast/internal/statefile"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
 	"github.com/holdfast-ha/holdfast/internal/version"
 	"github.com/holdfast-ha/holdfast/vitals"
@@ -200,6 +201,7 @@ func (d *Daemon) openExecutor() (err error) {
 
 // wireConfiguration connects what keeps and changes the CIB and the cluster file.
 func (d *Daemon) wireConfiguration(file *config) {
+	d.files = statefile.New(d.cfg.Dirs.State("crmd"), 0o600, d.log)
 	d.file = clusterFile{path: d.cfg.Dirs.ClusterFile(), conf: d.cfg.Dirs.CorosyncConf(), node: d.node, store: d.store, control: &d.control, corosync: d.corosync,
 		news: make(chan struct{}, 1), log: d.log, level: d.cfg.Level}
 	d.file.now.Store(file)
@@ -207,14 +209,15 @@ func (d *Daemon) wireConfiguration(file *config) {
 		timeline: &d.timeline, keep: d.planner.Keep, file: d.file.poke, log: d.log,
 		replaced: make(chan *content.Content, maxReplaced)}
 	d.configAlarms.timeline = &d.timeline
-	d.fenceRepairs = fenceRepairs{path: d.cfg.Dirs.State("crmd") + "/fence-repairs.json", raft: &d.raft, lag: &d.lag,
-		alarms: &d.configAlarms, log: d.log, changed: make(chan struct{}, 1), unsaved: make(chan struct{}, 1)}
+	d.fenceRepairs = fenceRepairs{files: d.files, raft: &d.raft, lag: &d.lag, alarms: &d.configAlarms, log: d.log,
+		changed: make(chan struct{}, 1)}
+	d.fenceRepairs.load()
 	d.once = once{log: d.store, open: make(map[string]chan struct{})}
 	d.reconfiguration = reconfiguration{node: d.node, store: d.store, control: &d.control, snaps: &d.snaps, abilities: &d.abilities, log: d.log}
-	d.abilities = abilities{path: d.cfg.Dirs.State("crmd") + "/abilities.json", node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks, log: d.log}
+	d.abilities = abilities{files: d.files, node: d.node, view: d.views.Load, client: d.peers.Client, tasks: &d.tasks}
 	if err := d.abilities.load(); err != nil {
 		d.log.Warn("cannot read the saved versions of the other nodes; querying them again",
-			"file", d.abilities.path, "err", err)
+			"file", d.files.Path(abilitiesFile), "err", err)
 	}
 }
 
