@@ -65,7 +65,7 @@ func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context
 	for {
 		s, err := t.snaps.await(r.Context(), time.Until(give), func(s *snapshot) bool { return s.dc != "" })
 		if err != nil {
-			return zero, cmp.Or(unanswered(doubt), ipc.Errorf(api.CodeNotConnected, "this cluster has no DC at the moment (%v)", err))
+			return zero, cmp.Or(unanswered(doubt), explainMissingDC(err))
 		}
 		v, end, err := tryOnDC(t, r, s, body, here)
 		switch {
@@ -91,6 +91,14 @@ func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context
 		case <-r.Context().Done():
 		}
 	}
+}
+
+func explainMissingDC(err error) *ipc.Error {
+	if !errors.Is(err, context.DeadlineExceeded) {
+		return ipc.Errorf(api.CodeNotConnected, "this cluster has no DC at the moment (%v)", err)
+	}
+	return ipc.Errorf(api.CodeNotConnected, "this cluster has no DC at the moment: see `hcs status`. If nodes are "+
+		"missing and will stay off, run `hcs node give-up NODE...`")
 }
 
 // unanswered says what is known of a change when nobody could be asked what became of it; nil when there is no doubt.
