@@ -54,10 +54,12 @@ func (r *raft) bootstrap(ctx context.Context, dirs paths.Dirs) error {
 			return nil
 		}
 	}
-	if err := os.Remove(filepath.Join(dirs.State("crmd"), bootstrapCIB)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
+	for _, path := range []string{filepath.Join(dirs.State("crmd"), bootstrapCIB), marker} {
+		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+			r.log.Warn("cannot delete a bootstrap file; will retry at the next start", "err", err)
+		}
 	}
-	return os.Remove(marker)
+	return nil
 }
 
 func (r *raft) storeRuns(ctx context.Context) error {
