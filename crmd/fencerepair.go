@@ -78,7 +78,8 @@ func (f *fenceRepairs) load() {
 		err = json.Unmarshal(raw, &saved)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		f.log.Error("cannot read the provisional changes of fence devices", "file", f.files.Path(repairsFile), "err", err)
+		f.log.Error("cannot read the provisional changes of fence devices",
+			"file", f.files.Path(repairsFile), "err", err)
 		return
 	}
 	f.pending, f.discarded = saved.Pending, saved.Discarded
