@@ -47,7 +47,8 @@ type FenceOrder struct {
 	Timeout int64  `json:"timeout"` // ms for the agent, from its start
 	// Incarnation is that of the target which is to end, 0 when that is not known.
 	Incarnation Incarnation `json:"incarnation,omitempty"`
-	// Delay in ms is waited first, NoDelay leaves out the device's own. With HeadStart the Delay ends when the target has no power.
+	// Delay in ms is waited first, NoDelay leaves out the device's own. With HeadStart the target may be fencing this
+	// side: the order waits until the device answers, and the Delay ends when the target has no power.
 	Delay     int64 `json:"delay,omitempty"`
 	HeadStart bool  `json:"head_start,omitempty" older:"omit"`
 	NoDelay   bool  `json:"no_delay,omitempty"`

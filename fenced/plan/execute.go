@@ -147,10 +147,10 @@ func (f *Fencer) execute(op *operation, o offer, action string) {
 	order := api.FenceOrder{Op: op.req.ID, Device: o.Device, Action: action, Target: op.req.Target,
 		Timeout: timeout.Milliseconds(), NoDelay: op.req.Delay < 0, Wait: valid.Milliseconds()}
 	if action != actionOn {
-		order.Incarnation = op.incarnation
+		order.Incarnation, order.HeadStart = op.incarnation, op.req.HeadStart
 	}
 	if first {
-		order.Delay, order.HeadStart = f.headStart(op, &o), op.req.HeadStart
+		order.Delay = f.headStart(op, &o)
 	}
 	op.wake = op.cur.deadline
 	f.note(false, op, "%s of %s with %s on %s", action, op.req.Target, o.Device, o.peer)

@@ -146,6 +146,7 @@ type device struct {
 	verified bool
 	lastErr  string
 	pace     Pace
+	outage   outage
 	// targets is what the agent listed at listedAt; fallback tells that its list does not work and that its
 	// status is asked instead.
 	targets  []string

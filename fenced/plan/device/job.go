@@ -34,7 +34,7 @@ const (
 	orderJob jobKind = iota
 	checkJob
 	probeJob
-	glanceJob
+	pollJob
 	inspectJob // a check that verifies a mapping: it gives way to every other job
 )
 
@@ -42,6 +42,8 @@ const (
 func (k jobKind) urgency() int {
 	switch k {
 	case orderJob:
+		return 3
+	case pollJob:
 		return 2
 	case inspectJob:
 		return 0
@@ -49,7 +51,7 @@ func (k jobKind) urgency() int {
 	return 1
 }
 
-// job is one use of a device: an order, a check, a probe that a query needs, or a glance at the target of an order that waits.
+// job is one use of a device: an order, a check, a probe that a query needs, or a poll for an order that waits.
 type job struct {
 	id          string // of the order or check
 	kind        jobKind
@@ -64,8 +66,8 @@ type job struct {
 	received    time.Time
 	after       time.Time     // not before: a delay, or the pause before another try
 	own         time.Time     // what is left of the delay of an order whose target has no power: the device's own
-	wait        headStart     // of an order that lets the target's own shot go first
-	pause       time.Duration // before the next glance
+	race        raceDelay     // of an order that lets the target's own fence go first
+	pause       time.Duration // before the next poll
 	expires     time.Time     // not started by then: dropped; zero never
 	until       time.Time     // who asked waits no longer; zero always
 
@@ -143,11 +145,8 @@ func (e *Executor) order(now time.Time, in Order) {
 		j.expires = j.until.Add(-time.Duration((1 - retryShare) * float64(j.timeout)))
 	}
 	e.add(j)
-	if o.HeadStart && ahead > 0 && o.Action != On && d.showsPower(caps) {
-		if caps.Notice > 0 {
-			j.wait = headStart{until: j.after, length: ahead, usual: d.pace.usual()}
-		}
-		e.glance(now, time.Time{}, j, glancePause)
+	if o.HeadStart && (ahead > 0 || caps.Notice > 0) && o.Action != On && d.showsPower(caps) {
+		e.beginRace(now, j, d, ahead)
 	}
 }
 
@@ -199,11 +198,13 @@ func (e *Executor) cancel(id string) {
 // schedule starts what may start: orders before everything else, and never waiting for a monitor.
 func (e *Executor) schedule(now time.Time) {
 	for _, j := range e.jobs {
-		if late := now.Sub(j.after); !j.after.IsZero() && late >= 0 && (late > maxLate || !e.waitsForSlow(now, j)) {
+		if late := now.Sub(j.after); !j.after.IsZero() && late >= 0 {
 			j.after = time.Time{}
-			if late > maxLate && j.kind == orderJob && j.started.IsZero() {
+			if late > maxLate && j.kind == orderJob && j.started.IsZero() && !j.answered {
 				e.finish(now, j, Result{Status: lrm.Invalid, Reason: fmt.Sprintf(
 					"Node %s stalled for %v during the fencing delay, so the request may be stale", e.local, late)})
+			} else if e.awaitsPoll(j) {
+				j.after = now.Add(firstPollPause) // the timer keeps running, so that a stall shows
 			}
 		}
 		e.abandonOutdated(now, j)
@@ -223,12 +224,14 @@ func (e *Executor) schedule(now time.Time) {
 func (e *Executor) drop(now time.Time, j *job) {
 	switch {
 	case j.running() || j.answered:
+	case j.kind == pollJob && e.findDelayedOrder(now, j) == nil:
+		j.release()
 	case j.withdrawn:
 		j.release()
 		e.note(false, j.dev, fmt.Sprintf("%s of %s with %s was dropped: the request is no longer pending",
 			j.steps[0].action, j.target, j.dev))
 	case j.started.IsZero() && !j.expires.IsZero() && !j.expires.After(now):
-		e.finish(now, j, Result{Status: lrm.Timeout, RC: int(lrm.RCError), Reason: fmt.Sprintf("Device %s was busy for %v", j.dev, now.Sub(j.received))})
+		e.finish(now, j, e.explainExpiry(now, j))
 	}
 }
 

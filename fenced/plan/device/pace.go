@@ -74,9 +74,6 @@ func (e *Executor) measure(now time.Time, j *job, r Result) {
 	if d == nil || j.kind == inspectJob { // an inspection makes more requests than a fence
 		return
 	}
-	if j.kind == checkJob {
-		e.prolongAfterCheck(j.dev, now.Sub(j.called))
-	}
 	took := max(now.Sub(j.called).Milliseconds(), 1)
 	note := func(list *[]int64) {
 		*list = append(*list, took)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
 // answers has the device's monitor answer n times after d each.
@@ -58,38 +57,5 @@ func TestPace_FollowsADeviceThatBecomesSlow(t *testing.T) {
 	answers(t, e, paceKept, 50*time.Millisecond)
 	if got, _ := e.Effect("d1"); got > time.Second {
 		t.Errorf("fast again for long: %v", got)
-	}
-}
-
-// The device is busy with a check when the link is cut, and much slower than usual: the target's own shot is as slow, and must not be overtaken.
-func TestOrder_WaitsLongerWhileACheckShowsThatItsDeviceIsSlow(t *testing.T) {
-	t.Run("the check outlasts the delay", func(t *testing.T) { testSlowCheck(t, 1500) })
-	t.Run("the check ends during the delay", func(t *testing.T) { testSlowCheck(t, 2100) })
-}
-
-func testSlowCheck(t *testing.T, delayMs int64) {
-	e := ready(t)
-	e.agents["/fence_x"].caps.Notice = 5000
-	answers(t, e, paceKept, 50*time.Millisecond)
-	now := start.Add(time.Minute)
-	check, called := find[Call](e.Step(now, Check{ID: "c", Check: api.FenceCheck{Device: "d1", Action: Monitor}}))
-	if !called {
-		t.Fatal("the monitor does not run")
-	}
-	e.Step(now, order(delayMs))
-	e.Step(now.Add(1510*time.Millisecond), Wake{})
-	outs := e.Step(now.Add(2*time.Second), Returned{Call: check.ID})
-	var shot time.Duration
-	for at := 2 * time.Second; at < 12*time.Second && shot == 0; at += 100 * time.Millisecond {
-		for c, called := find[Call](outs); called && shot == 0; c, called = find[Call](outs) {
-			if c.Action == Reboot {
-				shot = at
-			}
-			outs = e.Step(now.Add(at), Returned{Call: c.ID, Result: Result{Status: lrm.Error}}) // the target's power cannot be read
-		}
-		outs = e.Step(now.Add(at), Wake{})
-	}
-	if shot < 4*time.Second {
-		t.Errorf("the shot comes after %v, although the device needs 2s for an answer", shot)
 	}
 }

@@ -100,8 +100,8 @@ func (e *Executor) finish(now time.Time, j *job, r Result) {
 	case probeJob:
 		e.probed(now, j, r)
 		return
-	case glanceJob:
-		e.glanced(now, j, r)
+	case pollJob:
+		e.takePoll(now, j, r)
 		return
 	case checkJob:
 		e.checked(j, r)
