@@ -77,10 +77,13 @@ type synapse struct {
 	missing  int  // number of inputs that have not ended
 	failure  bool // an input failed, or exists only because another action failed
 	outdated bool // it must not start any more
+	began    time.Time
 	deadline time.Time
 	held     time.Time // since when only a limit keeps it from starting; zero when that is not so
 	recovers bool      // it belongs to a recovery
 	index    int       // in the graph
+	// destination is the node on which a stop's resource starts next, if the stop may wait for that node.
+	destination string
 	// lane is set while it waits there, in the order of rank and urgency.
 	lane          *lane
 	rank, urgency int
@@ -100,6 +103,7 @@ type Engine struct {
 	inFlight    []*synapse // in the order of the graph
 	jobs        []*synapse // those of inFlight that count against more than Batch; there may be thousands of others
 	deadlines   deadline.Queue[*synapse]
+	nextSlot    time.Time  // when a recovery that waits for a load limit may start
 	released    []*synapse // their last input has ended since the last step
 	lanes       map[laneKey]*lane
 	ended       int // how many are confirmed or have failed
@@ -175,7 +179,7 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 // Deadline is when Step has to be called with Wake; the zero time means never.
 func (e *Engine) Deadline() time.Time {
 	next, _ := e.deadlines.First(func(at time.Time, s *synapse) bool { return s.state == fired && s.deadline.Equal(at) })
-	return next
+	return deadline.Earliest(next, e.nextSlot)
 }
 
 func (e *Engine) setDeadline(s *synapse, at time.Time) {

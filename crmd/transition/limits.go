@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -36,7 +37,13 @@ const (
 	MigrationLimit Limit = "migration"
 	NodeMaximum    Limit = "maximum"
 	NodeLimit      Limit = "load"
+	// DestinationLimit holds the stop of a move while the load of the new node would hold the start.
+	DestinationLimit Limit = "destination"
 )
+
+// slotTime is how long a recovery counts against the limits that load has lowered. An agent that runs longer is mostly
+// waiting for its service, and the next service is down meanwhile.
+const slotTime = 2 * time.Second
 
 // Class is the name of an action's kind in Limits.Exempt. It is the action's task, but a monitor that runs only once is a
 // probe.
@@ -71,8 +78,8 @@ func (e *Engine) Refused(resources map[string]bool) {
 }
 
 // Prioritize names the resources that are being recovered. Their actions go before routine work, and only other
-// recovery counts against their limits, so that a slow routine start cannot delay a failover. Batch, and the Maximum of
-// a Strict node, still count every action.
+// recovery counts against their limits, so that a slow routine start cannot delay a failover. Against Node and Total,
+// it counts only for slotTime. Batch, and the Maximum of a Strict node, still count every action.
 func (e *Engine) Prioritize(recovering func(resource string) bool) {
 	e.requeue()
 	for _, s := range e.synapses {
@@ -80,6 +87,54 @@ func (e *Engine) Prioritize(recovering func(resource string) bool) {
 		s.recovers = a.Task == graph.TaskFence ||
 			a.Resource != nil && recovering(a.Resource.ID) && Class(a) != "monitor" && !isMigration(a)
 	}
+	e.findDestinations()
+}
+
+// findDestinations marks the stops that may wait for their resource's start, so that the service stays up meanwhile. No
+// stop waits that a recovery, a shutdown or a final stop depends on.
+func (e *Engine) findDestinations() {
+	destinations := make(map[int]string)
+	for _, s := range e.synapses {
+		a := s.Action
+		if a.Task != "start" || a.Kind == graph.Pseudo || a.Resource == nil || ofDevice(a) {
+			continue
+		}
+		for _, in := range s.Inputs {
+			if in.Task == "stop" && in.Resource != nil && in.Resource.ID == a.Resource.ID {
+				destinations[in.ID] = host(a)
+			}
+		}
+	}
+	if len(destinations) == 0 {
+		return
+	}
+	var urgent []*graph.Action
+	for _, s := range e.synapses {
+		a := s.Action
+		isFinalStop := a.Task == "stop" && a.Kind != graph.Pseudo && destinations[a.ID] == ""
+		if s.recovers || a.Task == graph.TaskShutdown || isFinalStop {
+			urgent = append(urgent, a)
+		}
+	}
+	isAwaited := e.graph.FindPrerequisites(urgent)
+	for _, s := range e.synapses {
+		if id := s.Action.ID; !isAwaited[id] {
+			s.destination = destinations[id]
+		}
+	}
+}
+
+// isSaturated reports whether a routine start would have to wait because of a node's load.
+func (e *Engine) isSaturated(u usage, node string) bool {
+	limit, limited := e.limits.Node[node]
+	if !limited || limit == e.limits.Maximum[node] || slices.Contains(e.limits.Exempt, "start") {
+		return false
+	}
+	jobs := u.all.onNode[node] + u.arriving[node]
+	if queued := e.lanes[laneKey{host: node, class: "start"}]; queued != nil {
+		jobs += len(queued.actions)
+	}
+	return jobs >= limit
 }
 
 // isRecovery leaves out retries of a failed start, for the reason that urgency gives.
@@ -97,10 +152,14 @@ func (e *Engine) rank(s *synapse) int {
 }
 
 // usage counts all actions in flight, and those that belong to a recovery.
-type usage struct{ all, recovery *load }
+type usage struct {
+	now           time.Time
+	all, recovery *load
+	arriving      map[string]int // stops in flight, by destination
+}
 
-func (e *Engine) usage() usage {
-	u := usage{newLoad(), newLoad()}
+func (e *Engine) usage(now time.Time) usage {
+	u := usage{now, newLoad(), newLoad(), make(map[string]int)}
 	for _, s := range e.jobs {
 		u.add(e, s)
 	}
@@ -110,9 +169,26 @@ func (e *Engine) usage() usage {
 
 func (u usage) add(e *Engine, s *synapse) {
 	u.all.add(e, s.Action)
-	if e.isRecovery(s) {
-		u.recovery.add(e, s.Action)
+	if s.destination != "" {
+		u.arriving[s.destination]++
 	}
+	switch {
+	case !e.isRecovery(s):
+	case u.now.Before(s.began.Add(slotTime)):
+		u.recovery.add(e, s.Action)
+	case s.Action.Task != graph.TaskFence:
+		u.recovery.allOn[host(s.Action)]++
+	}
+}
+
+// findNextSlot returns when a recovery in flight stops counting against the load limits, zero if none counts.
+func (e *Engine) findNextSlot(now time.Time) (next time.Time) {
+	for _, s := range e.jobs {
+		if at := s.began.Add(slotTime); e.isRecovery(s) && at.After(now) {
+			next = deadline.Earliest(next, at)
+		}
+	}
+	return next
 }
 
 // load counts the actions in flight, in the way in which the limits count them.
@@ -165,6 +241,8 @@ func (e *Engine) findLimit(u usage, s *synapse) Limit {
 		return ""
 	case maximum > 0 && a.Task != graph.TaskFence && jobs >= maximum:
 		return NodeMaximum
+	case s.destination != "" && e.isSaturated(u, s.destination):
+		return DestinationLimit
 	case slices.Contains(e.limits.Exempt, Class(a)):
 		return ""
 	case e.limits.Total > 0 && busy.total >= e.limits.Total:
@@ -218,6 +296,8 @@ type Held struct {
 	Action *graph.Action
 	Since  time.Time
 	Limit  Limit
+	// Destination is the node that DestinationLimit refers to.
+	Destination string
 }
 
 // Held lists them, longest first.
@@ -225,7 +305,7 @@ func (e *Engine) Held() []Held {
 	var out []Held
 	for _, s := range e.synapses {
 		if s.lane != nil {
-			out = append(out, Held{s.Action, s.held, s.lane.heldBy})
+			out = append(out, Held{s.Action, s.held, s.lane.heldBy, s.destination})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Held) int { return a.Since.Compare(b.Since) })

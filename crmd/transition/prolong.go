@@ -5,6 +5,7 @@ import "time"
 // Ordered tells the engine when an action that it has adopted was ordered. Otherwise each new plan would begin the wait for its result anew.
 func (e *Engine) Ordered(action int, at time.Time) {
 	if s := e.byAction[action]; s != nil && s.state == fired {
+		s.began = at
 		e.setDeadline(s, at.Add(e.timeout(s.Action)))
 	}
 }

@@ -12,7 +12,7 @@ import (
 type laneKey struct {
 	host, class      string
 	recovery, device bool
-	source, target   string // of a migration
+	source, target   string // of a migration; target is also a stop's destination
 }
 
 // A lane has ready actions that the limits treat alike, the most urgent first. If its first one has to wait, all do. So
@@ -25,6 +25,7 @@ type lane struct {
 
 // dispatch starts everything that may start: first pseudo actions, then the others by urgency.
 func (e *Engine) dispatch(now time.Time) (out []Output) {
+	e.nextSlot = time.Time{}
 	if e.finished {
 		return nil
 	}
@@ -44,7 +45,7 @@ func (e *Engine) dispatch(now time.Time) (out []Output) {
 	if len(open) == 0 {
 		return nil
 	}
-	busy := e.usage()
+	busy, recoveryWaits := e.usage(now), false
 	for len(open) > 0 {
 		l := slices.MinFunc(open, func(a, b *lane) int { return compareUrgency(a.actions[0], b.actions[0]) })
 		s := l.actions[0]
@@ -54,9 +55,13 @@ func (e *Engine) dispatch(now time.Time) (out []Output) {
 			e.begin(now, s)
 			busy.add(e, s)
 		}
+		recoveryWaits = recoveryWaits || l.heldBy != "" && e.isRecovery(s)
 		if l.heldBy != "" || len(l.actions) == 0 {
 			open = slices.DeleteFunc(open, func(x *lane) bool { return x == l })
 		}
+	}
+	if recoveryWaits {
+		e.nextSlot = e.findNextSlot(now)
 	}
 	return out
 }
@@ -91,7 +96,8 @@ func (e *Engine) enqueueReady(now time.Time) {
 
 func (e *Engine) enqueue(now time.Time, s *synapse) {
 	a := s.Action
-	key := laneKey{host: host(a), class: Class(a), recovery: e.isRecovery(s), device: ofDevice(a)}
+	key := laneKey{host: host(a), class: Class(a), recovery: e.isRecovery(s), device: ofDevice(a),
+		target: s.destination}
 	if isMigration(a) {
 		key.source, key.target = a.Meta("migrate_source"), a.Meta("migrate_target")
 	}
@@ -121,7 +127,7 @@ func (e *Engine) hasQueued() bool {
 
 // begin marks an action as in flight.
 func (e *Engine) begin(now time.Time, s *synapse) {
-	s.state, s.held, s.lane = fired, time.Time{}, nil
+	s.state, s.began, s.held, s.lane = fired, now, time.Time{}, nil
 	e.setDeadline(s, now.Add(e.timeout(s.Action)))
 	at, _ := slices.BinarySearchFunc(e.inFlight, s, func(a, b *synapse) int { return cmp.Compare(a.index, b.index) })
 	e.inFlight = slices.Insert(e.inFlight, at, s)

@@ -116,6 +116,9 @@ func describeWaiter(now time.Time, h transition.Held, n *api.ThrottleNode, l *tr
 		w.Reason = fmt.Sprintf("the job limit of %s is %d", n.Node, n.Maximum)
 	case transition.NodeLimit:
 		w.Reason = fmt.Sprintf("%s is in mode %s, with a job limit of %d", n.Node, n.Mode, n.Limit)
+	case transition.DestinationLimit:
+		w.Reason = fmt.Sprintf("its start would have to wait: load has lowered the job limit of %s to %d",
+			h.Destination, l.Node[h.Destination])
 	}
 	return w
 }
