@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 )
 
-// lag knows whether this node's configuration is older than the DC's. It is for a moment after each change, and for good on a full disk.
+// lag knows whether this node's configuration is older than the DC's, as it is for a moment after each change.
 type lag struct{ last atomic.Pointer[dcVersion] }
 
 // dcVersion is the version of the CIB that a DC has said it has.

@@ -61,7 +61,7 @@ func TestDiskFull_TheClusterKeepsServingAndLosesNothing(t *testing.T) {
 	w.Once()
 }
 
-// The node on which the commands are typed learns of no change any more.
+// The node on which the commands are typed cannot store any change.
 func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
 	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 3, StateSize: stateSize}}, 1)
 	s, err := holdfast.Status(w.Ctx, w.Node("n1"))
@@ -69,7 +69,7 @@ func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
 	dc := w.Node(s.DC)
 	full := trial.Others(w.Nodes(), dc)[0]
 	w.fill(full)
-	// What does not fit keeps all later changes out, too.
+	// This change does not fit into the free pages of the raft log's file.
 	w.Modify("crm_config", `<crm_config><cluster_property_set id="large"><nvpair id="large-x" name="x" value="`+strings.Repeat("x", 256<<10)+`"/></cluster_property_set></crm_config>`)
 	_, err = holdfast.CIB(w.Ctx, dc, api.CIBRequest{Op: "delete", XPath: "//*[@id='large']"})
 	w.Must(err)
@@ -80,7 +80,7 @@ func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
 	if at := w.Running(w.Ctx)["j1"]; at != to.Name {
 		t.Errorf("j1 runs on %q", at)
 	}
-	// In the node's own copy there is nothing to take back.
+	// A node whose copy lags behind would see nothing to undo.
 	for _, c := range []struct{ do, undo, trace string }{
 		{"hcs node standby " + to.Name, "hcs node unstandby " + to.Name, `name="standby"`},
 		{"crm_resource --ban -r j1 -N " + to.Name, "crm_resource --clear -r j1", "cli-ban-j1"},
@@ -100,9 +100,14 @@ func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
 	}
 	_, err = dc.Exec(w.Ctx, "crm_attribute", "-n", "last", "-v", "1")
 	w.Must(err)
-	if own, err := holdfast.CIB(w.Ctx, full, api.CIBRequest{Op: "query", Section: "crm_config", Local: true}); err != nil || strings.Contains(own.XML, `name="last"`) {
-		t.Errorf("the node's own copy is not behind: %s %v", own.XML, err)
-	}
+	w.Until(full.Name+" follows the raft log without its disk", func(ctx context.Context) (bool, error) {
+		own, err := holdfast.CIB(ctx, full, api.CIBRequest{Op: "query", Section: "crm_config", Local: true})
+		return strings.Contains(own.XML, `name="last"`), err
+	})
+	w.Until(full.Name+" reports its disk", func(ctx context.Context) (bool, error) {
+		out, _ := full.Exec(ctx, "hcs", "status")
+		return strings.Contains(out, "cannot store the configuration"), nil
+	})
 }
 
 // fill leaves no room on a node's disk.
