@@ -38,6 +38,9 @@ func (f *fencer) adopt(v api.View) {
 
 // meet exchanges the histories with a new member.
 func (f *fencer) meet(name string) {
+	if f.n.c.site.adaptsRaceDelay {
+		f.pollLatencies(name)
+	}
 	callFencer(f, name, callTimeout, func(p *fencer, reply func([]api.FenceEvent, error)) { reply(p.plan.History(""), nil) }, func(all []api.FenceEvent, err error) {
 		switch {
 		case err == nil:
@@ -45,6 +48,21 @@ func (f *fencer) meet(name string) {
 			f.tell(name, func() []api.FenceEvent { return f.plan.History("") })
 		case f.peers[name]:
 			f.after(time.Second, func() { f.meet(name) })
+		}
+	})
+}
+
+// pollLatencies asks a member every 5 s how long its fences take.
+func (f *fencer) pollLatencies(name string) {
+	report := func(p *fencer, reply func(plan.Guarded, error)) {
+		reply(plan.Guarded{Node: name, Reach: p.exec.Reach()}, nil)
+	}
+	callFencer(f, name, callTimeout, report, func(g plan.Guarded, err error) {
+		if err == nil {
+			f.give(g)
+		}
+		if f.peers[name] {
+			f.after(5*time.Second, func() { f.pollLatencies(name) })
 		}
 	})
 }
@@ -88,6 +106,9 @@ func (s *site) abilities() *device.Capabilities {
 	c := &device.Capabilities{Actions: []string{"on", "off", "status", "list", "monitor"}, Port: "port"}
 	if s.reboots {
 		c.Actions = append(c.Actions, "reboot")
+	}
+	if s.adaptsRaceDelay {
+		c.Notice = (5 * time.Second).Milliseconds() // as for an external agent
 	}
 	return c
 }

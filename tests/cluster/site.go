@@ -20,6 +20,8 @@ type site struct {
 	orders    [][2]*resource // first, then
 	reboots   bool           // the power switch can reboot a machine by itself
 	harmless  bool           // it has two links, and only faults that must not get a node fenced
+	// adaptsRaceDelay has fenced derive the fence-race delay from the latencies that the nodes exchange.
+	adaptsRaceDelay bool
 	// fenceable is the host list of the power switch; without one it fences every node.
 	fenceable     []string
 	followsHealth bool // resources leave a node whose health is red

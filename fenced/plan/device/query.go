@@ -172,11 +172,16 @@ func (e *Executor) probed(now time.Time, j *job, r Result) {
 		return
 	}
 	action := j.steps[0].action
+	if r.isAnswer(action) {
+		d.outage.recordAnswer(j.received, now)
+	} else {
+		d.outage.recordFailure(j.received, now)
+	}
 	if action == List {
 		e.tookList(now, d, r)
 		return
 	}
-	can := r.Status == lrm.Done && (r.RC == 0 || r.RC == 2)
+	can := r.isAnswer(Status)
 	if can {
 		d.verified, d.lastErr = true, ""
 	} else {

@@ -33,7 +33,8 @@ type raceDelay struct {
 	isExtended  bool          // the extension has been logged
 }
 
-// outage is a period in which a device answered no poll. It outlasts an order, because crmd retries a failed fence.
+// outage is a period in which a device answered no poll, and no query for its targets. It outlasts an order, because
+// crmd retries a failed fence.
 type outage struct {
 	since, last time.Time     // the start of the first failed poll, and the end of the last; zero after an answer
 	slowest     time.Duration // the longest that a poll took to fail
@@ -118,10 +119,9 @@ func (e *Executor) awaitsPoll(order *job) bool {
 // takePoll applies the result of a poll to the device's outage and to the order.
 func (e *Executor) takePoll(now time.Time, poll *job, r Result) {
 	d, order, action := e.checkedDevice(poll), e.findDelayedOrder(now, poll), poll.steps[0].action
-	isOff := action == Status && r.Status == lrm.Done && r.RC == 2
 	switch {
 	case d == nil: // reconfigured or removed meanwhile
-	case isOff || r.ok():
+	case r.isAnswer(action):
 		d.outage.recordAnswer(poll.received, now)
 	case order != nil && order.race.needsAnswer && action == Status && r.Status != lrm.Timeout:
 		// Some agents can fence, but cannot read the power state. A monitor shows whether the device answers.
@@ -137,7 +137,7 @@ func (e *Executor) takePoll(now time.Time, poll *job, r Result) {
 	case order == nil:
 	case d == nil:
 		e.finish(now, order, outdatedResult(order))
-	case isOff:
+	case r.isAnswer(action) && !r.ok(): // off
 		e.skipRaceDelay(now, order)
 	case !order.race.needsAnswer:
 		e.pollAgain(now, order, poll, order.after)

@@ -121,9 +121,14 @@ func (e *Executor) checked(j *job, r Result) {
 	if d == nil || action == "validate-all" {
 		return
 	}
-	works := r.ok() || action == Status && r.Status == lrm.Done && r.RC == 2
+	works := r.isAnswer(action)
 	d.verified = works
 	if d.lastErr = ""; !works {
 		d.lastErr = action + ": " + r.reason()
 	}
+}
+
+// isAnswer reports whether a device has answered a call that fences nobody. For a status, off is an answer too.
+func (r Result) isAnswer(action string) bool {
+	return r.ok() || action == Status && r.Status == lrm.Done && r.RC == 2
 }

@@ -115,6 +115,8 @@ type Machine struct {
 	requests  map[string]*request // by ID
 	backoffs  map[string]*backoff // by target
 	serial    int
+	raceRing  api.RingID
+	raceLoad  map[string]int // see losesFenceRace
 }
 
 // New returns a machine without requests.

@@ -135,13 +135,19 @@ func (s *side) add(n api.ConfiguredNode, load int) {
 
 // losesFenceRace reports whether this partition lets the other go first. If the missing nodes may have as many votes,
 // both sides fence each other. The one that runs more wins, or else the one with the lowest id.
+//
+// The load is that of the first attempt in this view. Later each side sees only its own changes, and both could find
+// that they win, or that they lose.
 func (m *Machine) losesFenceRace() bool {
+	if m.raceLoad == nil || m.raceRing != m.c.View.Ring {
+		m.raceRing, m.raceLoad = m.c.View.Ring, m.plan.Load
+	}
 	ours, theirs := side{lowest: 1 << 16}, side{lowest: 1 << 16}
 	for _, n := range m.c.View.Nodes {
 		if d := m.c.Departure(n.Name); m.c.View.Has(n.ID) {
-			ours.add(n, m.plan.Load[n.Name])
+			ours.add(n, m.raceLoad[n.Name])
 		} else if d != nil && d.How == api.DepartureLost && !m.incarnations.IsDown(*d) {
-			theirs.add(n, m.plan.Load[n.Name])
+			theirs.add(n, m.raceLoad[n.Name])
 		}
 	}
 	return theirs.votes >= ours.votes &&

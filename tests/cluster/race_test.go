@@ -1,0 +1,44 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+// seedOfShiftingLoad has the winner of the fence race stop resources while its fence fails.
+const seedOfShiftingLoad = 202
+
+// A partition of two nodes ends with one fence, also when it includes the power switch.
+func TestTwoNodes_OneSurvivesAPartition(t *testing.T) {
+	checkPartitionOfTwo(t, seedOfShiftingLoad)
+	left := number(t, "SIMULATE_RACES", 20)
+	for seed := uint64(0); left > 0; seed++ {
+		if s, _ := (&history{seed: seed}).site(); s.nodes == 2 && !s.harmless {
+			checkPartitionOfTwo(t, seed)
+			left--
+		}
+	}
+}
+
+func checkPartitionOfTwo(t *testing.T, seed uint64) {
+	s, _ := (&history{seed: seed}).site()
+	s.adaptsRaceDelay = true
+	c := newCluster(seed, s, nil)
+	c.form()
+	c.net.Run(20 * time.Second)
+	began, length := c.now(), c.between(3*time.Second, 40*time.Second)
+	if seed%2 == 0 {
+		c.supply.brokenUntil = began.Add(length)
+	}
+	c.disturb(c.apart(1), length)
+	c.net.Run(length + 90*time.Second)
+	fenced := 0
+	for _, n := range c.nodes {
+		if n.cutAt.After(began) {
+			fenced++
+		}
+	}
+	if fenced != 1 || len(c.broken) > 0 {
+		t.Errorf("seed %d: %d nodes were fenced after a partition of %v: %v", seed, fenced, length, c.broken)
+	}
+}
