@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -67,23 +68,42 @@ const admitNode = "admit a node"
 
 // proposeAnywhere makes a change of the replicated content through the leader of the log, whichever node that is.
 func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error {
-	give := time.Now().Add(dcWait)
-	for {
-		leader := r.store.Leader()
-		var err error
-		switch leader {
+	return retryProposal(ctx, func() error {
+		switch leader := r.store.Leader(); leader {
 		case r.node:
-			err = r.store.ProposeFor(ctx, clusterRequest(r.node, admitNode), change)
+			return r.store.ProposeFor(ctx, clusterRequest(r.node, admitNode), change)
 		case "":
-			err = ipc.Errorf(api.CodeNotConnected, "raft has no leader at the moment; %s",
+			return ipc.Errorf(api.CodeNotConnected, "raft has no leader at the moment; %s",
 				cmp.Or(r.snaps.load().status.ReadOnly, "try again"))
 		default:
 			there, cancel := r.snaps.whileMember(ctx, leader)
-			err = r.client(leader).Call(there, http.MethodPost, pathPropose, content.Encode(change), nil)
-			cancel()
-		}
-		if err == nil || leader != "" && !isNotLeader(err) || time.Now().After(give) || ctx.Err() != nil {
+			defer cancel()
+			err := r.client(leader).Call(there, http.MethodPost, pathPropose, content.Encode(change), nil)
+			refusal := (*ipc.Error)(nil)
+			if err != nil && (!errors.As(err, &refusal) || refusal.Code == api.CodeIndeterminate) {
+				return fmt.Errorf("%w (%v)", store.ErrUncertain, err)
+			}
 			return err
+		}
+	})
+}
+
+// retryProposal repeats a proposal while the leader changes. One that is in the log already changes nothing or is
+// refused, so a refusal after an uncertain attempt does not show that the change was not made.
+func retryProposal(ctx context.Context, propose func() error) error {
+	give := time.Now().Add(dcWait)
+	var doubt error
+	for {
+		err := propose()
+		isUncertain := errors.Is(err, store.ErrUncertain)
+		if isUncertain && doubt == nil {
+			doubt, give = err, time.Now().Add(dcWait)
+		}
+		if err == nil {
+			return nil
+		}
+		if !isUncertain && !isNotLeader(err) || time.Now().After(give) || ctx.Err() != nil {
+			return cmp.Or(doubt, err)
 		}
 		select {
 		case <-time.After(retryPause):
@@ -105,6 +125,8 @@ func (r *raft) takeProposal(w http.ResponseWriter, req *http.Request) {
 	}
 	if isNotLeader(err) {
 		err = ipc.Errorf(api.CodeNotConnected, "%v", err)
+	} else if errors.Is(err, store.ErrUncertain) {
+		err = ipc.Errorf(api.CodeIndeterminate, "%v", err)
 	}
 	finish(w, nil, err)
 }
