@@ -26,13 +26,20 @@ func TestEpoch_ReturningMajorityCannotDeposeTheSurvivor(t *testing.T) {
 			}
 			w.pass(10 * time.Second)
 		}
-		before := n1.Status()
+		before, epoch, kept := n1.Status(), n1.Epoch(), ids(n1.Document())
+		for range 3 { // their CIB version is now the higher one, so only the epoch decides for the survivor
+			w.writeOn(n1.listOthers())
+		}
 		w.net.isolate("n1", false) // raft is faster than the membership
 		time.Sleep(time.Minute)
 		if st := n1.Status(); !st.Ready || st.Term != before.Term {
 			w.t.Errorf("the survivor was %+v, and is %+v", before, st)
 		}
+		w.mayLoseWrites = true // those of the returning nodes
 		w.judge()
+		if got := ids(n1.Document()); n1.Epoch() != epoch || len(kept) == 0 || !slices.Contains(got, kept[0]) {
+			w.t.Errorf("the survivor had %v in epoch %d, and has %v in epoch %d", kept, epoch, got, n1.Epoch())
+		}
 	})
 }
 

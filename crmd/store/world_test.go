@@ -156,8 +156,10 @@ func (w *world) fence(dc *host) {
 }
 
 // write proposes a change on every leader.
-func (w *world) write() {
-	for _, h := range w.hosts {
+func (w *world) write() { w.writeOn(w.hosts) }
+
+func (w *world) writeOn(hosts []*host) {
+	for _, h := range hosts {
 		if d := h.daemon; d != nil && d.Status().Ready {
 			id := fmt.Sprintf("write%03d", len(w.written))
 			w.written = append(w.written, id)
