@@ -166,8 +166,15 @@ func drawFreeze(seed uint64) freeze {
 		statusIsBroken: random.IntN(10) == 0}
 }
 
+func countSeeds(all uint64) uint64 {
+	if testing.Short() {
+		return all / 10
+	}
+	return all
+}
+
 func TestRace_OnlyTheLoserIsFencedAfterANetworkFreeze(t *testing.T) {
-	for seed := range uint64(2000) {
+	for seed := range countSeeds(2000) {
 		f := drawFreeze(seed)
 		if r := runRace(t, f); !r.winner.offAt.IsZero() || r.loser.offAt.IsZero() {
 			t.Fatalf("seed %d, %+v: the winner is off after %v, the loser after %v", seed, f,
@@ -177,7 +184,7 @@ func TestRace_OnlyTheLoserIsFencedAfterANetworkFreeze(t *testing.T) {
 }
 
 func TestRace_TheLoserFencesAHungWinnerAfterANetworkFreeze(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range countSeeds(500) {
 		f := drawFreeze(seed)
 		f.winnerIsHung = true
 		r := runRace(t, f)
