@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -187,16 +188,16 @@ func TestStart_ManyShareAReload(t *testing.T) {
 }
 
 func TestClient_WithoutBusAndAfterItsRestart(t *testing.T) {
-	address := ""
+	var address atomic.Pointer[string] // a dial can outlast the call that began it
 	c := New(Options{DropIns: t.TempDir(), Dial: func(ctx context.Context) (*godbus.Conn, error) {
-		if address == "" {
+		if address.Load() == nil {
 			return nil, fmt.Errorf("no socket")
 		}
-		return dialer(address)(ctx)
+		return dialer(*address.Load())(ctx)
 	}})
 	defer c.Close()
 	wantAnswer(t, "no bus", c.Monitor(within(t, time.Second), "x"), Answer{lrm.Error, lrm.RCError, "No DBus connection"})
-	address = startBus(t)
+	address.Store(new(startBus(t)))
 	if a := c.Monitor(within(t, time.Second), "x"); a.Reason == "No DBus connection" {
 		t.Errorf("with a bus, but without systemd: %+v", a)
 	}
