@@ -141,6 +141,8 @@ type Relations struct {
 	Rebalanced map[string]bool
 	// Forced are the stops and demotions that depend on no other resource, such as those for a failure or a standby.
 	Forced []*graph.Action
+	// HasDependents are the resources whose stop or demotion is ordered after an action of another resource.
+	HasDependents map[string]bool
 }
 
 // FenceDone is the outcome of Fence.

@@ -18,7 +18,8 @@ func findRelations(r *sched.Result, g *graph.Graph) controller.Relations {
 	if len(g.Synapses) == 0 {
 		return controller.Relations{}
 	}
-	out := controller.Relations{Components: findComponents(r), Rebalanced: make(map[string]bool)}
+	out := controller.Relations{Components: findComponents(r), Rebalanced: make(map[string]bool),
+		HasDependents: findDependedOn(r)}
 	forced := make(map[int]bool)
 	for _, a := range r.Transition.Steps {
 		switch {
@@ -35,6 +36,28 @@ func findRelations(r *sched.Result, g *graph.Graph) controller.Relations {
 		}
 	}
 	return out
+}
+
+// findDependedOn returns the primitives that stop or are demoted only after another top-level resource.
+func findDependedOn(r *sched.Result) map[string]bool {
+	tops := make(map[string]bool)
+	for _, a := range r.Transition.B.Actions {
+		if a.Rsc == nil || a.Task != "stop" && a.Task != "demote" {
+			continue
+		}
+		for _, l := range a.Before {
+			if first := l.Action.Rsc; first != nil && first.Top() != a.Rsc.Top() {
+				tops[a.Rsc.Top().ID] = true
+			}
+		}
+	}
+	primitives := make(map[string]bool)
+	for _, x := range r.Model.All {
+		if tops[x.Top().ID] {
+			primitives[model.BaseName(x.ID)] = true
+		}
+	}
+	return primitives
 }
 
 // components is a disjoint-set forest of top-level resources and pseudo actions, by name.

@@ -107,7 +107,7 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 	if task := announcedTask(a); task == "start" || task == "promote" {
 		return d.unlocated[livestatus.TrimInstance(a.Resource.ID)] || d.mayRunUnfenced(a)
 	}
-	return d.plan.isOptionalStop(a) && d.blocked[d.plan.componentOf(a.Resource.ID)] && !d.plan.beforeProbes[a.ID]
+	return d.stopWaits(a) && d.blocked[d.plan.componentOf(a.Resource.ID)] && !d.plan.beforeProbes[a.ID]
 }
 
 // mayRunUnfenced reports whether such a node lacks a result for a resource. The scheduler accounts for any result, but

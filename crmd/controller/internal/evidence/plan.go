@@ -15,9 +15,10 @@ import (
 
 // Relations say which of a plan's decisions depend on the state of which resources. See controller.Relations.
 type Relations struct {
-	Components map[string]string
-	Rebalanced map[string]bool
-	Forced     []*graph.Action
+	Components    map[string]string
+	Rebalanced    map[string]bool
+	Forced        []*graph.Action
+	HasDependents map[string]bool
 }
 
 func (r Relations) componentOf(resource string) string {
@@ -88,10 +89,20 @@ func (p *plan) isIndependent(a *graph.Action, known map[int]bool) bool {
 }
 
 // isOptionalStop reports whether an action takes a resource down that might stay if a probe had another answer.
-func (p *plan) isOptionalStop(a *graph.Action) bool {
+func (p *plan) isOptionalStop(a *graph.Action) bool { return isStop(a) && !p.forced[a.ID] }
+
+func isStop(a *graph.Action) bool {
 	task := announcedTask(a)
-	return (task == "stop" || task == "demote" || task == "migrate_to") && !p.forced[a.ID] &&
-		!remote.IsConnectionAction(a)
+	return (task == "stop" || task == "demote" || task == "migrate_to") && !remote.IsConnectionAction(a)
+}
+
+// stopWaits reports whether an action takes a resource down, and waits for the probes of its component. A forced stop
+// does so if the plan has missed an active resource there, and other resources are ordered to stop first.
+func (d *Doubts) stopWaits(a *graph.Action) bool {
+	id := livestatus.TrimInstance(a.Resource.ID)
+	return d.plan.isOptionalStop(a) ||
+		isStop(a) && d.plan.HasDependents[id] && d.misjudged[d.plan.componentOf(id)] &&
+			d.from.Cluster.View.Quorum.Quorate
 }
 
 // barrier is a set of probes that actions wait for.
@@ -133,7 +144,7 @@ func (d *Doubts) orderAfterProbes() {
 		switch component, task := p.componentOf(a.Resource.ID), announcedTask(a); {
 		case p.isOptionalStop(a) && p.Rebalanced[component]:
 			p.orderAfter(s, all)
-		case p.isOptionalStop(a), d.misjudged[component] && (task == "start" || task == "promote"):
+		case d.stopWaits(a), d.misjudged[component] && (task == "start" || task == "promote"):
 			p.orderAfter(s, byComponent[component])
 		case task == "promote":
 			p.orderAfter(s, byResource[livestatus.TrimInstance(a.Resource.ID)])
