@@ -65,6 +65,7 @@ const (
 	IncidentResource = "resource-failure" // an operation failed, with the recovery
 	IncidentChange   = "change"           // a change of the configuration or of a node made the cluster act
 	IncidentMultiple = "multiple-active"  // a resource was found active on more nodes than allowed
+	IncidentPause    = "pause"            // a node was silent for longer than the token, and returned within the grace period
 	IncidentQuorum   = "quorum"
 	IncidentThrottle = "throttle"
 	IncidentAlarm    = "alarm"
@@ -72,7 +73,8 @@ const (
 )
 
 // IncidentKinds are all kinds.
-var IncidentKinds = []string{IncidentLoss, IncidentFence, IncidentResource, IncidentChange, IncidentQuorum, IncidentThrottle, IncidentAlarm, IncidentMonitor, IncidentMultiple}
+var IncidentKinds = []string{IncidentLoss, IncidentFence, IncidentResource, IncidentChange, IncidentQuorum, IncidentThrottle, IncidentAlarm, IncidentMonitor, IncidentMultiple,
+	IncidentPause}
 
 // States of an incident.
 const (
@@ -162,6 +164,7 @@ const (
 	LossUnannounced    EvidenceCode = "left-uncleanly"   // its corosyncd left before the resources were stopped
 	LossOneWay         EvidenceCode = "one-way"          // it was still heard, but not by everybody, or did not hear
 	LossRemoteDaemon   EvidenceCode = "remote-daemon"    // a remote node's machine answered, but not holdfast-remote
+	LossReportedDown   EvidenceCode = "reported-down"    // its fence device, a kdump notice or a new boot ended the wait
 	LossRestarted      EvidenceCode = "restarted"        // it is back with a new incarnation
 )
 

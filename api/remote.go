@@ -29,6 +29,8 @@ type RemoteProbe struct {
 type RemoteProbeResult struct {
 	Reachability Reachability `json:"reachability"`
 	Error        string       `json:"error,omitempty"`
+	// Down is the evidence of a fence device, as in DownNode. Only the DC's own result has it.
+	Down string `json:"down,omitempty" older:"omit"`
 }
 
 // RemoteSilence tells the DC that a remote node does not answer the heartbeats of its connection's host. The host

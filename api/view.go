@@ -86,7 +86,7 @@ type QuorumDevice struct {
 
 // View is what corosyncd tells crmd and fenced: who is here, how the others went, and whether this
 // partition may act. Views of one incarnation of corosyncd arrive in order and none is left out. A view is sent again
-// with the same ring when something else in it changes: the quorum, Departed, Stale or the node list.
+// with the same ring when something else in it changes: the quorum, Departed, Stale, Suspects or the node list.
 type View struct {
 	Ring    RingID   `json:"ring"`
 	Local   NodeID   `json:"local"`
@@ -109,6 +109,12 @@ type View struct {
 	// that the quorum device has not decided yet which part of the cluster goes on: nothing may be started or
 	// fenced until a view comes that is not stale.
 	Stale bool `json:"stale,omitempty"`
+	// Grace is how long in ms a member may be silent after the token, unless there is evidence that it is down.
+	Grace int64 `json:"grace,omitempty" older:"omit"`
+	// Suspects are the members that are missing heartbeats here, by ascending id. Without a Grace there are none.
+	Suspects []Suspect `json:"suspects,omitempty" older:"omit"`
+	// Pauses are the silences longer than the token that have ended since there was last no suspect.
+	Pauses []Pause `json:"pauses,omitempty" older:"omit"`
 	// At is when the local node adopted the view, Unix ms.
 	At int64 `json:"at"`
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/BurntSushi/toml"
 
@@ -31,6 +32,9 @@ type File struct {
 	CPG         CPG
 	// Web is the web interface.
 	Web Web
+	// Grace is how long any node may be silent after the token: stall_grace, or its default for this file. It is not in
+	// Totem, of which nodes of different versions compare a digest.
+	Grace time.Duration
 	// Rest contains the sections that corosyncd does not use, such as resource and stonith. The readers for the CRM's
 	// sections start from it, and add to the same list of problems.
 	Rest *Section
@@ -75,10 +79,12 @@ func Parse(name string, text []byte, more ...func(*File)) (*File, error) {
 	}
 	f.Cluster = readCluster(root)
 	f.Nodes = readNodes(root)
-	f.Totem = readTotem(root, f.Nodes)
+	totem := root.Table("totem")
+	f.Totem = readTotem(totem, f.Nodes)
 	f.Quorum = readQuorum(root, f.Nodes)
 	f.Logging = readLogging(root)
 	f.Fencing = readFencing(root, f.Totem)
+	f.Grace = readGrace(totem, f)
 	f.System = readSystem(root)
 	f.Metrics = readMetrics(root, f.Cluster)
 	f.HealthCheck = readHealthCheck(root, f.Cluster, f.Metrics)

@@ -14,8 +14,8 @@ type Totem struct {
 	Consensus time.Duration
 	// Join is how long a node waits for other nodes that start at the same time, before it proposes a view.
 	Join time.Duration
-	// StallGrace is additional time for a node that has reported a shortage of CPU time or memory, or whose corosyncd has ended while
-	// its machine runs on. It may be silent for the token and this time.
+	// StallGrace is the least grace period of a node that has reported a shortage of CPU time or memory, or whose
+	// corosyncd has ended while its machine runs on. File.Grace is that of any node.
 	StallGrace time.Duration
 	// TokenWarning is how long a silence must be for a warning, in percent of the token; 0 means never.
 	TokenWarning int
@@ -87,12 +87,30 @@ func NoUse(key string) (why string, ok bool) {
 	return why, ok
 }
 
-func readTotem(root *Section, nodes []Node) Totem {
+// defaultGrace rides out a pause of 7 s. With the default token, it is as patient as Corosync with three nodes.
+const defaultGrace = 7 * time.Second
+
+// readGrace derives the grace period unless the file sets it. A file that sets the token gets Corosync's tolerance,
+// token plus consensus. A budget has always had to cover StallGrace, and may have no room for more.
+func readGrace(s *Section, f *File) time.Duration {
+	grace := defaultGrace
+	switch {
+	case s.Has("stall_grace"):
+		return f.Totem.StallGrace
+	case s.Has("token"):
+		grace = f.Totem.Consensus
+	}
+	if f.Fencing.Budget > 0 {
+		return min(grace, f.Totem.StallGrace)
+	}
+	return grace
+}
+
+func readTotem(s *Section, nodes []Node) Totem {
 	links := 0
 	if len(nodes) > 0 {
 		links = len(nodes[0].Links)
 	}
-	s := root.Table("totem")
 	t := Totem{
 		Token:            s.Millis("token", time.Second, minTimer, maxTimer),
 		TokenCoefficient: s.Millis("token_coefficient", 0, 0, maxTimer),

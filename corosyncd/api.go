@@ -37,6 +37,8 @@ func (d *Daemon) handler() *ipc.Mux {
 	mux.Handle(ipc.Administrator, "POST "+api.PathReload, answer(d.reloadRequest))
 	mux.Handle(ipc.Administrator, "POST "+api.PathLeave, answer(d.leaveRequest))
 	mux.Handle(ipc.Administrator, "POST "+api.PathFencedNode, answer(d.fencedRequest))
+	mux.Handle(ipc.Administrator, "POST "+api.PathDownNode, answer(d.downRequest))
+	mux.Handle(ipc.Administrator, "PUT "+api.PathGraceLimit, answer(d.graceRequest))
 	mux.Handle(ipc.Administrator, "POST "+api.PathVotes, answer(d.votesRequest))
 	mux.Handle(ipc.Anyone, "GET "+scrape.Path, scrape.Handler(d.collect).ServeHTTP)
 	mux.Handle(ipc.Administrator, "POST "+api.PathKill, answer(d.killRequest))
@@ -160,6 +162,31 @@ func (d *Daemon) fencedRequest(r *http.Request) (any, error) {
 		return nil, ipc.Errorf(api.CodeInvalidParam, "node %d is this node, which is alive", in.ID)
 	}
 	_, err := d.core.give(r.Context(), engine.Fenced{ID: in.ID, Incarnation: in.Incarnation})
+	return nil, err
+}
+
+func (d *Daemon) downRequest(r *http.Request) (any, error) {
+	var in api.DownNode
+	if err := ipc.Read(r, &in); err != nil {
+		return nil, err
+	}
+	if in.Reason == "" {
+		return nil, ipc.Errorf(api.CodeInvalidParam, "invalid evidence about node %d: it has no reason", in.ID)
+	}
+	_, err := d.core.give(r.Context(), engine.Down{DownNode: in})
+	return nil, err
+}
+
+func (d *Daemon) graceRequest(r *http.Request) (any, error) {
+	var in api.GraceLimit
+	if err := ipc.Read(r, &in); err != nil {
+		return nil, err
+	}
+	if in.Grace < 0 {
+		return nil, ipc.Errorf(api.CodeInvalidParam, "invalid grace limit %d ms: it must not be negative", in.Grace)
+	}
+	in.Grace = min(in.Grace, time.Hour.Milliseconds())
+	_, err := d.core.give(r.Context(), engine.LimitGrace{GraceLimit: in})
 	return nil, err
 }
 

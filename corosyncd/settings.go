@@ -39,7 +39,7 @@ func (d *Daemon) engineConfig(f *clusterfile.File) engine.Config {
 		Incarnation: max(saved.Incarnation+1, api.Incarnation(time.Now().UnixMicro())),
 		Timing: engine.Timing{
 			Token: t.Effective(), Interval: t.Interval(), Join: t.Join, Consensus: t.Consensus, StallGrace: t.StallGrace,
-			Warning: t.Effective() * time.Duration(t.TokenWarning) / 100,
+			Grace: f.Grace, Warning: t.Effective() * time.Duration(t.TokenWarning) / 100,
 		},
 		RingSeq:    saved.RingSeq + ringLead,
 		FileDigest: digest(f), KeysDigest: d.clusterKeys.now().Digest(),

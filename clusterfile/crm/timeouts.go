@@ -51,7 +51,7 @@ func (r *reader) timeouts(conf *cibxml.Element) {
 // sections returns the timeouts of the sections that describe the cluster itself.
 func sections(f *clusterfile.File) budget.Cluster {
 	return budget.Cluster{Token: f.Totem.Effective(), Consensus: f.Totem.Consensus, Grace: f.Totem.StallGrace, TwoNode: f.Quorum.TwoNode,
-		Goal: f.Fencing.Budget, SBD: f.Fencing.SBD}
+		Suspicion: f.Grace, Interval: f.Totem.Interval(), Goal: f.Fencing.Budget, SBD: f.Fencing.SBD}
 }
 
 // Timeouts returns the timeouts of a file whose configuration has no problems.

@@ -78,7 +78,7 @@ func (e *entries) totem(s *State) {
 	e.u32("runtime.config.totem.token_warning", t.TokenWarning)
 	e.u32("runtime.config.totem.consensus", t.Consensus.Milliseconds())
 	e.u32("runtime.config.totem.join", t.Join.Milliseconds())
-	e.u32("runtime.config.totem.stall_grace", t.StallGrace.Milliseconds())
+	e.u32("runtime.config.totem.stall_grace", s.File.Grace.Milliseconds())
 	rr := "no"
 	if s.Realtime {
 		rr = "yes"

@@ -1,7 +1,7 @@
 // Package detector decides from the arrival of heartbeats which nodes are alive.
 //
-// A node is silent when none of its links has delivered a heartbeat for its token timeout. A node that
-// admitted to be starved gets a grace, and time in which this node itself did not run does not count.
+// A node that misses heartbeats on all links is suspect. It is silent after its token timeout and the grace period, or
+// as soon as there is evidence that it is down. Time in which this node itself did not run does not count.
 package detector
 
 import (
@@ -17,7 +17,9 @@ type Config struct {
 	Token time.Duration
 	// Interval is the time between two heartbeats of a node.
 	Interval time.Duration
-	// StallGrace is added to the token of a node whose last heartbeat admitted starvation, or whose daemon has ended.
+	// Grace is added to the token of every node that has been heard.
+	Grace time.Duration
+	// StallGrace is the least grace of a node whose last heartbeat admitted starvation, or whose daemon has ended.
 	StallGrace time.Duration
 	// Warning is the silence that is worth a warning, 0 for none.
 	Warning time.Duration
@@ -58,6 +60,14 @@ type Heard struct {
 // Ended says that the machine of a silent node answers, but that no daemon runs there: it was killed, and will be restarted.
 type Ended struct{ Peer api.NodeID }
 
+// Down is evidence that an incarnation has ended. It ends the wait as soon as the node is suspect. A heartbeat
+// disproves it, unless IsFinal is set.
+type Down struct {
+	Peer        api.NodeID
+	Incarnation api.Incarnation
+	IsFinal     bool
+}
+
 // Late says that this node did not run for a while.
 type Late struct{ By time.Duration }
 
@@ -66,6 +76,7 @@ type Wake struct{}
 
 func (*Heard) input() {}
 func (Ended) input()  {}
+func (Down) input()   {}
 func (Late) input()   {}
 func (Wake) input()   {}
 
@@ -89,6 +100,14 @@ type Silent struct {
 	Graced bool
 	// Ended tells that its machine answered, without a daemon.
 	Ended bool
+	// IsDown is set if evidence has ended the wait.
+	IsDown bool
+}
+
+// Resumed is a suspect node that is heard again. Limit is how long it could have been silent.
+type Resumed struct {
+	Peer       api.NodeID
+	For, Limit time.Duration
 }
 
 // Ask wants a heartbeat from a node now.
@@ -107,11 +126,12 @@ type Link struct {
 	Up   bool
 }
 
-func (Up) output()     {}
-func (Silent) output() {}
-func (Ask) output()    {}
-func (Slow) output()   {}
-func (Link) output()   {}
+func (Up) output()      {}
+func (Silent) output()  {}
+func (Resumed) output() {}
+func (Ask) output()     {}
+func (Slow) output()    {}
+func (Link) output()    {}
 
 // Detector watches the other nodes. It belongs to one goroutine.
 type Detector struct {
@@ -148,6 +168,14 @@ func (d *Detector) Reconfigure(now time.Time, cfg Config, peers []api.NodeID) {
 	d.next = now
 }
 
+// SetGrace changes Config.Grace, also for the nodes that are suspect now.
+func (d *Detector) SetGrace(now time.Time, grace time.Duration) {
+	if grace != d.cfg.Grace {
+		d.cfg.Grace = grace
+		d.soonest(now)
+	}
+}
+
 // Rearrange gives a node's links other places: same says for each which one it was, -1 for a new one. Reconfigure follows.
 func (d *Detector) Rearrange(id api.NodeID, same []int) {
 	p := d.peer(id)
@@ -179,6 +207,10 @@ func (d *Detector) Step(now time.Time, in Input) []Output {
 		if p := d.peer(in.Peer); p != nil && !p.asked.IsZero() {
 			p.ended = true
 		}
+	case Down:
+		if p := d.peer(in.Peer); p != nil && p.state == up && p.incarnation == in.Incarnation {
+			d.takeEvidence(now, p, in)
+		}
 	case Late:
 		for i := range d.peers {
 			d.peers[i].forgive(now, in.By)
@@ -206,14 +238,26 @@ func (d *Detector) hear(now time.Time, p *peer, h *Heard) {
 	}
 	p.token = token
 	d.hearLink(now, p, h)
+	if p.isSuspect() && p.incarnation == h.Incarnation {
+		d.out = append(d.out, Resumed{Peer: p.id, For: now.Sub(p.since()), Limit: p.limit(&d.cfg)})
+		d.soonest(now.Add(d.cfg.missed()))
+	}
 	p.heard, p.asked, p.warned = now, time.Time{}, false
 	p.forgiven, p.paused = 0, 0
-	p.starved, p.ended = h.Starved, false
+	p.starved, p.ended, p.isDown = h.Starved, false, false
 	if p.state != up || p.incarnation != h.Incarnation {
 		p.state, p.incarnation = up, h.Incarnation
 		d.out = append(d.out, Up{Peer: p.id, Incarnation: h.Incarnation})
 		d.soonest(p.due(&d.cfg))
 	}
+}
+
+func (d *Detector) takeEvidence(now time.Time, p *peer, in Down) {
+	if p.isDown = true; in.IsFinal {
+		p.doomed = in.Incarnation
+	}
+	d.checkPeer(now, p)
+	d.soonest(p.due(&d.cfg))
 }
 
 func (d *Detector) hearLink(now time.Time, p *peer, h *Heard) {
@@ -278,7 +322,8 @@ func (d *Detector) checkPeer(now time.Time, p *peer) {
 	quiet := now.Sub(p.since())
 	if quiet >= p.limit(&d.cfg) {
 		p.state = silent
-		d.out = append(d.out, Silent{Peer: p.id, Incarnation: p.incarnation, LastHeard: p.heard, For: quiet, Graced: p.starved, Ended: p.ended})
+		d.out = append(d.out, Silent{Peer: p.id, Incarnation: p.incarnation, LastHeard: p.heard, For: quiet,
+			Graced: p.starved, Ended: p.ended, IsDown: p.hasEvidence(&d.cfg)})
 		return
 	}
 	if p.state != up {
@@ -288,7 +333,7 @@ func (d *Detector) checkPeer(now time.Time, p *peer) {
 		p.warned = true
 		d.out = append(d.out, Slow{Peer: p.id, For: quiet})
 	}
-	if quiet >= d.cfg.missed() && now.Sub(p.asked) >= d.cfg.Interval/asksPerInterval {
+	if quiet >= d.cfg.missed() && now.Sub(p.asked) >= p.askInterval(&d.cfg) {
 		p.asked = now
 		d.out = append(d.out, Ask{Peer: p.id})
 	}

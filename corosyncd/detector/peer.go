@@ -30,6 +30,8 @@ type peer struct {
 	starved          bool
 	ended            bool // its daemon, while its machine runs on
 	warned           bool
+	isDown           bool            // by evidence that no heartbeat has disproved
+	doomed           api.Incarnation // by final evidence
 	links            []LinkState
 }
 
@@ -54,14 +56,36 @@ func (c *Config) missed() time.Duration {
 // since is when the silence began, pauses of this node left out.
 func (p *peer) since() time.Time { return p.heard.Add(p.paused) }
 
-// limit is how long the node may be silent. Whether it is starved, without a daemon, or this node is late: together they get the grace and no
-// more, so that a node that is gone is noticed in a bounded time. A pause of this node is no time at all.
+func (p *peer) isSuspect() bool { return p.state == up && !p.asked.IsZero() }
+
+// hasEvidence reports whether the node is known to be down. Without a grace period only the token counts.
+func (p *peer) hasEvidence(c *Config) bool {
+	return c.Grace > 0 && p.state != unknown && (p.isDown || p.doomed == p.incarnation)
+}
+
+// limit is how long the node may be silent. This node's own lateness extends it only up to a bound, so that a loss is
+// noticed on an overloaded host too.
 func (p *peer) limit(c *Config) time.Duration {
-	grace := p.forgiven
-	if p.starved || p.ended {
-		grace += c.StallGrace
+	unread := min(p.forgiven, leastForgiven*c.Interval)
+	if p.hasEvidence(c) {
+		return min(p.token, c.missed()+unread)
 	}
-	return p.token + min(grace, max(c.StallGrace, leastForgiven*c.Interval))
+	grace := min(p.forgiven, c.StallGrace)
+	if p.starved || p.ended {
+		grace = c.StallGrace
+	}
+	if p.state == up {
+		return p.token + max(grace, c.Grace+unread)
+	}
+	return p.token + max(grace, unread)
+}
+
+// askInterval is longer during the grace period, when a few lost packets no longer explain the silence.
+func (p *peer) askInterval(c *Config) time.Duration {
+	if c.Grace > 0 && p.asked.Sub(p.since()) >= p.token {
+		return c.Interval
+	}
+	return c.Interval / asksPerInterval
 }
 
 // linkTimeout is longer for a node that has a longer token, because its heartbeats come less often. The nodes do not
@@ -94,7 +118,7 @@ func (p *peer) due(c *Config) time.Time {
 	if p.asked.IsZero() {
 		return deadline.Earliest(due, since.Add(c.missed()))
 	}
-	return deadline.Earliest(due, p.asked.Add(c.Interval/asksPerInterval))
+	return deadline.Earliest(due, p.asked.Add(p.askInterval(c)))
 }
 
 // forgive takes the time in which this node did not run off the silence of the peer.
@@ -115,6 +139,12 @@ func (p *peer) forgive(now time.Time, by time.Duration) {
 func (d *Detector) Silent(id api.NodeID) bool {
 	p := d.peer(id)
 	return p != nil && p.state == silent
+}
+
+// IsSuspect reports whether the node has missed heartbeats, but is not silent yet.
+func (d *Detector) IsSuspect(id api.NodeID) bool {
+	p := d.peer(id)
+	return p != nil && p.isSuspect()
 }
 
 // LastHeard is when the node was last heard, the zero time when it never was.

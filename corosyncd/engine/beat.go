@@ -88,7 +88,7 @@ const recentFor = 10
 // Recent reports whether the peer is alive or was so lately. It may not know yet that it is not heard here.
 func (e *Engine) Recent(now time.Time, i int) bool {
 	heard := e.detector.LastHeard(e.cfg.Nodes[i].ID)
-	return !heard.IsZero() && now.Sub(heard) < recentFor*e.cfg.Timing.Token
+	return !heard.IsZero() && now.Sub(heard) < recentFor*e.cfg.Timing.Token+e.suspicion.grace
 }
 
 // Fill makes the heartbeat for a peer on a link. The names and the table in it are shared: they must not be
@@ -113,7 +113,7 @@ func (e *Engine) Fill(now time.Time, to, on int, h *frame.Heartbeat) {
 		Token: uint32(t.Token.Milliseconds()), Interval: uint32(t.Interval.Milliseconds()), Stall: uint32(e.stall(now).Milliseconds()),
 		Votes: uint16(own.Votes), QuorumFlags: uint16(own.Flags), Expected: uint32(own.Expected), Config: e.cfg.FileDigest, Keys: e.cfg.KeysDigest, Largest: uint16(l.mtu.largest),
 		Ring: e.member.Ring(), ProposalSeq: seq, ProposalDigest: digest,
-		Cluster: e.cluster, Name: e.name, Table: e.table,
+		Cluster: e.cluster, Name: e.name, Table: e.table, Grace: uint32(e.acceptedGrace().Milliseconds()),
 	}
 	if l.stamp != 0 {
 		h.EchoHeld = uint32(min(now.Sub(l.received).Microseconds(), 1<<32-1))
@@ -148,6 +148,9 @@ func (e *Engine) fillTable() {
 		}
 		if view.Has(i) {
 			entry.Flags |= frame.InView
+		}
+		if e.peers[i].evidence.isOwn && view.Has(i) && entry.Flags&frame.Silent != 0 {
+			entry.Flags |= frame.Down
 		}
 		var incarnation api.Incarnation
 		if i != e.self {

@@ -27,6 +27,8 @@ type Node struct {
 // Timing is section [totem].
 type Timing struct {
 	Token, Interval, Join, Consensus, StallGrace time.Duration
+	// Grace is how long a member may be silent after the token, unless there is evidence that it is down.
+	Grace time.Duration
 	// Warning is the silence that is worth a warning, 0 for none.
 	Warning time.Duration
 }
@@ -81,6 +83,8 @@ type Engine struct {
 	relink   relink
 	refused  []refused
 	blocked  blocked
+	// suspicion is the state of the grace period.
+	suspicion suspicion
 	// checkpoint is nil from the first view on.
 	checkpoint *Checkpoint
 	// duplicate is why this node seems to be a clone of a member, or "".
@@ -115,6 +119,8 @@ type peer struct {
 	file        uint32 // digest of its cluster file
 	relayed     relayed
 	succession  succession
+	grace       time.Duration // the longest that it accepts
+	evidence    evidence
 }
 
 // link is the numbering of heartbeats to and from a peer on one link.
@@ -205,6 +211,7 @@ func (e *Engine) apply(now time.Time, cfg Config) {
 		}
 	}
 	e.detector.Reconfigure(now, dc, others)
+	e.agreeOnGrace(now)
 	e.outdated = true
 }
 
@@ -246,11 +253,18 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 		e.promptly(now)
 	case Ended:
 		e.detectorSaid(now, e.detector.Step(now, detector.Ended{Peer: in.ID}))
+	case Down:
+		e.takeDown(now, in)
+	case LimitGrace:
+		e.suspicion.limit = in.GraceLimit
+		e.agreeOnGrace(now)
+		e.promptly(now)
 	case Reached:
 		e.noteReached(now, in)
 	case Fenced:
 		if i := e.member.Index(in.ID); i >= 0 && i != e.self {
 			e.membership(now, member.Fenced{Node: i, Incarnation: in.Incarnation})
+			e.endGrace(now, in.ID, in.Incarnation)
 			e.dirty = true
 		}
 	case SetExpected:

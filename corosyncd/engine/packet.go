@@ -89,7 +89,11 @@ func (e *Engine) reborn(now time.Time, b *frame.Heartbeat) {
 
 func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 	b := in.Beat
-	p.asking, p.keys = false, b.Keys
+	p.asking, p.keys, p.evidence = false, b.Keys, evidence{}
+	if grace := time.Duration(min(b.Grace, maxToken)) * time.Millisecond; grace != p.grace {
+		p.grace = grace
+		e.agreeOnGrace(now)
+	}
 	rtt := time.Duration(0)
 	if b.EchoSent != 0 && b.EchoSent <= e.stamp(now) {
 		p.links[in.Link].echoed = b.EchoSent
@@ -112,6 +116,7 @@ func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 		p.info = info
 		e.quorumSaid(now, e.quorum.Step(now, info))
 	}
+	e.learnEvidence(now, i, b)
 	e.read(i, b)
 	e.membership(now, &e.report)
 	if !e.late.paused.IsZero() {
@@ -168,6 +173,8 @@ func (e *Engine) detectorSaid(now time.Time, outs []detector.Output) {
 		switch o := o.(type) {
 		case detector.Up:
 			e.outdated = true
+		case detector.Resumed:
+			e.noteResumed(now, o)
 		case detector.Silent:
 			e.outdated = true
 			e.silent(now, o)
@@ -175,7 +182,8 @@ func (e *Engine) detectorSaid(now time.Time, outs []detector.Output) {
 			i := e.member.Index(o.Peer)
 			if !e.peers[i].asking {
 				e.peers[i].asking = true
-				e.membership(now, member.Suspect{Node: i})
+				e.noteSuspect(i)
+				e.membership(now, member.Suspect{Node: i, HasGrace: e.suspicion.grace > 0})
 			}
 			e.out = append(e.out, e.peers[i].beat, Knock{Peer: i})
 		case detector.Slow:
@@ -199,7 +207,10 @@ func (e *Engine) silent(now time.Time, o detector.Silent) {
 	links := len(e.detector.Links(o.Peer))
 	why := fmt.Sprintf("silent for %d ms on %d of %d links", o.For.Milliseconds(), links, links)
 	var code api.EvidenceCode
-	switch {
+	switch x := e.peers[e.member.Index(o.Peer)].evidence; {
+	case o.IsDown && x.text != "":
+		code = x.code
+		why += "; " + x.text
 	case o.Ended:
 		code = api.LossDaemonDown
 		why += "; its machine answers, but corosyncd does not run there"

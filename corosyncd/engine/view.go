@@ -56,6 +56,7 @@ func (e *Engine) adopt(now time.Time) {
 		}
 	}
 	e.adopted = now
+	e.agreeOnGrace(now)
 	e.shared = e.shared || len(v.Members) > 1
 	e.unpause()
 	for i := range e.peers {
@@ -124,6 +125,7 @@ func (e *Engine) View(now time.Time) *api.View {
 		Ring: e.member.Ring(), Local: e.cfg.Self, Cluster: e.cfg.Cluster, Quorum: e.quorum.Verdict(),
 		Token: t.Token.Milliseconds(), TokenInterval: t.Interval.Milliseconds(), TwoNode: e.cfg.Quorum.TwoNode,
 		Stale: !e.late.paused.IsZero() || e.quorum.Undecided() || e.duplicate != "", At: e.adopted.UnixMilli(),
+		Grace: e.suspicion.grace.Milliseconds(), Suspects: e.listSuspects(), Pauses: e.suspicion.pauses,
 	}
 	if e.adopted.IsZero() {
 		v.At = now.UnixMilli()

@@ -32,6 +32,8 @@ const (
 	Silent
 	// InView: it is in the sender's view.
 	InView
+	// Down: the sender has evidence of its own that the silent node is down.
+	Down
 
 	markShift = 4
 )
@@ -93,6 +95,8 @@ type Heartbeat struct {
 	Largest uint16
 	// Boot identifies the current boot of the sender's machine, 0 if unknown.
 	Boot uint32
+	// Grace is the longest grace period that the sender accepts, in ms. It is 0 from a version without one.
+	Grace uint32
 	// Cluster and Name are the cluster's and the sender's. Decoded, they are parts of the packet.
 	Cluster, Name []byte
 	// Table has the sender's configured nodes by ascending id.
@@ -105,9 +109,10 @@ const (
 	maxEntries = 1024
 	// leastFixed is the length of the fields before the names in the first version, fixedSize in this one. The
 	// packet says it too, so that a later version can append fields and still be understood.
-	leastFixed = 5*8 + 4*4 + 2 + 2 + 2 + 4 + 4 + 4 + 3*8 + 8
-	bootOffset = leastFixed + 4 + 2
-	fixedSize  = bootOffset + 4
+	leastFixed  = 5*8 + 4*4 + 2 + 2 + 2 + 4 + 4 + 4 + 3*8 + 8
+	bootOffset  = leastFixed + 4 + 2
+	graceOffset = bootOffset + 4
+	fixedSize   = graceOffset + 4
 )
 
 // Append encodes h behind b.
@@ -136,6 +141,7 @@ func (h *Heartbeat) Append(b []byte) []byte {
 	b = le.AppendUint32(b, h.Keys)
 	b = le.AppendUint16(b, h.Largest)
 	b = le.AppendUint32(b, h.Boot)
+	b = le.AppendUint32(b, h.Grace)
 	b = appendText(b, h.Cluster)
 	b = appendText(b, h.Name)
 	b = le.AppendUint16(b, uint16(len(h.Table)))
@@ -185,12 +191,15 @@ func (h *Heartbeat) Decode(b []byte) bool {
 	h.Ring.Seq = le.Uint64(b[74:])
 	h.ProposalSeq = le.Uint64(b[82:])
 	h.ProposalDigest = le.Uint64(b[90:])
-	h.Keys, h.Largest, h.Boot = 0, 0, 0
+	h.Keys, h.Largest, h.Boot, h.Grace = 0, 0, 0, 0
 	if fixed >= bootOffset {
 		h.Keys, h.Largest = le.Uint32(b[leastFixed:]), le.Uint16(b[leastFixed+4:])
 	}
-	if fixed >= fixedSize {
+	if fixed >= graceOffset {
 		h.Boot = le.Uint32(b[bootOffset:])
+	}
+	if fixed >= fixedSize {
+		h.Grace = le.Uint32(b[graceOffset:])
 	}
 	var ok bool
 	if h.Cluster, b, ok = cutText(b[fixed:]); !ok {

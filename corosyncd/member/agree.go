@@ -113,6 +113,10 @@ func (m *Machine) insist(now time.Time) {
 	if m.unsettled.IsZero() {
 		return
 	}
+	if m.awaitsSuspect() {
+		m.unsettled = now
+		return
+	}
 	due := m.unsettled.Add(m.cfg.Timing.Consensus)
 	if due.After(now) {
 		m.wakeAt(due)
@@ -147,6 +151,16 @@ func (m *Machine) insist(now time.Time) {
 	m.unsettled = now
 	m.changed()
 	m.wakeAt(now)
+}
+
+// awaitsSuspect reports whether the proposal needs a member that is in its grace period. Only the detector ends that.
+func (m *Machine) awaitsSuspect() bool {
+	for j := range m.proposal.And(m.view).All() {
+		if m.peers[j].suspect && m.peers[j].hasGrace {
+			return true
+		}
+	}
+	return false
 }
 
 // farewell waits until no node has this one in its view any more.

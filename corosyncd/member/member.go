@@ -73,7 +73,11 @@ type MarkedNode struct {
 }
 
 // Suspect is a node that has missed heartbeats, but is not silent yet.
-type Suspect struct{ Node int }
+type Suspect struct {
+	Node int
+	// HasGrace keeps the node from being excluded because it does not agree on a view.
+	HasGrace bool
+}
 
 // Silent is a node that is not alive any more. Why is for a person.
 type Silent struct {
@@ -214,7 +218,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 			return m.out
 		}
 	case Suspect:
-		m.peers[in.Node].suspect = true
+		m.peers[in.Node].suspect, m.peers[in.Node].hasGrace = true, in.HasGrace
 	case Silent:
 		m.silent(now, in)
 	case Fenced:

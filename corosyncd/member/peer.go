@@ -13,6 +13,8 @@ type peer struct {
 	alive   bool
 	suspect bool // missed heartbeats
 	said    Report
+	// hasGrace is that of the last Suspect.
+	hasGrace bool
 	// accusing is since when the node has accused somebody who is heard here, and accusedLately when that
 	// changed last.
 	accusing, accusedLately time.Time

@@ -53,9 +53,12 @@ type Level []string
 
 // Cluster is everything that is known; 0 is unset.
 type Cluster struct {
-	// Token and Consensus are those in force; Grace is stall_grace.
+	// Token and Consensus are those in force. Grace is the least grace period of a node that has reported a stall.
 	Token, Consensus, Grace time.Duration
-	TwoNode                 bool
+	// Suspicion is the grace period of any silent node, as the cluster file wants it, and Interval the time between
+	// two heartbeats.
+	Suspicion, Interval time.Duration
+	TwoNode             bool
 	// Goal is [fencing] budget: within how long after its last sign of life a node has to be fenced.
 	Goal time.Duration
 	// Fence is stonith-timeout, Presumed stonith-watchdog-timeout (negative: to be derived), Priority
@@ -89,6 +92,7 @@ func Share(d time.Duration) time.Duration { return d + d/5 }
 func Derive(c Cluster) Cluster {
 	c.Token = cmp.Or(c.Token, defaultToken)
 	c.Consensus = cmp.Or(c.Consensus, c.Token*6/5)
+	c.Interval = cmp.Or(c.Interval, c.Token/5)
 	if c.SBD.From != "" || c.Presumed != 0 {
 		c.SBD.Watchdog = cmp.Or(c.SBD.Watchdog, defaultWatchdog)
 		c.SBD.Loop = cmp.Or(c.SBD.Loop, defaultLoop)
@@ -97,6 +101,9 @@ func Derive(c Cluster) Cluster {
 	}
 	if c.Presumed < 0 {
 		c.Presumed = max(2*c.SBD.Watchdog, roundUp(c.SBD.Watchdog+c.Consensus+c.SBD.Loop))
+	}
+	if limit, isLimited := c.GraceLimit(); isLimited {
+		c.Suspicion = min(c.Suspicion, limit)
 	}
 	if c.Fence == 0 {
 		c.Fence = c.affordable()
@@ -110,6 +117,17 @@ func Derive(c Cluster) Cluster {
 		}
 	}
 	return c
+}
+
+// GraceLimit returns the longest grace period that is safe with a watchdog. The others may declare an isolated node
+// lost a whole grace period before it gives up its quorum. Its watchdog must still fire before they take over.
+// The cluster's timeouts must be derived.
+func (c *Cluster) GraceLimit() (limit time.Duration, isLimited bool) {
+	wait := c.Presumed
+	if c.SBD.From != "" && (wait <= 0 || slices.ContainsFunc(c.Devices, func(d Device) bool { return d.Kind == Disk })) {
+		wait = min(cmp.Or(wait, c.SBD.Msgwait), c.SBD.Msgwait)
+	}
+	return max(0, wait-c.SBD.Watchdog-c.Consensus-c.SBD.Loop), wait > 0
 }
 
 // affordable is the longest stonith-timeout with which the goal is still kept, and Pacemaker's default where
@@ -133,9 +151,8 @@ func (c *Cluster) affordable() time.Duration {
 	return max((left * 5 / 6 / time.Duration(most)).Truncate(time.Second), time.Second)
 }
 
-// Detection is how long after its last sign of life a node is out of every survivor's view at the latest: one that
-// had said that it was starved is waited for longer.
-func (c *Cluster) Detection() time.Duration { return c.Token + notice + c.Grace }
+// Detection is how long after its last sign of life a node is out of every survivor's view at the latest.
+func (c *Cluster) Detection() time.Duration { return c.Token + notice + max(c.Grace, c.Suspicion) }
 
 // topologies are the different ways in which targets are fenced, by target; "" stands for a target without levels,
 // for which all devices are tried one after the other.

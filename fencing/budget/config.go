@@ -99,7 +99,12 @@ func (c *Cluster) settings(in Cluster) []api.FenceSetting {
 	}
 	add("token", c.Token, in.Token, "how long a node may be silent")
 	add("consensus", c.Consensus, in.Consensus, "how long survivors may take to agree")
-	add("stall_grace", c.Grace, in.Grace, "extra time for a node that has reported a stall")
+	if c.Suspicion < in.Suspicion {
+		list = append(list, api.FenceSetting{Name: "stall_grace", Value: c.Suspicion.Milliseconds(), Derived: true,
+			Why: "extra time for a silent node; " + Text(in.Suspicion) + " would be unsafe with the watchdog's timeouts"})
+	} else {
+		add("stall_grace", c.Suspicion, in.Suspicion, "extra time for a silent node that is not known to be down")
+	}
 	add("[fencing] budget", c.Goal, in.Goal, "deadline for fencing a lost node")
 	add("stonith-timeout", c.Fence, in.Fence, "how long one device may take")
 	add("priority-fencing-delay", c.Priority, in.Priority, "fence-race delay in favor of the higher-priority node")

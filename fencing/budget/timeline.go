@@ -42,9 +42,15 @@ func (c *Cluster) Timelines() []Timeline {
 			t.Moments = append(t.Moments, Moment{at, fmt.Sprintf(what, args...)})
 		}
 		add(0, "last heartbeat of the node")
-		add(c.Token+notice, "it is out of every survivor's view (token %s + %s)", Text(c.Token), Text(notice))
-		if c.Grace > 0 {
-			add(c.Grace, "the same, if it had reported a stall (stall_grace)")
+		if c.Suspicion > 0 {
+			add(min(c.Interval*5/2, c.Token), "it is suspect; if its fence device reads off, it is lost at once")
+			add(c.Token+c.Suspicion+notice-at, "otherwise it is out of every survivor's view (token %s + stall_grace %s + %s)",
+				Text(c.Token), Text(c.Suspicion), Text(notice))
+		} else {
+			add(c.Token+notice, "it is out of every survivor's view (token %s + %s)", Text(c.Token), Text(notice))
+		}
+		if c.Grace > c.Suspicion {
+			add(c.Grace-c.Suspicion, "the same, if it had reported a stall or a restart")
 		}
 		if c.Priority > 0 {
 			add(c.Priority, "priority-fencing-delay is over (lower-priority side)")

@@ -29,6 +29,8 @@ corosyncd GET    /v1/views                judged
 corosyncd POST   /v1/reload               administrator
 corosyncd POST   /v1/leave                administrator
 corosyncd POST   /v1/fenced               administrator
+corosyncd POST   /v1/down                 administrator
+corosyncd PUT    /v1/grace                administrator
 corosyncd POST   /v1/votes                administrator
 corosyncd GET    /metrics                 anyone
 corosyncd POST   /v1/kill                 administrator
@@ -88,6 +90,7 @@ fenced    GET    /metrics                 reader
 fenced    GET    /v1/health               reader
 fenced    GET    /v1/budget               reader
 fenced    POST   /v1/budget               reader
+fenced    POST   /v1/power                administrator
 fenced    GET    /v1/devices              reader
 fenced    POST   /v1/devices              administrator
 fenced    DELETE /v1/devices              administrator

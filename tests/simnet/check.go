@@ -129,7 +129,7 @@ func (w *World) Settled() bool {
 // agreement is the time in which nodes must agree if nothing changes any more.
 func (w *World) agreement() time.Duration {
 	t := w.Nodes[0].config().Timing
-	return t.Token + 2*t.Consensus
+	return t.Token + t.Grace + 2*t.Consensus
 }
 
 // shutOut reports whether a view that may act has lost a member of the other view.

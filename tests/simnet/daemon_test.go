@@ -195,14 +195,18 @@ func TestDaemon_StreamsViewsInOrder(t *testing.T) {
 	})
 }
 
-func TestDaemon_LosesACutNodeWithinTheToken(t *testing.T) {
+func TestDaemon_LosesACutNodeAfterTokenAndGrace(t *testing.T) {
 	cluster(t, 3, "", func(t *testing.T, f *Fabric, ds []*daemon) {
 		time.Sleep(time.Second)
 		for _, i := range []int{1, 2} {
 			f.Cut(fabricAddr(3), fabricAddr(i), true)
 			f.Cut(fabricAddr(i), fabricAddr(3), true)
 		}
-		time.Sleep(1200 * time.Millisecond)
+		time.Sleep(7700 * time.Millisecond)
+		if v := ds[0].status().View; !v.IsSuspect(3) || !ds[2].status().View.Quorum.Quorate {
+			t.Errorf("n1, within the grace period: %+v", v)
+		}
+		time.Sleep(500 * time.Millisecond)
 		s := ds[0].status()
 		if !slices.Equal(ids(&s.View), []api.NodeID{1, 2}) || !s.View.Quorum.Quorate || departure(&Node{View: &s.View}, 3).How != api.DepartureLost {
 			t.Errorf("n1: %+v", s.View)

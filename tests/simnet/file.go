@@ -49,6 +49,7 @@ func (n *Node) config() engine.Config {
 		RingSeq: n.disk + 8, // as the daemon does, because the last writes may not have reached the disk
 		Quorum:  quorum.Config{Self: n.ID, Votes: 1, Expected: n.size, Barrier: n.expected, LastManWindow: 10 * t},
 	}
+	c.Timing.Grace = w.opt.Suspicion
 	for i := range n.size {
 		node := engine.Node{ID: api.NodeID(i + 1), Name: fmt.Sprintf("n%d", i+1), Votes: 1}
 		for l := range w.opt.Links {

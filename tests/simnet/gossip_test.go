@@ -32,7 +32,7 @@ func TestGossip_TellsABrokenPathFromADeadNode(t *testing.T) {
 			cluster(t, 3, "", func(t *testing.T, f *Fabric, ds []*daemon) {
 				time.Sleep(3 * time.Second)
 				c.fail(f)
-				time.Sleep(5 * time.Second)
+				time.Sleep(12 * time.Second)
 				for _, d := range ds[:2] {
 					v := d.status().View
 					if got := departure(&Node{View: &v}, 3); got.How != api.DepartureLost || got.BrokenPath != c.want {

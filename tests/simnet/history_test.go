@@ -31,6 +31,9 @@ func history(seed uint64, trace func(string, ...any)) []string {
 		}
 		q.WaitForAll = wfa || q.TwoNode || q.LastManStanding || q.AllowDownscale
 	}
+	if seed%3 == 2 { // about half of the faults last longer
+		opt.Suspicion = 2 * time.Second
+	}
 	w := New(opt)
 	w.Trace = trace
 	w.Fencing(time.Duration(rng.IntN(2000))*time.Millisecond, time.Duration(500+rng.IntN(5000))*time.Millisecond)

@@ -24,7 +24,9 @@ type Options struct {
 	Seed   uint64
 	Token  time.Duration // 0 is one second
 	Quorum func(*quorum.Config)
-	Grace  time.Duration // stall_grace
+	Grace  time.Duration // of a node that has reported a stall
+	// Suspicion is the grace period of any node.
+	Suspicion time.Duration
 	// MaxPacket is the largest packet that a host sends. With 0, the engines do not search for the path MTU.
 	MaxPacket int
 	Latency   time.Duration // in one direction; 0 means 200 us; up to half of it is added at random

@@ -1,0 +1,103 @@
+package simnet
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/corosyncd/engine"
+)
+
+const grace = 7 * time.Second
+
+func formedWithGrace(t *testing.T, nodes int) *World {
+	return formed(t, Options{Nodes: nodes, Seed: 1, Grace: 3 * time.Second, Suspicion: grace})
+}
+
+// awaitSuspect returns what the first node would ask a fence device about.
+func awaitSuspect(t *testing.T, w *World) api.DownNode {
+	t.Helper()
+	within(t, w, 510*ms, "a suspect", func() bool { return len(w.Nodes[0].View.Suspects) == 1 })
+	return api.DownNode{Suspect: w.Nodes[0].View.Suspects[0], Reason: "its outlet reads off"}
+}
+
+func TestSuspicion_APauseIsReportedWithItsMargin(t *testing.T) {
+	w := formedWithGrace(t, 3)
+	ring := w.Nodes[0].View.Ring
+	w.Nodes[2].Pause()
+	w.Run(grace)
+	w.Nodes[2].Resume()
+	w.Run(time.Second)
+	v := w.Nodes[0].View
+	if !w.Agreed(0, 1, 2) || v.Ring != ring || len(v.Suspects) > 0 || len(v.Pauses) != 1 {
+		t.Fatalf("the view is %+v", v)
+	}
+	if p := v.Pauses[0]; p.Name != "n3" || p.For < 7000 || p.For > 7210 || p.For+p.Margin < 7999 || p.Margin > 1000 {
+		t.Errorf("the pause is %+v", p)
+	}
+}
+
+func TestSuspicion_EvidenceEndsTheWaitWithOneReason(t *testing.T) {
+	w := formedWithGrace(t, 5)
+	w.Nodes[4].Crash()
+	w.Nodes[0].Do(engine.Down{DownNode: awaitSuspect(t, w)})
+	within(t, w, 30*ms, "the loss", func() bool { return w.Agreed(0, 1, 2, 3) })
+	for _, n := range w.Nodes[:4] {
+		if d := departure(n, 5); d.How != api.DepartureLost || d.Code != api.LossReportedDown {
+			t.Errorf("on n%d: %+v", n.ID, d)
+		}
+	}
+}
+
+func TestSuspicion_EvidenceAboutAnEarlierSilenceIsIgnored(t *testing.T) {
+	w := formedWithGrace(t, 3)
+	w.Nodes[2].Pause()
+	late := awaitSuspect(t, w)
+	w.Nodes[2].Resume()
+	w.Run(time.Second)
+	w.Nodes[2].Pause()
+	awaitSuspect(t, w)
+	w.Nodes[0].Do(engine.Down{DownNode: late})
+	if w.Run(5 * time.Second); !w.Nodes[0].View.Has(3) {
+		t.Errorf("n3 was lost: %+v", departure(w.Nodes[0], 3))
+	}
+}
+
+func TestSuspicion_ANewBootOrAFenceEndsTheWait(t *testing.T) {
+	w := formedWithGrace(t, 3)
+	reason := ""
+	w.Published = func(*Node) { reason += departure(w.Nodes[0], 3).Reason + departure(w.Nodes[1], 3).Reason }
+	w.Nodes[2].Crash()
+	w.Run(3 * time.Second)
+	w.Nodes[2].Start()
+	within(t, w, time.Second, "the return", func() bool { return w.Agreed(0, 1, 2) })
+	if !strings.Contains(reason, "its machine has booted again") {
+		t.Errorf("the old incarnation departed with %q", reason)
+	}
+
+	w.Nodes[0].Do(engine.Fenced{ID: 3, Incarnation: w.Nodes[0].View.Member(3).Incarnation})
+	w.Run(time.Second) // as after the removal of its SCSI key
+	w.Nodes[2].Crash()
+	within(t, w, 530*ms, "the loss of a fenced node", func() bool { return w.Agreed(0, 1) })
+}
+
+func TestSuspicion_ADeathDoesNotShortenAnotherNodesGrace(t *testing.T) {
+	w := formedWithGrace(t, 5)
+	w.Nodes[4].Crash()
+	down := awaitSuspect(t, w)
+	w.Nodes[3].Pause()
+	w.Nodes[0].Do(engine.Down{DownNode: down})
+	w.Run(grace)
+	w.Nodes[3].Resume()
+	within(t, w, time.Second, "a view with the node that paused", func() bool { return w.Agreed(0, 1, 2, 3) })
+}
+
+// An isolated node that waited longer than the others would keep its resources running while they take over.
+func TestSuspicion_TheShortestGraceOfAllMembersIsInForce(t *testing.T) {
+	w := formedWithGrace(t, 3)
+	w.Nodes[0].Do(engine.LimitGrace{GraceLimit: api.GraceLimit{IsSet: true}}) // as an older version announces
+	w.Run(100 * ms)
+	w.Partition(2)
+	within(t, w, 1300*ms, "the loss of quorum", func() bool { return !w.Nodes[2].View.Quorum.Quorate })
+}
