@@ -90,7 +90,9 @@ type Daemon struct {
 	corosync *ipc.Client
 	view     *views.Follower
 
-	conflicts atomic.Pointer[string] // between timeouts, as last said
+	conflicts   atomic.Pointer[string] // between timeouts, as last said
+	budgetCheck sync.Mutex
+	remoteCheck sync.Mutex
 
 	disks disks // that the metrics look at
 
@@ -238,6 +240,7 @@ type state struct {
 	peers     map[string]*peer
 	health    pathhealth.Book
 	mappings  mappings
+	remotes   map[string]*remoteSuspect
 	alarms    map[string]string // what is wrong with disks, by disk
 	left      map[string]string // devices that our drivers do not understand, and why
 
@@ -256,5 +259,6 @@ func newState(node string, seed uint64) state {
 		running: map[uint64]context.CancelFunc{}, steps: map[string]func(){}, orders: map[string]string{},
 		listeners: map[chan api.FenceEvent]bool{}, peers: map[string]*peer{}, alarms: map[string]string{}, configured: make(chan struct{}),
 		mappings: mappings{book: mapping.New(mapping.Saved{}), inspecting: map[string]bool{}},
+		remotes:  map[string]*remoteSuspect{},
 	}
 }

@@ -107,6 +107,9 @@ func (d *Daemon) takeReport(now time.Time, node string, incarnation api.Incarnat
 	if node != d.node && !slices.ContainsFunc(d.state.fencer.Guards(), same) {
 		d.give(now, in)
 		d.changed()
+		if in.Watchdog > 0 {
+			d.spawn(d.checkBudget)
+		}
 	}
 }
 

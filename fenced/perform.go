@@ -49,6 +49,7 @@ func (d *Daemon) performPlan(now time.Time, o plan.Output) {
 		delete(d.state.replies, o.ID)
 	case plan.Announce:
 		d.announce(o)
+		d.reportFenced(&o.Event)
 		if x := o.Event.Result.Effect; x != nil && (x.Silenced || len(x.Survived) > 0) {
 			d.judgeMappings()
 		}
@@ -85,6 +86,8 @@ func (d *Daemon) performDevice(o device.Output) {
 			delete(d.state.orders, o.ID)
 			answer(o.Result)
 		}
+	case device.Down:
+		d.reportDown(o.DownNode)
 	case device.Note:
 		if o.Warn {
 			d.log.Warn(o.Text, "device", o.Device)

@@ -14,6 +14,7 @@ func (d *Daemon) adoptFile(f *clusterfile.File) {
 	_ = d.post(func(now time.Time) { // fails only when the daemon ends
 		d.useFile(f)
 		d.configure(now, d.state.config)
+		d.spawn(d.checkBudget)
 	})
 }
 

@@ -42,6 +42,7 @@ func (d *Daemon) socketHandler() *ipc.Mux {
 	mux.Handle(ipc.Reader, "GET "+api.PathFenceHealth, d.serveHealth)
 	mux.Handle(ipc.Reader, "GET "+api.PathFenceBudget, d.serveBudget)
 	mux.Handle(ipc.Reader, "POST "+api.PathFenceBudget, d.serveForesight)
+	mux.Handle(ipc.Administrator, "POST "+api.PathRemotePower, d.serveRemotePower)
 	d.handleDevices(mux)
 	mux.Handle(ipc.Reader, "GET "+api.PathGuard, d.passGuard)
 	mux.Handle(ipc.Administrator, "PUT "+api.PathGuard, d.passGuard)

@@ -22,7 +22,8 @@ const headerLimit = 5 * time.Second
 // headerLimit.
 func (d *Daemon) budget(ctx context.Context, config api.FenceConfig) budget.Cluster {
 	file := d.file.Load()
-	c := budget.Cluster{Goal: file.Fencing.Budget, SBD: file.Fencing.SBD, Consensus: file.Totem.Consensus}
+	c := budget.Cluster{Goal: file.Fencing.Budget, SBD: file.Fencing.SBD, Consensus: file.Totem.Consensus,
+		Grace: file.Totem.StallGrace, Suspicion: file.Grace, Interval: file.Totem.Interval()}
 	if v := d.view.Load(); v != nil {
 		c.Token, c.TwoNode = time.Duration(v.Token)*time.Millisecond, v.TwoNode
 		if c.Token != file.Totem.Effective() {
@@ -68,7 +69,11 @@ func (d *Daemon) serveBudget(w http.ResponseWriter, r *http.Request) {
 		d.reply(w, err, nil)
 		return
 	}
-	d.reply(w, nil, budget.Report(d.budget(r.Context(), config)))
+	c := d.budget(r.Context(), config)
+	if v := d.view.Load(); v != nil && v.Grace < budget.Derive(c).Suspicion.Milliseconds() {
+		c.Suspicion = time.Duration(v.Grace) * time.Millisecond // another member accepts less
+	}
+	d.reply(w, nil, budget.Report(c))
 }
 
 // serveForesight tells the budget with a configuration that is not in force yet.
@@ -81,15 +86,34 @@ func (d *Daemon) serveForesight(w http.ResponseWriter, r *http.Request) {
 	d.reply(w, nil, budget.Report(d.budget(r.Context(), config)))
 }
 
+// limitGrace tells corosyncd how long a grace period is safe. A corosyncd that does not answer is restarting, and is
+// told when it is back. An older one has no grace period.
+func (d *Daemon) limitGrace(ctx context.Context, c *budget.Cluster) {
+	ctx, cancel := context.WithTimeout(ctx, headerLimit)
+	defer cancel()
+	guards, _ := query(ctx, d, d.state.fencer.Guards) // fails only at shutdown
+	for _, g := range guards {
+		c.SBD.Watchdog = max(c.SBD.Watchdog, g.Watchdog) // a watcher's command line overrides its settings
+	}
+	grace, isLimited := c.GraceLimit()
+	limit := api.GraceLimit{IsSet: isLimited, Grace: grace.Milliseconds()}
+	if err := d.corosync.Call(ctx, http.MethodPut, api.PathGraceLimit, limit, nil); err != nil {
+		d.log.Debug("cannot limit the grace period", "err", err)
+	}
+}
+
 // checkBudget says in the log what contradicts what in a new configuration. It is the cluster's, so that it cannot
 // be refused here; `hcs` does.
 func (d *Daemon) checkBudget(ctx context.Context) {
+	d.budgetCheck.Lock() // the limit of an older configuration must not arrive last
+	defer d.budgetCheck.Unlock()
 	config, err := d.inForce(ctx)
 	if err != nil {
 		return
 	}
 	c := d.budget(ctx, config)
-	_, conflicts := budget.Check(c)
+	derived, conflicts := budget.Check(c)
+	d.limitGrace(ctx, &derived)
 	var said []string
 	for _, x := range conflicts {
 		if x.Fatal {

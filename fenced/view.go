@@ -30,6 +30,17 @@ func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 	if old == nil || len(v.Members) >= len(old.Members) { // the loss of a node changes no mapping, and is urgent
 		d.configureMappings(now)
 	}
+	d.watchSuspects(now)
+	if old == nil || old.Token != v.Token || ownIncarnation(old) != ownIncarnation(v) {
+		d.spawn(d.checkBudget)
+	}
+}
+
+func ownIncarnation(v *api.View) api.Incarnation {
+	if m := v.Member(v.Local); m != nil {
+		return m.Incarnation
+	}
+	return 0
 }
 
 // resolve is where a node's fenced listens, on each of its links.

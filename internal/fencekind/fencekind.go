@@ -20,6 +20,7 @@ const (
 	Watchdog
 	Switch    // of a network or a SAN
 	Heuristic // only decides whether the other devices of its level are used
+	Kdump     // waits for a notice from the target's crash kernel
 )
 
 // Method is how a device takes a node out of the cluster.
@@ -49,6 +50,7 @@ var table = [...]struct {
 	Switch: {method: Isolation, agents: []string{"fence_ifmib", "fence_brocade", "fence_cisco_mds", "fence_sanbox2",
 		"fence_aws_vpc_net"}},
 	Heuristic: {prefix: "fence_heuristics"},
+	Kdump:     {agents: []string{"fence_kdump"}},
 }
 
 // Classify returns the kind of an agent.

@@ -64,6 +64,7 @@ func New(saved Saved) *Book {
 		b.Report(t)
 	}
 	for _, f := range saved.Findings {
+		f.isRestored = true
 		b.findings[route(f.Device, f.Node)] = f
 	}
 	return b
@@ -177,6 +178,22 @@ func (b *Book) hasExecutor(d *Device, target string) bool {
 	})
 }
 
+// CanAsk reports whether a member may use a device that could show that a node is down.
+func (b *Book) CanAsk(member, node string) bool {
+	banned := b.targets[strings.ToLower(member)].Banned
+	return slices.ContainsFunc(b.config.Devices, func(d *Device) bool {
+		isWitness := d.ShowsPower || d.Kind == fencekind.Kdump || !d.Usable // this node does not know its agent
+		return isWitness && !slices.Contains(banned, d.ID) && slices.Contains(b.Targets(d), node)
+	})
+}
+
+// ListPowerDevices returns the devices that can read the power state of a remote node from here.
+func (b *Book) ListPowerDevices(node string) []*Device {
+	return slices.DeleteFunc(slices.Clone(b.config.Devices), func(d *Device) bool {
+		return !d.Usable || d.SkipVerify || !d.ShowsPower || !d.lists(node) && !(d.Lists && d.Kind.HasPlugs())
+	})
+}
+
 const (
 	// firstRetry is the first interval between inspections that left a question open; it doubles.
 	firstRetry = 5 * time.Second
@@ -201,6 +218,9 @@ func (b *Book) Due(now time.Time, d *Device, members []string, every time.Durati
 		}
 		if f.State == api.MappingWrong {
 			interval = min(interval, wrongRetry)
+		}
+		if f.isRestored && d.ShowsPower {
+			return false // the executor trusts off only from a device that it has seen read on
 		}
 		return known && f.Target == digest(t) && now.Before(f.At.Add(interval)) && !now.Before(f.At)
 	})
@@ -258,5 +278,6 @@ func (b *Book) Record(now time.Time, inspected *Device, node string, e Evidence)
 		f.Retries = earlier.Retries + 1
 	}
 	f.Device, f.Node, f.Config, f.Target, f.At = d.ID, node, d.digest, digest(b.target(node)), now
+	f.isRestored = false
 	b.findings[route(d.ID, node)] = f
 }

@@ -47,6 +47,8 @@ type Finding struct {
 	Config string    `json:"config"`
 	Target string    `json:"target"`
 	At     time.Time `json:"at"`
+
+	isRestored bool // from disk
 }
 
 func verified(detail string) Finding {

@@ -117,4 +117,6 @@ func (d *device) steps(caps *Capabilities, action string) []step {
 type step struct {
 	action string
 	extra  bool // follows the proof; its failure changes nothing
+	// isOwnOutlet makes this node the target of the call.
+	isOwnOutlet bool
 }

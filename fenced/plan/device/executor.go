@@ -147,6 +147,7 @@ type device struct {
 	lastErr  string
 	pace     Pace
 	outage   outage
+	outlets  map[string]*outlet // by lower-case target
 	// targets is what the agent listed at listedAt; fallback tells that its list does not work and that its
 	// status is asked instead.
 	targets  []string
@@ -163,6 +164,7 @@ type Executor struct {
 	devices []*device // by id
 	agents  map[string]*agent
 	queries []*query
+	watches []*watch
 	jobs    []*job // in order of arrival
 	random  uint64
 	calls   uint64
@@ -202,6 +204,8 @@ func (e *Executor) Step(now time.Time, in Input) []Output {
 		e.returned(now, in)
 	case Verifications:
 		e.verifications = in.Routes
+	case Watch:
+		e.replaceWatches(now, in.Suspects)
 	case Recall:
 		e.recall(in.Paces)
 	}

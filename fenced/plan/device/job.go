@@ -35,6 +35,7 @@ const (
 	checkJob
 	probeJob
 	pollJob
+	watchJob   // a poll about a suspect
 	inspectJob // a check that verifies a mapping: it gives way to every other job
 )
 
@@ -43,7 +44,7 @@ func (k jobKind) urgency() int {
 	switch k {
 	case orderJob:
 		return 3
-	case pollJob:
+	case pollJob, watchJob:
 		return 2
 	case inspectJob:
 		return 0
@@ -68,6 +69,7 @@ type job struct {
 	own         time.Time     // what is left of the delay of an order whose target has no power: the device's own
 	race        raceDelay     // of an order that lets the target's own fence go first
 	pause       time.Duration // before the next poll
+	watch       *watch        // of a watchJob
 	expires     time.Time     // not started by then: dropped; zero never
 	until       time.Time     // who asked waits no longer; zero always
 
@@ -189,7 +191,7 @@ func (e *Executor) check(now time.Time, in Check) {
 func (e *Executor) cancel(id string) {
 	e.queries = slices.DeleteFunc(e.queries, func(q *query) bool { return q.ID == id })
 	for _, j := range e.jobs {
-		if j.id == id && j.kind != probeJob {
+		if j.id == id && j.kind != probeJob && j.kind != watchJob {
 			j.withdrawn = true
 		}
 	}
@@ -224,7 +226,7 @@ func (e *Executor) schedule(now time.Time) {
 func (e *Executor) drop(now time.Time, j *job) {
 	switch {
 	case j.running() || j.answered:
-	case j.kind == pollJob && e.findDelayedOrder(now, j) == nil:
+	case j.kind == pollJob && e.findDelayedOrder(now, j) == nil, j.kind == watchJob && j.withdrawn:
 		j.release()
 	case j.withdrawn:
 		j.release()
@@ -306,13 +308,16 @@ func (e *Executor) call(now time.Time, j *job) {
 	}
 	e.calls++
 	j.call, j.called = e.calls, now
-	c, verify := j.def.config, j.verify
+	c, verify, target := j.def.config, j.verify, j.target
+	if j.steps[j.at].isOwnOutlet {
+		target = e.local
+	}
 	if j.kind != inspectJob {
-		verify = e.verification(j.dev, j.target)
+		verify = e.verification(j.dev, target)
 	}
 	e.emit(Call{
-		ID: j.call, Device: c.ID, Agent: c.Agent, Driver: c.Driver, Action: s.name, Target: j.target, Timeout: left,
-		Params: j.def.arguments(j.caps, s.name, j.target, e.nodes[strings.ToLower(j.target)]), Incarnation: j.incarnation,
+		ID: j.call, Device: c.ID, Agent: c.Agent, Driver: c.Driver, Action: s.name, Target: target, Timeout: left,
+		Params: j.def.arguments(j.caps, s.name, target, e.nodes[strings.ToLower(target)]), Incarnation: j.incarnation,
 		Verification: verify,
 	})
 }

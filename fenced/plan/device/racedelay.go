@@ -80,12 +80,21 @@ func (e *Executor) beginRace(now time.Time, order *job, d *device, length time.D
 	covered := max(0, length-2*effectMargin) / answersOfAShot // stands in for a latency that is not measured yet
 	order.race = raceDelay{needsAnswer: order.caps.Notice > 0, end: order.after, length: length,
 		usual: cmp.Or(d.pace.usual(), covered)}
+	if now.Sub(d.outlet(order.target).offAt) <= offValidity {
+		order.race.needsAnswer = false
+		e.skipRaceDelay(now, order)
+		return
+	}
 	e.addPoll(order, Status, now, firstPollPause)
 }
 
 func (e *Executor) addPoll(order *job, action string, at time.Time, pause time.Duration) {
+	steps := []step{{action: action}}
+	if d := e.checkedDevice(order); d != nil && action == Status {
+		steps = e.listPowerSteps(d)
+	}
 	e.add(&job{id: order.id, kind: pollJob, dev: order.dev, def: order.def, caps: order.caps, target: order.target,
-		steps: []step{{action: action}}, timeout: defaultProbeTimeout, received: at, after: at, pause: pause})
+		steps: steps, timeout: defaultProbeTimeout, received: at, after: at, pause: pause})
 }
 
 // findPoll returns the poll of an order that is queued or running, or nil.

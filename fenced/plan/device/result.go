@@ -16,7 +16,7 @@ func (e *Executor) returned(now time.Time, in Returned) {
 		j.call = 0
 		if j.killed && !in.Result.ok() {
 			// It was ended to make room for an order and starts again behind it.
-			j.killed, j.started = false, time.Time{}
+			j.killed, j.started, j.at = false, time.Time{}, 0
 			return
 		}
 		e.measure(now, j, in.Result)
@@ -27,6 +27,10 @@ func (e *Executor) returned(now time.Time, in Returned) {
 
 // ended takes the result of a job's current step and moves on: next step, another try, or the end.
 func (e *Executor) ended(now time.Time, j *job, r Result) {
+	if j.kind == pollJob || j.kind == watchJob {
+		e.endPollStep(now, j, r)
+		return
+	}
 	current := j.steps[j.at]
 	if current.extra {
 		if !r.ok() {
@@ -103,8 +107,14 @@ func (e *Executor) finish(now time.Time, j *job, r Result) {
 	case pollJob:
 		e.takePoll(now, j, r)
 		return
+	case watchJob:
+		e.takeWatchPoll(now, j, r)
+		return
 	case checkJob:
 		e.checked(j, r)
+	}
+	if d := e.checkedDevice(j); d != nil && j.steps[0].action == Status && j.target != "" && r.ok() {
+		d.outlet(j.target).hasReadOn = true
 	}
 	if !j.withdrawn {
 		e.emit(Finished{j.id, r})
