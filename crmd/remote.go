@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/fencer"
 	"github.com/holdfast-ha/holdfast/crmd/internal/container"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remotehost"
 	"github.com/holdfast-ha/holdfast/crmd/orders"
@@ -34,6 +36,7 @@ type remoteNodes struct {
 	snaps      *snapshots
 	tasks      *tasks
 	client     func(node string) *ipc.Client
+	fencer     *fencer.Fencer
 	queues     orders.RelayQueues // owned by the loop
 }
 
@@ -134,6 +137,9 @@ func (r *remoteNodes) enlist(o controller.EnlistRemote) {
 				relayed[api.Enlist]{o.Node, r.node, api.Enlist{DC: r.node, Generation: o.Generation}})
 		}
 		r.control.report(result)
+		if result.Err == nil {
+			r.fencer.AskPower(ctx, api.RemotePower{Node: o.Node})
+		}
 	})
 }
 
@@ -194,7 +200,15 @@ func (r *remoteNodes) probe(o controller.ProbeRemote) {
 	r.tasks.spawn(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, time.Duration(o.Probe.Timeout)*time.Millisecond+probeMargin)
 		defer cancel()
+		var asking sync.WaitGroup
+		down := ""
+		if o.AskPower {
+			question := api.RemotePower{Node: o.Probe.Node, Wait: o.Probe.Timeout}
+			asking.Go(func() { down = r.fencer.AskPower(ctx, question) })
+		}
 		result, _ := routeRemoteProbe.call(ctx, r, o.Via, o.Probe) // a member that does not answer has no result
+		asking.Wait()
+		result.Down = down
 		r.control.report(controller.RemoteProbed{Node: o.Probe.Node, Via: o.Via, Round: o.Round, Result: result})
 	})
 }
@@ -243,7 +257,7 @@ func (r *remoteNodes) forwardUpdates(ctx context.Context, node string, in api.Re
 func (d *Daemon) wireRemoteNodes() {
 	r := &d.remotes
 	*r = remoteNodes{node: d.node, control: &d.control, reports: &d.reports, snaps: &d.snaps, tasks: &d.tasks,
-		client: d.peers.RelayClient}
+		client: d.peers.RelayClient, fencer: d.fencer}
 	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode}
 	r.host = remotehost.New(remotehost.Config{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "remote"),
 		Identity: d.identity.Identity, Sign: d.signRemoteNode, Resolve: d.resolveClusterNode,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
 )
 
 // adopt takes a view that has come into force. The controller decides what follows from it. Only the loop calls it; old is nil for
@@ -16,6 +17,9 @@ func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 	d.neighbours.View(old, v)
 	d.agents.View(old, v)
 	d.control.step(now, controller.ViewChanged{View: *v})
+	if pause, isOurs := incident.FindPause(old, v); isOurs {
+		d.incidents.step(now, pause)
+	}
 	d.health.trackRejoin(now, nil)
 	if !v.Stale {
 		d.exec.Thaw() // it starts nothing while the view may be over

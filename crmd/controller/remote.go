@@ -59,6 +59,8 @@ type ProbeRemote struct {
 	Via   string
 	Round int
 	Probe api.RemoteProbe
+	// AskPower also has the node's fence devices asked.
+	AskPower bool
 }
 
 func (EnlistRemote) output() {}
@@ -75,7 +77,7 @@ func (m *Machine) routeRemote(o effect.Output) bool {
 	case remote.Run:
 		m.dispatch(o.Action, o.Waited)
 	case remote.Probe:
-		m.emit(ProbeRemote{Via: o.Via, Round: o.Round, Probe: o.RemoteProbe})
+		m.emit(ProbeRemote{Via: o.Via, Round: o.Round, Probe: o.RemoteProbe, AskPower: o.AskPower})
 	case remote.Refresh:
 		tell[ophistory.Input](m, m.histories, ophistory.Refresh(o))
 	default:

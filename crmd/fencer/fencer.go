@@ -92,6 +92,15 @@ func (f *Fencer) Check(ctx context.Context, check api.FenceCheck) (api.FenceResu
 	return r, err
 }
 
+// AskPower returns the evidence that a remote node is down. It is "" if there is none, or fenced does not answer.
+func (f *Fencer) AskPower(ctx context.Context, in api.RemotePower) string {
+	var down api.DownNode
+	if f.client.Call(ctx, http.MethodPost, api.PathRemotePower, in, &down) != nil {
+		return ""
+	}
+	return down.Reason
+}
+
 // BrokenPaths are the fence devices that do not work from this node, as fenced has found by probing them.
 func (f *Fencer) BrokenPaths(ctx context.Context) []api.FencePath {
 	var health api.FenceHealth

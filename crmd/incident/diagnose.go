@@ -39,6 +39,7 @@ func diagnose(in *api.Incident) {
 		}
 	case api.IncidentQuorum:
 		in.Cause = api.Cause{Name: "membership", Confidence: api.Certain, Text: in.Headline}
+	case api.IncidentPause: // recordPause knows more than the record
 	case api.IncidentChange:
 		diagnoseChange(in)
 	case api.IncidentMultiple:

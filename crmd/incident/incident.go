@@ -89,6 +89,8 @@ func (m *Machine) Step(now time.Time, ev Event) []Output {
 		m.held(now, ev)
 	case Heard:
 		m.heard(now, ev)
+	case Paused:
+		m.recordPause(now, ev)
 	case Wake:
 	default:
 		if m.leads {

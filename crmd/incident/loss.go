@@ -185,6 +185,9 @@ func findSilencing(in *api.Incident, list []sign) []sign {
 	return list
 }
 
+const crashAdvice = "Check the event log of its BMC (ipmitool sel list) for power and hardware, and its kernel log " +
+	"after the boot (journalctl -k -b -1, pstore, kdump)."
+
 // diagnoseSilence explains the loss of a node whose heartbeats have stopped arriving.
 func diagnoseSilence(in *api.Incident) {
 	node, because := in.Subject, lastVitals(in)
@@ -192,7 +195,15 @@ func diagnoseSilence(in *api.Incident) {
 	able, network := findSilencing(in, list), observed(in, node)
 	cut := fmt.Sprintf(
 		"%s was cut off: nothing arrived on any link, and nothing shows that the node itself was unhealthy", node)
-	switch {
+	switch down := findCode(in, api.LossReportedDown); {
+	case down != nil && !saw(in, ranOn) && !saw(in, aliveAgain) && !saw(in, answered):
+		in.Cause = api.Cause{Name: "node-down", Confidence: api.Likely, Because: append([]string{down.Text}, because...),
+			Text: node + " stopped running: it lost its power, crashed or was reset"}
+		for _, s := range able {
+			in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s was raised on %s %s: %s",
+				s.name, node, when(s.at, in.Started), s.text))
+		}
+		in.Advice = []string{crashAdvice}
 	case len(able) > 0:
 		take(in, able, fmt.Sprintf("%s was unhealthy before it was lost: %s", node, able[0].text))
 		if last(in, node) != nil && !strained(in, node) && able[0].severity != api.Critical && len(able) == 1 {
@@ -225,7 +236,7 @@ func diagnoseSilence(in *api.Incident) {
 		in.Cause = api.Cause{Name: api.Unknown, Confidence: api.Unknown, Because: because,
 			Text: fmt.Sprintf("the heartbeats of %s stopped arriving, and no node reported reaching it another way. "+
 				"A power loss, a crash, a freeze and a failure of all its links look the same from here", node)}
-		in.Advice = []string{"Check the event log of its BMC (ipmitool sel list) for power and hardware, and its kernel log after the boot (journalctl -k -b -1, pstore, kdump).",
+		in.Advice = []string{crashAdvice,
 			"If it kept running and only its links failed, its own records will show that once it is back: check " +
 				"this incident again then."}
 		if findCode(in, api.LossRestarted) != nil {

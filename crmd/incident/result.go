@@ -72,6 +72,8 @@ func result(r *record) string {
 	case api.IncidentMonitor:
 		return fmt.Sprintf("the monitor timeouts of %s did not count as failures; over after %s",
 			strings.Join(r.Resources, ", "), span(took))
+	case api.IncidentPause:
+		return r.Subject + " stayed in the cluster"
 	case api.IncidentQuorum:
 		return r.Headline
 	}

@@ -191,6 +191,7 @@ func (c *checker) missing() []string {
 }
 
 func (c *checker) nodes() {
+	c.checkSuspects()
 	for _, n := range c.Cluster.Nodes {
 		if n.Remote != nil && c.checkRemoteNode(&n) {
 			continue

@@ -71,7 +71,8 @@ hcs explain describes one of them in detail.`,
   hcs explain 20241017-103838-n2-1`,
 		Flags: func(f *pflag.FlagSet) {
 			verb.Span(f, &since, "since", "how far back to look")
-			f.StringVar(&q.Kind, "kind", "", "only this `kind`: node-lost, fence, resource-failure, multiple-active, change, quorum, throttle, alarm, late-monitor")
+			f.StringVar(&q.Kind, "kind", "", "only this `kind`: node-lost, fence, resource-failure, multiple-active, change, quorum, throttle, alarm, late-monitor, "+
+				"pause")
 			f.BoolVar(&q.Open, "open", false, "only open incidents")
 		},
 		Run: func(ctx context.Context, args []string) error {

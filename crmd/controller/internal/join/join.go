@@ -163,7 +163,7 @@ func (m *Machine) Deadline() time.Time {
 		if !x.asked && !m.role.IsOutdated() {
 			next = deadline.Earliest(next, x.nextTry)
 		}
-		if x.phase == joining && m.mayFail(x) {
+		if m.isTimed(x) {
 			next = deadline.Earliest(next, x.since.Add(m.grace()))
 		}
 	}
@@ -207,7 +207,7 @@ func (m *Machine) supervise(now time.Time, x *Member) {
 		x.asked, x.generation = true, m.role.Generation()
 		m.out.Add(Request{x.Name})
 	}
-	if grace := m.grace(); x.phase == joining && m.mayFail(x) && !now.Before(x.since.Add(grace)) {
+	if grace := m.grace(); m.isTimed(x) && !now.Before(x.since.Add(grace)) {
 		x.phase = failed
 		m.out.Warnf("crm-lost", x.Name, "crmd on %s has not answered for %s (%s): treating the node as failed",
 			x.Name, grace, x.Problem)

@@ -29,6 +29,23 @@ func TestSilentMember_FailsAfterTheGracePeriod(t *testing.T) {
 	}
 }
 
+func TestSilentMember_IsNotTimedWhileItsNodeIsSuspect(t *testing.T) {
+	c := fixture.NewLed()
+	c.Members.Step(fixture.Now, join.Disconnected{Node: "n2", Session: "s"})
+	c.View.Suspects = []api.Suspect{{ID: 2}}
+	back, old := fixture.Now.Add(2*fixture.Grace), c.View
+	out := c.Members.Step(back, join.Wake{})
+	c.View.Suspects, c.View.Pauses = nil, []api.Pause{{ID: 2}}
+	out = append(out, c.Members.Step(back, join.ViewChanged{Old: old})...)
+	out = append(out, c.Members.Step(back.Add(fixture.Grace-time.Millisecond), join.Wake{})...)
+	if lost := effect.Of[effect.NodeLost](out); len(lost) > 0 {
+		t.Errorf("too early: %v", lost)
+	}
+	if out := c.Members.Step(back.Add(fixture.Grace), join.Wake{}); len(effect.Of[effect.NodeLost](out)) != 1 {
+		t.Errorf("a whole grace period after its return: %v", out)
+	}
+}
+
 func TestReport_CountsOnceAndOnlyFromTheJoinedSession(t *testing.T) {
 	c := fixture.NewLed()
 	for _, x := range []struct {

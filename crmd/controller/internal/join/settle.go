@@ -31,6 +31,11 @@ func (m *Machine) mayFail(x *Member) bool {
 	return m.wasOnline(x) || m.mayRunResources(x) && !m.role.IsActing()
 }
 
+// isTimed reports whether a member fails when its crmd stays silent. While the whole node is, corosyncd decides.
+func (m *Machine) isTimed(x *Member) bool {
+	return x.phase == joining && m.mayFail(x) && !m.c.View.IsSuspect(x.ID)
+}
+
 // isBack reports whether a member was lost, and has not reported anything since.
 func (m *Machine) isBack(x *Member) bool {
 	st := m.c.StatusOf(x.Name).State()

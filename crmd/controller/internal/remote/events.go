@@ -81,6 +81,7 @@ type (
 		Via   string
 		Round int
 		api.RemoteProbe
+		AskPower bool
 	}
 	// Refresh has everything on a node probed again, because it was out of the cluster's control.
 	Refresh struct{ Node string }

@@ -14,7 +14,10 @@ import (
 type silence struct {
 	since, reportedAt time.Time
 	address           string
+	down              string // evidence of a fence device
 }
+
+func (s *silence) length() time.Duration { return s.reportedAt.Sub(s.since) }
 
 const (
 	// resendInterval is the pause before a host is told again to record a failure.
@@ -30,12 +33,33 @@ func (m *Machine) takeSilence(now time.Time, in Silence) {
 		return
 	}
 	isFirst := !m.isSuspect(now, n)
-	n.silence = silence{since: now.Add(-time.Duration(in.For) * time.Millisecond), reportedAt: now, address: in.Address}
+	if isFirst {
+		n.endSilence(&m.Cluster.View, &m.out)
+	}
+	n.silence.since = now.Add(-time.Duration(in.For) * time.Millisecond)
+	n.silence.reportedAt, n.silence.address = now, in.Address
 	if isFirst && n.failure.reason == "" {
 		n.probes.results = nil
 		m.probe(now, n, m.token()/2)
 	}
 	m.supervise(now, n)
+}
+
+// endSilence forgets a silence, and records it if the node has returned within its grace period.
+func (n *node) endSilence(v *api.View, out *effect.List) {
+	length := n.silence.length().Milliseconds()
+	if length >= v.Token && n.hasGrace(v) && n.host != "" && n.failure.reason == "" {
+		out.Record(incident.Paused{Pauses: []api.Pause{{Name: n.Name, Ended: n.silence.reportedAt.UnixMilli(),
+			For: length, Margin: v.Token + v.Grace - length}}})
+	}
+	n.silence = silence{}
+}
+
+// hasGrace reports whether a silent node may still return: its grace period lasts, and nothing shows that it is down.
+// A bundle's closed port does, because the container ends with its daemon.
+func (n *node) hasGrace(v *api.View) bool {
+	return n.silence.length().Milliseconds() < v.Token+v.Grace && n.silence.down == "" &&
+		!(n.InBundle && len(n.probes.find(api.Refused)) > 0)
 }
 
 func (m *Machine) isSuspect(now time.Time, n *node) bool {
@@ -44,7 +68,7 @@ func (m *Machine) isSuspect(now time.Time, n *node) bool {
 
 // isSilent reports whether the host has heard nothing from a node for a whole token.
 func (m *Machine) isSilent(now time.Time, n *node) bool {
-	return m.isSuspect(now, n) && n.silence.reportedAt.Sub(n.silence.since) >= m.token()
+	return m.isSuspect(now, n) && n.silence.length() >= m.token()
 }
 
 // isWatched reports whether anything about a node depends on the time. Nothing does while it is connected and answers.
@@ -71,7 +95,7 @@ func (n *node) needsRetry() bool {
 // supervise does what is due for a node.
 func (m *Machine) supervise(now time.Time, n *node) {
 	if !m.isSuspect(now, n) {
-		if n.silence = (silence{}); n.Container != "" {
+		if n.endSilence(&m.Cluster.View, &m.out); n.Container != "" {
 			n.probes = probes{} // a guest is only probed while it is silent, so nothing else would clear a failure
 		}
 	}
@@ -136,14 +160,19 @@ func (m *Machine) takeProbeSlot(now time.Time, n *node) bool {
 	return true
 }
 
-// judge declares a connected node failed when it has been silent for a token, and no member reaches it. If its machine
-// is alive, it gets the grace period of a crmd that restarts.
+// judge declares a connected node failed when its grace period is over, and no member reaches it. If its machine is
+// alive, it gets at least the grace period of a crmd that restarts.
 func (m *Machine) judge(now time.Time, n *node) {
 	x, p := m.Members.Member(n.Name), &n.probes
 	loss := incident.Lost{Node: n.Name, Resources: m.Cluster.StatusOf(n.Name).ListActive()}
 	switch silent := m.isSilent(now, n); {
+	case silent && n.hasGrace(&m.Cluster.View):
+		return
 	case silent && len(p.listFailures()) > 0 && p.coversAll(m.Members) && !n.isAlive():
-		loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", m.token(), p.describe())
+		length := n.silence.length().Truncate(m.token())
+		if loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", length, p.describe()); n.silence.down != "" {
+			loss.Code, loss.Reason = api.LossReportedDown, loss.Reason+"; "+n.silence.down
+		}
 	case silent && p.results[n.host].Reachability == api.Reachable:
 		return // the host is too slow to restore the link, which is no fault of the node
 	case silent && now.Sub(n.silence.since) >= m.grace && p.isComplete():

@@ -98,7 +98,8 @@ func (m *Machine) probe(now time.Time, n *node, timeout time.Duration) {
 	for _, host := range m.Members.Names() {
 		if m.Members.Member(host).IsReady() {
 			p.pending[host] = true
-			m.out.Add(Probe{Via: host, Round: p.round, RemoteProbe: api.RemoteProbe{Node: n.Name,
+			askPower := host == m.Cluster.Node && n.Container == "" && m.isSuspect(now, n) && m.Cluster.View.Grace > 0
+			m.out.Add(Probe{Via: host, Round: p.round, AskPower: askPower, RemoteProbe: api.RemoteProbe{Node: n.Name,
 				Address: cmp.Or(n.silence.address, n.Address), Timeout: timeout.Milliseconds()}})
 		}
 	}
@@ -111,6 +112,7 @@ func (m *Machine) takeProbe(now time.Time, in Probed) {
 	}
 	delete(n.probes.pending, in.Via)
 	n.probes.set(in.Via, result{in.Result, now})
+	n.silence.down = cmp.Or(in.Result.Down, n.silence.down)
 	m.supervise(now, n)
 }
 

@@ -2,6 +2,7 @@ package remote_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -130,6 +131,30 @@ func TestSilence_IsAFailureOnlyIfNobodyReachesTheNode(t *testing.T) {
 		if got := d.StatusOf("far").UnreachableFrom(); !slices.Equal(got, c.unreachable) {
 			t.Errorf("%s: it is unreachable from %v", name, got)
 		}
+	}
+}
+
+func TestSilence_HasAGracePeriodUnlessADeviceReadsOff(t *testing.T) {
+	const grace = 7 * time.Second
+	newSilent := func(last time.Duration) *dc {
+		d := newConnected(far)
+		d.View.Grace = grace.Milliseconds()
+		d.staySilent(last, api.Silent, api.Silent, api.Silent)
+		return d
+	}
+	if why := newSilent(token + grace).ExplainFailure("far"); why == "" {
+		t.Error("it has not failed after its grace period")
+	}
+	d := newSilent(grace)
+	d.outputs = nil
+	if d.wait(token); d.ExplainFailure("far") != "" || !has[effect.Incident](d) {
+		t.Errorf("its return led to %v, and the verdict %q", d.outputs, d.ExplainFailure("far"))
+	}
+	d = newSilent(token)
+	d.step(remote.Probed{Node: "far", Via: "n1", Round: d.round,
+		Result: api.RemoteProbeResult{Reachability: api.Silent, Down: "fence device bmc reads off"}})
+	if why := d.ExplainFailure("far"); !strings.HasSuffix(why, "bmc reads off") {
+		t.Errorf("with evidence, the verdict is %q", why)
 	}
 }
 
