@@ -46,14 +46,14 @@ func slowFailover(ctx context.Context, b *bench) error {
 
 func (b *bench) failovers(ctx context.Context) error {
 	for i := range 2 * b.repeats {
-		if err := b.failoverOnce(ctx, i%2 == 0); err != nil {
+		if err := b.failoverOnce(ctx, i%2 == 0, b.stack.powerOff); err != nil {
 			return fmt.Errorf("repeat %d: %w", i+1, err)
 		}
 	}
 	return nil
 }
 
-func (b *bench) failoverOnce(ctx context.Context, wantDC bool) error {
+func (b *bench) failoverOnce(ctx context.Context, wantDC bool, fail func(node string) error) error {
 	s := b.stack
 	victim, err := groupOn(ctx, s, wantDC)
 	if err != nil {
@@ -72,7 +72,7 @@ func (b *bench) failoverOnce(ctx context.Context, wantDC bool) error {
 		return fmt.Errorf("%s: the address does not answer on %s: %w", s.name(), victim, err)
 	}
 	cut := time.Now()
-	if err := s.powerOff(victim); err != nil {
+	if err := fail(victim); err != nil {
 		return err
 	}
 	// What was asked within the next milliseconds may have been answered by the victim.

@@ -49,6 +49,9 @@ func (h *holdfast) up(ctx context.Context, want shape) error {
 	}
 	o := cluster.Options{
 		Options: lab.Options{Nodes: want.nodes, State: state, Log: h.log}, Totem: fmt.Sprintf("token = %d", want.token)}
+	if want.token == defaultTimeouts {
+		o.Totem = "# defaults"
+	}
 	if want.slow {
 		o.Sections = "[system]\nsched_rr = false\n"
 	}

@@ -105,7 +105,11 @@ func (p *peer) peerlab(ctx context.Context, args ...string) error {
 }
 
 func (p *peer) up(ctx context.Context, want shape) error {
-	args := []string{"up", strconv.Itoa(want.nodes), "--token", strconv.Itoa(want.token), "--coefficient", "0", "--ttl", "36000"}
+	token, coefficient := strconv.Itoa(want.token), "0"
+	if want.token == defaultTimeouts {
+		token, coefficient = "3000", "650"
+	}
+	args := []string{"up", strconv.Itoa(want.nodes), "--token", token, "--coefficient", coefficient, "--ttl", "36000"}
 	if want.slow {
 		args = append(args, "--no-rr")
 	}

@@ -57,6 +57,9 @@ type shape struct {
 // usualToken is the token of clusters in which something else than the heartbeat is measured.
 const usualToken = 1000
 
+// defaultTimeouts as a token leaves each stack at its own defaults.
+const defaultTimeouts = -1
+
 // environment of commands on the nodes.
 var environment = []string{
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8", "LC_ALL=C.UTF-8",

@@ -64,6 +64,7 @@ func newCluster(seed uint64, s site, trace func(string, ...any)) *Cluster {
 	c := &Cluster{leaders: make(map[office]string), differs: make(map[string]int), ordered: make(map[string]time.Time), rng: rand.New(rand.NewPCG(seed, 11)), site: s, trace: trace}
 	c.meter = func(*crm, cost) func() { return func() {} }
 	options := simnet.Options{Nodes: s.nodes, Seed: seed, Token: token, Grace: time.Second, Quorum: s.quorum}
+	options.Suspicion = s.grace
 	if s.harmless {
 		options.Links, options.MaxPacket = 2, 1472
 	}

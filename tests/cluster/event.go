@@ -177,7 +177,7 @@ func events(rng *rand.Rand, s *site) []event {
 
 func (c *Cluster) happen(e event) {
 	c.note("--- %s", e)
-	for _, k := range slices.Concat(kinds, harmlessKinds, remoteKinds, []faultKind{splitVote}) {
+	for _, k := range slices.Concat(kinds, harmlessKinds, remoteKinds, silenceKinds, []faultKind{splitVote}) {
 		if k.kind == e.kind {
 			k.do(c, e)
 		}

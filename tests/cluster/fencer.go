@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/corosyncd/engine"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
@@ -147,6 +148,8 @@ func (f *fencer) use(o device.Output) {
 		f.after(10*time.Millisecond, func() { f.give(device.Learned{Agent: o.Agent, Driver: o.Driver, Caps: f.n.c.site.abilities()}) })
 	case device.Call:
 		f.n.c.power(f, o)
+	case device.Down:
+		f.after(localLatency, func() { f.n.net.Do(engine.Down{DownNode: o.DownNode}) })
 	case device.Offers:
 		if answer := f.offers[o.Query]; answer != nil {
 			if o.Done {

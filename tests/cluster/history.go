@@ -25,6 +25,9 @@ func newHistory(seed uint64) history {
 	if h.events = events(rng, &s); seed >= firstRemoteSeed {
 		h.events = makeRemoteEvents(rng, &s)
 	}
+	if s.grace > 0 {
+		mixInSilences(rng, h.events)
+	}
 	h.events = appendRareFault(h.events, seed, &s)
 	return h
 }
@@ -37,6 +40,9 @@ func (h *history) site() (site, *rand.Rand) {
 	}
 	s := newSite(rng)
 	s.harmless = isHarmless(h.seed)
+	if h.seed >= firstGraceSeed {
+		s.harmless, s.adaptsRaceDelay, s.grace = false, true, defaultGrace
+	}
 	return s, rng
 }
 

@@ -25,6 +25,7 @@ func (f *fencer) adopt(v api.View) {
 		member[name] = true
 		if !f.peers[name] {
 			f.meet(name)
+			f.inspect(name)
 		}
 	}
 	f.peers = member
@@ -34,6 +35,7 @@ func (f *fencer) adopt(v api.View) {
 		}
 	}
 	f.give(plan.ViewChanged{View: &v}, device.Nodes{IDs: device.NodeIDs(v.Nodes)})
+	f.watchSuspects()
 }
 
 // meet exchanges the histories with a new member.
@@ -99,6 +101,9 @@ type supply struct {
 	brokenUntil, slowUntil time.Time
 	// liesUntil is until when it confirms an "off" that it does not carry out. Only its status shows that.
 	liesUntil time.Time
+	// readsOffUntil is until when its status is off for the running nodes in readsOff, given as bits.
+	readsOffUntil time.Time
+	readsOff      int
 }
 
 // abilities are what the switch's agent can do.
@@ -175,7 +180,7 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	})
 	f.after(took, func() {
 		r := device.Result{}
-		if call.Action == "status" && (!victim.power || isolates && victim.remote.switchedOff) {
+		if call.Action == "status" && (!victim.power || isolates && victim.remote.switchedOff || c.misreads(victim)) {
 			r.RC = 2
 		}
 		if call.Action != "on" && !victim.power {

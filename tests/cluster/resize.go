@@ -42,7 +42,7 @@ func (c *Cluster) removeWhenLeft(n *node, give time.Time) {
 	c.net.At(100*time.Millisecond, func() {
 		switch {
 		case c.calm || c.now().After(give) || !n.power:
-		case !n.left || n.net.Up || c.member(n) || c.leader() == nil: // hcs node remove refuses it
+		case !n.left || n.net.Up || c.member(n) || c.leader() == nil || c.awaitsFence(n): // hcs node remove refuses it
 			c.removeWhenLeft(n, give)
 		default:
 			c.note("%s is removed", n.name)
@@ -57,6 +57,12 @@ func (c *Cluster) removeWhenLeft(n *node, give time.Time) {
 			})
 		}
 	})
+}
+
+// awaitsFence reports whether the DC has missed a node's clean shutdown, and has not fenced it yet.
+func (c *Cluster) awaitsFence(n *node) bool {
+	state := c.leader().machine.Document().Child("status").Find("node_state", n.id.String())
+	return state.Get("expected") == "member"
 }
 
 // member reports whether another node has this one in its view.

@@ -22,6 +22,7 @@ type site struct {
 	harmless  bool           // it has two links, and only faults that must not get a node fenced
 	// adaptsRaceDelay has fenced derive the fence-race delay from the latencies that the nodes exchange.
 	adaptsRaceDelay bool
+	grace           time.Duration // of a silent node
 	// fenceable is the host list of the power switch; without one it fences every node.
 	fenceable     []string
 	followsHealth bool // resources leave a node whose health is red

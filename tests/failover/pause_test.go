@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/journal"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
@@ -56,7 +57,7 @@ func (w *world) noStart(n *lab.Node, boot int, after time.Duration) {
 // starts nothing before that, and its resource never has two owners.
 func TestPause_OfTheOwnerLeadsToOneFence(t *testing.T) {
 	for round := range trial.Runs(2) {
-		w := start(t, 3, 1)
+		w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 3}, Totem: "stall_grace = 0"}, 1)
 		w.Power.Behave("", power.Behaviour{Delay: 2 * time.Second})
 		victim := w.Node(w.Running(w.Ctx)["j1"])
 		if round%2 == 1 { // and the owner may be the DC too
@@ -84,7 +85,7 @@ func TestPause_OfTheOwnerLeadsToOneFence(t *testing.T) {
 // Who may not act fences nobody: when most nodes stood still they come back without a fence.
 func TestPause_OfMostNodesEndsWithoutAFence(t *testing.T) {
 	w := start(t, 3, 1)
-	w.pause(2500*time.Millisecond, w.Node("n2"), w.Node("n3"))
+	w.pause(3500*time.Millisecond, w.Node("n2"), w.Node("n3"))
 	w.Must(w.WaitMembers(w.Ctx, w.Nodes(), w.Nodes()))
 	w.Idle()
 	w.Until("j1 runs", func(ctx context.Context) (bool, error) { return w.Running(ctx)["j1"] != "", nil })

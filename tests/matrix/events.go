@@ -33,11 +33,12 @@ const (
 func (e event) has(t trait) bool { return e.traits&t != 0 }
 
 const (
-	blip   = 500 * time.Millisecond
-	short  = 3 * time.Second
-	long   = 15 * time.Second
-	token  = time.Second // the default; a shorter interruption justifies no fence
-	offFor = 8 * time.Second
+	blip  = 500 * time.Millisecond
+	short = 3 * time.Second
+	long  = 15 * time.Second
+	// tolerance is the default token and grace period. A shorter interruption justifies no fence.
+	tolerance = 8 * time.Second
+	offFor    = 8 * time.Second
 )
 
 var events = append(expandTargets([]event{
@@ -138,7 +139,7 @@ func cycleAllPower(returnsFirst func(n, dc *lab.Node) bool) action {
 
 func pauseNode(span time.Duration) action {
 	return func(r *rig, n *lab.Node) {
-		if span >= token {
+		if span >= tolerance {
 			r.harm(n)
 		}
 		r.freezeNode(n)
@@ -150,7 +151,7 @@ func pauseNode(span time.Duration) action {
 // isolateNode cuts a node off from its peers. The quorum device and the fence device stay reachable.
 func isolateNode(span time.Duration) action {
 	return func(r *rig, n *lab.Node) {
-		if span >= token {
+		if span >= tolerance {
 			r.harm(n)
 			if len(r.nodes) == 2 { // the partition is symmetric
 				r.harm(r.nodes...)
@@ -165,7 +166,7 @@ func isolateNode(span time.Duration) action {
 // failSwitch cuts all machines off from each other, including the BMCs and the quorum device.
 func failSwitch(span time.Duration) action {
 	return func(r *rig, _ *lab.Node) {
-		if span >= token {
+		if span >= tolerance {
 			r.harm(r.nodes...)
 		}
 		r.must(r.lab.Net.Partition(len(r.lab.Nodes())))

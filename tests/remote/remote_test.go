@@ -29,7 +29,7 @@ func TestRemoteNode_IsFencedOnceAndRejoinsByItself(t *testing.T) {
 	w.Must(w.remote.PowerOff())
 	w.awaitServices("members")
 	w.Must(w.Fault("slow", "start", "n4", ""))
-	w.awaitOutput(w.member(), "hcs explain", "n4 was lost", "no heartbeat")
+	w.awaitOutput(w.member(), "hcs explain", "n4 was lost", "no heartbeat", "fence device power reads off")
 	w.awaitOutput(w.member(), "crm_mon -1", "RemoteOFFLINE: [ n4 ]")
 	w.Must(w.remote.PowerOn(w.Ctx))
 	w.awaitServices("n4")
