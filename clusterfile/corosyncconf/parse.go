@@ -192,7 +192,7 @@ func (p *parser) begin(top *Section, name, after string) error {
 		return p.fail("Missing section name before opening bracket '{'")
 	case after != "":
 		return p.fail("Extra characters after opening bracket '{'")
-	case len(p.open) >= maxDepth:
+	case len(p.open) > maxDepth: // the root is open too
 		return p.fail("Sections are nested more than %d levels deep", maxDepth)
 	}
 	s := &Section{Name: name, Path: strings.TrimPrefix(top.Path+"."+name, "."), Line: p.line}
