@@ -2,6 +2,7 @@ package incidents
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"testing"
@@ -186,8 +187,12 @@ func (w *watched) after(ms int, events ...incident.Event) {
 // lost is the node's loss as the survivor sees it: a token without heartbeats.
 func (w *watched) lost(reason string, resources ...string) {
 	w.t.Helper()
+	var silence int
+	if _, err := fmt.Sscanf(reason, "silent for %d ms", &silence); err != nil {
+		w.t.Fatalf("invalid reason %q: %v", reason, err)
+	}
 	heard := w.now
-	w.now = w.now.Add(1003 * time.Millisecond)
+	w.now = w.now.Add(time.Duration(silence) * time.Millisecond)
 	w.tell(w.dc, incident.Lost{Node: "n1", Reason: reason, LastHeard: heard.UnixMilli(), Resources: resources, Digests: w.digest.Last(60)})
 }
 
