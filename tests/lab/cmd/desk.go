@@ -36,10 +36,10 @@ func init() {
 		{"status", "", "what runs on the nodes", 0, none, desk.status},
 		{"NODE#", "COMMAND...", "the same, through a shell", 0, none, nil},
 		{"exec", "NODE COMMAND...", "run a command on a node, such as bash", 2, 0, desk.exec},
-		{"on", "NODE...", "switch nodes on", 1, 0, each(false, func(ctx context.Context, n *lab.Node) error { return n.PowerOn(ctx) })},
-		{"off", "NODE...", "cut nodes' power", 1, 0, each(true, func(_ context.Context, n *lab.Node) error { return n.PowerOff() })},
-		{"freeze", "NODE...", "stop all processes of nodes (SIGSTOP)", 1, 0, each(true, func(_ context.Context, n *lab.Node) error { return n.Freeze() })},
-		{"thaw", "NODE...", "let them go on", 1, 0, each(true, func(_ context.Context, n *lab.Node) error { return n.Thaw() })},
+		{"on", "NODE...", "switch nodes on", 1, 0, desk.powerOn},
+		{"off", "NODE...", "cut nodes' power", 1, 0, each(func(_ context.Context, n *lab.Node) error { return n.PowerOff() })},
+		{"freeze", "NODE...", "stop all processes of nodes (SIGSTOP)", 1, 0, each(func(_ context.Context, n *lab.Node) error { return n.Freeze() })},
+		{"thaw", "NODE...", "let them go on", 1, 0, each(func(_ context.Context, n *lab.Node) error { return n.Thaw() })},
 		{"kill", "NODE PROCESS", "kill a process of a node by its name, such as crmd", 2, 2, desk.kill},
 		{"pull", "NODE [LINK]", "pull a node's cable", 1, 2, cable(true)},
 		{"plug", "NODE [LINK]", "put it back", 1, 2, cable(false)},
@@ -57,6 +57,9 @@ func init() {
 const none = -1
 
 func (d desk) do(ctx context.Context, words []string) error {
+	if len(words) > 1 && words[0] == "lab>" { // pasted from the manual
+		words = words[1:]
+	}
 	at := slices.IndexFunc(orders, func(o order) bool { return o.name == words[0] && o.do != nil })
 	if name, ok := strings.CutSuffix(words[0], "#"); ok && len(words) > 1 {
 		return d.exec(ctx, []string{name, "sh", "-c", strings.Join(words[1:], " ")})
@@ -86,13 +89,23 @@ func (d desk) node(name string, do func(*lab.Node) error) error {
 	return do(d.c.Node(name))
 }
 
-// each calls a function for all nodes that were named. They have to be on, or off.
-func each(powered bool, do func(context.Context, *lab.Node) error) func(desk, context.Context, []string) error {
+// powerOn accepts a node that is on, because its fence may have rebooted it.
+func (d desk) powerOn(ctx context.Context, args []string) error {
+	for _, name := range args {
+		if err := d.node(name, func(n *lab.Node) error { return n.PowerOn(ctx) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// each calls a function for all nodes that were named. They have to be on.
+func each(do func(context.Context, *lab.Node) error) func(desk, context.Context, []string) error {
 	return func(d desk, ctx context.Context, args []string) error {
 		for _, name := range args {
 			if err := d.node(name, func(n *lab.Node) error {
-				if n.Powered() != powered {
-					return fmt.Errorf("%s is %s already", n.Name, map[bool]string{true: "on", false: "off"}[n.Powered()])
+				if !n.Powered() {
+					return fmt.Errorf("%s is off already", n.Name)
 				}
 				return do(ctx, n)
 			}); err != nil {
