@@ -243,8 +243,11 @@ func viewCommand(s *session.Session) *cobra.Command {
 
 // checkpointCommand offers the history under the names that pcs has for it.
 func checkpointCommand(s *session.Session) *cobra.Command {
-	restore := rollbackCommand(s)
+	history, view, diff, restore := historyCommand(s), viewCommand(s), revisionDiffCommand(s), rollbackCommand(s)
+	for _, c := range []*cobra.Command{history, view, diff, restore} {
+		c.Long, c.Example = c.Short+".\n\nThis is pcs's name for hcs config "+c.Name()+".", ""
+	}
 	restore.Use = "restore [REVISION]"
 	return verb.Default(verb.Noun("checkpoint", "Show the configuration history, with pcs's command names",
-		"A checkpoint is a revision.", historyCommand(s), viewCommand(s), revisionDiffCommand(s), restore), "history")
+		"A checkpoint is a revision.", history, view, diff, restore), "history")
 }

@@ -15,14 +15,16 @@ const generatedNote = "<!-- Generated from the source of the man pages: go test 
 // References returns the man pages of hcs and of the cluster file as Markdown, by file name.
 func References(root *cobra.Command) map[string]string {
 	pages := Pages(root)
-	commands := "# hcs reference\n" + convertPage(pages["hcs.8"], "##")
+	commands := convertPage(pages["hcs.8"], "##")
+	var contents []string
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		if noun, ok := strings.CutPrefix(strings.TrimSuffix(name, ".8"), "hcs-"); ok {
+			contents = append(contents, "["+noun+"](#hcs-"+noun+")")
 			commands += "\n## hcs " + noun + "\n" + convertPage(pages[name], "###")
 		}
 	}
 	return map[string]string{
-		"hcs.md":          generatedNote + commands,
+		"hcs.md":          generatedNote + "# hcs reference\n\n" + strings.Join(contents, " ·\n") + "\n" + commands,
 		"cluster-file.md": generatedNote + "# Cluster file reference\n" + convertPage(pages["cluster.toml.5"], "##"),
 	}
 }
