@@ -94,7 +94,7 @@ demo: ## fail over a web server on this machine, and print the timeline; KEEP=1 
 	@$(RELEASE) $(GO) run ./tests/demo $(if $(KEEP),-keep)
 
 play: ## three machines in namespaces and a prompt, to try the README
-	@tests/deps.sh demo
+	@tests/deps.sh play
 	@$(RELEASE) $(GO) run ./tests/lab/cmd -bare 3
 
 deps:

@@ -1,7 +1,8 @@
 #!/bin/sh
-# deps.sh [demo|test|lab|all|bench|vm|packages] - install what a target of the Makefile needs and this machine lacks.
+# deps.sh [demo|play|test|lab|all|bench|vm|packages] - install what a target of the Makefile needs and this machine lacks.
 #
 #   demo   Go
+#   play   also Python, for the web server of the README
 #   test   also PostgreSQL, without a database of its own, and the tools that the lab's nodes use
 #   lab    also a C compiler for the race detector, resource agents, HAProxy, pgBackRest, and Corosync and Pacemaker
 #          unpacked in .tools/peer
@@ -44,6 +45,10 @@ fi
 if [ "$what" = packages ]; then
 	case ${FORMATS:-deb} in *deb*) need apt-ftparchive apt-utils ;; esac
 	case ${FORMATS:-rpm} in *rpm*) need createrepo_c createrepo-c ;; esac
+	what=demo
+fi
+if [ "$what" = play ]; then
+	need /usr/bin/python3 python3
 	what=demo
 fi
 if [ "$what" != demo ]; then

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/room"
@@ -33,7 +34,7 @@ type run struct {
 
 var runs = []run{
 	{"three nodes", 3, "", nil, nil, []string{"README.md", "docs/timeouts.md", "docs/monitoring.md", "docs/throttle.md", "docs/fencing.md", "docs/compatibility.md",
-		"docs/security.md", "docs/upgrade.md", "docs/history.md", "docs/recovery.md"}},
+		"docs/security.md", "docs/upgrade.md", "docs/certificates.md", "docs/history.md", "docs/recovery.md"}},
 	{"everyday work", 3, "", nil, nil, []string{"README.md", "docs/agents.md", "docs/resources.md",
 		"docs/troubleshooting.md", "docs/operations.md"}},
 	{"recovery of two nodes", 2, "", nil, nil, []string{"README.md", "docs/recovery.md"}},
@@ -165,6 +166,7 @@ func (d *desk) command(s step) error {
 		return fmt.Errorf("this is neither for a machine nor for the lab")
 	}
 	command := strings.NewReplacer("TOKEN", d.token, "HASH", d.hash).Replace(d.here(m[2]))
+	command = replaceMissingPython(d.t, command)
 	r, err := d.c.Node(m[1]).Run(d.t.Context(), "sh", "-c", command)
 	if err != nil || r.Code != 0 {
 		return fmt.Errorf("%v, status %d\n%s%s", err, r.Code, r.Stdout, r.Stderr)
@@ -177,6 +179,17 @@ func (d *desk) command(s step) error {
 		d.token, d.hash = p[1], p[2]
 	}
 	return nil
+}
+
+var pythonServer = regexp.MustCompile(`python3 -m http.server -b (\S+) -d \S+ (\d+)`)
+
+// replaceMissingPython lets the lab's web server stand in for Python's, which `make test` does not install.
+func replaceMissingPython(t *testing.T, command string) string {
+	if _, err := os.Stat("/usr/bin/python3"); err == nil || !pythonServer.MatchString(command) {
+		return command
+	}
+	testtier.SkipPart(t, "python3", "python3 is not installed")
+	return pythonServer.ReplaceAllString(command, "holdfast-hello $1:$2")
 }
 
 // server is the process of the service on n1, 0 if it is not there.

@@ -59,8 +59,8 @@ func TestPages_AreFoundByTheirTopics(t *testing.T) {
 	}
 }
 
-// keyNames removes the keys of the cluster file that contain a retired word.
-var keyNames = strings.NewReplacer(`\fBstarved\fR`, "", "`starved`", "")
+// keyNames removes the keys of the cluster file and the import path that contain a retired word.
+var keyNames = strings.NewReplacer(`\fBstarved\fR`, "", "`starved`", "", "`vitals/starved`", "")
 
 // The man pages and references are generated from the help texts and the option tables, so they cover those too.
 func TestHelp_UsesStandardTerms(t *testing.T) {

@@ -21,18 +21,37 @@ import (
 	"github.com/holdfast-ha/holdfast/tools"
 )
 
+// listPages returns the pages of docs/ and docs/reference/, and the README first.
+func listPages(t *testing.T) []string {
+	t.Helper()
+	pages := []string{"README.md"}
+	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md"} {
+		found, err := filepath.Glob(root + pattern)
+		if err != nil || len(found) == 0 {
+			t.Fatalf("no page matches %s: %v", pattern, err)
+		}
+		for _, path := range found {
+			pages = append(pages, strings.TrimPrefix(path, root))
+		}
+	}
+	return pages
+}
+
 // manual is the README and every page under docs/ that is written by hand.
 func manual(t *testing.T) []string {
 	t.Helper()
-	found, err := filepath.Glob(root + "docs/*.md")
-	if err != nil || len(found) == 0 {
-		t.Fatalf("no pages under docs/: %v", err)
+	return slices.DeleteFunc(listPages(t), func(page string) bool {
+		return strings.HasPrefix(mustRead(t, page), "<!-- Generated")
+	})
+}
+
+func mustRead(t *testing.T, page string) string {
+	t.Helper()
+	text, err := read(page)
+	if err != nil {
+		t.Fatal(err)
 	}
-	pages := []string{"README.md"}
-	for _, f := range found {
-		pages = append(pages, "docs/"+filepath.Base(f))
-	}
-	return pages
+	return text
 }
 
 // known tells why hcs would refuse the words of a command line, "" if it would not.
@@ -142,15 +161,34 @@ func TestInstalledFiles_KnowTheirCommands(t *testing.T) {
 // preface makes a cluster file of a part of one.
 const preface = "[cluster]\nname = \"shop\"\n\n[[node]]\nname = \"n1\"\nid = 1\nlinks = [\"10.0.0.1\"]\n\n"
 
-// TestPages_AreListedInTheREADME finds a page that nobody would find.
-func TestPages_AreListedInTheREADME(t *testing.T) {
-	text, err := read("README.md")
-	if err != nil {
-		t.Fatal(err)
+// TestPages_AreListedInTheIndex finds a page that nobody would find.
+func TestPages_AreListedInTheIndex(t *testing.T) {
+	const index = "docs/README.md"
+	if !strings.Contains(mustRead(t, "README.md"), "("+index+")") {
+		t.Errorf("README.md has no link to %s", index)
 	}
-	for _, page := range manual(t)[1:] {
-		if !strings.Contains(text, "("+page+")") {
-			t.Errorf("README.md has no link to %s", page)
+	text := mustRead(t, index)
+	for _, page := range listPages(t)[1:] {
+		if page != index && !strings.Contains(text, "("+strings.TrimPrefix(page, "docs/")+")") {
+			t.Errorf("%s has no link to %s", index, page)
+		}
+	}
+}
+
+func TestAlertRules_LinkToTheirRunbookEntries(t *testing.T) {
+	entries := anchors(mustRead(t, "docs/runbook.md"))
+	rules := strings.Split(mustRead(t, "conf/prometheus/holdfast.rules.yml"), "- alert: ")[1:]
+	if len(rules) == 0 {
+		t.Fatal("no alert rules were found")
+	}
+	for _, rule := range rules {
+		name, _, _ := strings.Cut(rule, "\n")
+		anchor := strings.ToLower(name)
+		if !slices.Contains(entries, anchor) {
+			t.Errorf("docs/runbook.md has no entry for %s", name)
+		}
+		if !regexp.MustCompile(`(?m)runbook_url: \S+/docs/runbook\.md#` + anchor + `$`).MatchString(rule) {
+			t.Errorf("%s has no runbook_url that leads to its entry", name)
 		}
 	}
 }

@@ -20,6 +20,7 @@ tests:
             exp_annotations:
               summary: A node was lost or fenced in the last 15 minutes
               description: It may be back by now. hcs incidents lists what happened; hcs explain NODE tells why.
+              runbook_url: https://github.com/holdfast-ha/holdfast/blob/main/docs/runbook.md#holdfastnodelost
       - {alertname: HoldfastNodeLost, eval_time: 40m}
       - {alertname: HoldfastKeepsRecovering, eval_time: 12m}
       - {alertname: HoldfastIncidentLasts, eval_time: 12m}
@@ -40,6 +41,7 @@ tests:
             exp_annotations:
               summary: 6 incidents of kind resource-failure within an hour
               description: Each was recovered, but they keep recurring. hcs incidents --kind resource-failure lists them; hcs explain ID tells the cause of one.
+              runbook_url: https://github.com/holdfast-ha/holdfast/blob/main/docs/runbook.md#holdfastkeepsrecovering
       - {alertname: HoldfastNodeLost, eval_time: 40m}
 
   - name: a node cannot be fenced; a change that lasts alarms nobody
@@ -62,4 +64,5 @@ tests:
             exp_annotations:
               summary: An incident of kind node-lost has not been recovered from for 10 minutes
               description: hcs incidents --open lists them; hcs explain ID shows what one is waiting for.
+              runbook_url: https://github.com/holdfast-ha/holdfast/blob/main/docs/runbook.md#holdfastincidentlasts
       - {alertname: HoldfastAlarm, eval_time: 12m}

@@ -3,7 +3,7 @@ package live
 // Deliberate is a kind of difference that stays.
 type Deliberate struct {
 	Kind string
-	// Topic is the first cell of the row in docs/compatibility.md that describes it.
+	// Topic is the first cell of the row in docs/reference/differences.md that describes it.
 	Topic string
 }
 

@@ -71,13 +71,13 @@ func TestCompare_ExcusesASparedFenceOnlyOfTheBlockedNode(t *testing.T) {
 }
 
 func TestAccepted_AreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/compatibility.md")
+	page, err := os.ReadFile("../../../docs/reference/differences.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range Accepted {
 		if !strings.Contains(string(page), "\n| "+d.Topic+" | ") {
-			t.Errorf("docs/compatibility.md has no row %q for %q", d.Topic, d.Kind)
+			t.Errorf("docs/reference/differences.md has no row %q for %q", d.Topic, d.Kind)
 		}
 	}
 }

@@ -126,7 +126,7 @@ func (s *superseded) isMember(name string) bool {
 
 // isInjection reports whether an option of crm_simulate injects history or a fail count that is pruned, or a
 // failed start or stop, which counts as INFINITY. An injected demotion has a made-up digest, which only Holdfast
-// compares: see "parameters changed during a demotion" in docs/compatibility.md.
+// compares: see "parameters changed during a demotion" in docs/reference/differences.md.
 func (s *superseded) isInjection(option, operation string) bool {
 	return (option == "-i" || option == "-F") && (s.old || s.isMember(operation) || injectedTask.MatchString(operation))
 }
