@@ -181,8 +181,8 @@ func (e *Engine) detectorSaid(now time.Time, outs []detector.Output) {
 		case detector.Ask:
 			i := e.member.Index(o.Peer)
 			if !e.peers[i].asking {
-				e.peers[i].asking = true
 				e.noteSuspect(i)
+				e.peers[i].asking = true
 				e.membership(now, member.Suspect{Node: i, HasGrace: e.suspicion.grace > 0})
 			}
 			e.out = append(e.out, e.peers[i].beat, Knock{Peer: i})

@@ -57,12 +57,13 @@ func (e *Engine) agreeOnGrace(now time.Time) {
 	e.detector.SetGrace(now, grace)
 }
 
-// noteSuspect starts the suspicion of a peer.
+// noteSuspect starts the suspicion of a peer, before it is marked as asked.
 func (e *Engine) noteSuspect(i int) {
 	if e.suspicion.grace == 0 || !e.member.View().Has(i) {
 		return
 	}
-	if len(e.listSuspects()) == 1 {
+	isEarlier := func(s api.Suspect) bool { return e.peers[e.member.Index(s.ID)].asking }
+	if !slices.ContainsFunc(e.listSuspects(), isEarlier) {
 		e.suspicion.pauses = nil
 	}
 	e.dirty = true

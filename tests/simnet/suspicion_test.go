@@ -36,6 +36,13 @@ func TestSuspicion_APauseIsReportedWithItsMargin(t *testing.T) {
 	if p := v.Pauses[0]; p.Name != "n3" || p.For < 7000 || p.For > 7210 || p.For+p.Margin < 7999 || p.Margin > 1000 {
 		t.Errorf("the pause is %+v", p)
 	}
+
+	w.Partition(0)
+	w.Run(600 * ms)
+	w.Heal()
+	if w.Run(time.Second); len(w.Nodes[0].View.Pauses) > 0 {
+		t.Errorf("after a silence within the token, the pauses are %+v", w.Nodes[0].View.Pauses)
+	}
 }
 
 func TestSuspicion_EvidenceEndsTheWaitWithOneReason(t *testing.T) {
