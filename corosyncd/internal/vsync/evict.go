@@ -44,7 +44,7 @@ func (m *Machine) resetSilence(now time.Time) {
 // evictionDelay staggers the two ends of a broken connection, so that they do not fence each other. The side that
 // hears more nodes goes first, then the side with the lowest id, then the lower id of the two.
 func (m *Machine) evictionDelay(target api.NodeID, silent []api.NodeID) time.Duration {
-	delay := m.cfg.EvictAfter
+	delay := max(m.cfg.EvictAfter, 2*m.view.Grace)
 	switch all := len(m.view.Members); {
 	case 2*len(silent) > all, 2*len(silent) == all && silent[0] == m.view.Members[0]:
 		delay *= 3

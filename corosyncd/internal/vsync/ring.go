@@ -5,6 +5,7 @@ package vsync
 import (
 	"cmp"
 	"encoding/hex"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 )
@@ -104,6 +105,7 @@ type View struct {
 	Members []api.NodeID // ascending; empty while the view is stale
 	Seq     uint64
 	Quorate bool
+	Grace   time.Duration // of a silent node; an eviction must not undercut it
 }
 
 // Connected reports a new connection to a peer. Any suffix of the messages on the previous one may have been lost.

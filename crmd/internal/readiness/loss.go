@@ -40,7 +40,7 @@ func (c *checker) forecast(kind api.ScenarioKind, subject string, nodes ...strin
 		if f.Quorum.NeedsDevice {
 			detection = max(detection, c.Facts.DeviceDelay)
 		}
-		s.Expected, s.Limit = detection+f.Expected.Milliseconds(), detection+f.Limit.Milliseconds()
+		s.Expected, s.Limit = detection+f.Expected.Milliseconds(), detection+c.Facts.View.Grace+f.Limit.Milliseconds()
 	}
 	c.report.Scenarios = append(c.report.Scenarios, s)
 	return &s, f.Quorum

@@ -169,7 +169,7 @@ func (s *Server) SetView(v *api.View) {
 	defer s.mu.Unlock()
 	old := s.view
 	s.view = v
-	in := vsync.View{Seq: v.Ring.Seq, Quorate: v.Quorum.Quorate}
+	in := vsync.View{Seq: v.Ring.Seq, Quorate: v.Quorum.Quorate, Grace: time.Duration(v.Grace) * time.Millisecond}
 	if !v.Stale {
 		for _, m := range v.Members {
 			in.Members = append(in.Members, m.ID)
