@@ -96,15 +96,16 @@ var sections = []section{
 	}},
 	{"[totem]", "Heartbeat timeouts in milliseconds, with Corosync's names. Options that have no effect in Holdfast " +
 		"are accepted and reported.", [][2]string{
-		{"token", "How long a node may be silent before it counts as lost. Default: 1000."},
+		{"token", "A node that is silent for token plus stall_grace is lost. Default: 1000."},
 		{"token_coefficient", "Added to token for each node beyond the second. Default: 0."},
 		{"token_retransmits_before_loss_const",
 			"A node sends this many heartbeats plus one per token timeout. Default: 4."},
 		{"consensus",
 			"How long nodes that see different members may take to agree on one membership. Default: 1.2 times token."},
 		{"link_mode", "Which links carry traffic other than heartbeats: passive (one link), active (all links) or rr (each in turn). Default: passive."},
-		{"stall_grace", "Extra time, on top of token, that a node may be silent after it has reported a CPU stall, " +
-			"or while its corosyncd restarts. Default: 3000."},
+		{"stall_grace", "How long a node may be silent after token, unless its fence device reads off. 0 disables " +
+			"that. Default: 7000, or consensus if token is set, and at most 3000 with [fencing] budget. A watchdog " +
+			"may limit it. Unless it is set, a node that reports a stall or restarts its corosyncd gets at least 3000."},
 	}},
 	{"[[totem.interface]]", "One section for each link that needs settings of its own. Heartbeats always use every link.", [][2]string{
 		{"linknumber", "The number of the link: the position of its address in links, counted from 0."},
