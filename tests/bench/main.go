@@ -66,8 +66,8 @@ var scenarios = []scenario{
 	{"mass-failover", 3, massFailover, 0},
 	{"daily", 3, daily, 0},
 	{"link-down", 0, linkDown, 0},
-	{"silence", 3, measureSilence, defaultTimeouts},
-	{"silence", 2, measureSilence, defaultTimeouts},
+	{"silence-3", 3, measureSilence, defaultTimeouts},
+	{"silence-2", 2, measureSilence, defaultTimeouts},
 }
 
 // shape is the cluster that a scenario needs.
