@@ -194,7 +194,7 @@ func formed(nodes []*node) {
 }
 
 func TestProcess_SurvivorsHaveTheViewInTime(t *testing.T) {
-	nodes := setup(t, 3, "")
+	nodes := setup(t, 3, "[totem]\nstall_grace = 0\n")
 	formed(nodes)
 	for round := range 3 {
 		time.Sleep(time.Duration(300+round*70) * time.Millisecond) // another phase of the heartbeat
