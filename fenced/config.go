@@ -104,16 +104,17 @@ const watchdogDevice = "watchdog"
 
 // saveConfig queues a configuration for the disk, unless only its version is new. Every change of the CIB brings a new
 // version, and to flush the file for that would slow down raft on the same disk. Only the loop calls it.
-func (d *Daemon) saveConfig(c api.FenceConfig) {
+func (d *Daemon) saveConfig(c api.FenceConfig) (isNew bool) {
 	version := c.Version
 	c.Version = ""
 	raw, _ := json.Marshal(c) // it was decoded from JSON
 	if bytes.Equal(raw, d.state.savedConfig) {
-		return
+		return false
 	}
 	d.state.savedConfig, c.Version = raw, version
 	d.log.Info("new fencing configuration", "version", c.Version, "devices", len(c.Devices), "levels", len(c.Levels))
 	d.files.SaveJSON("config.json", c)
+	return true
 }
 
 // catchUpTime is how long a request waits for the configuration that it is about: crmd is about to send it.

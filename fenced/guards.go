@@ -98,6 +98,7 @@ func (d *Daemon) takeReport(now time.Time, node string, incarnation api.Incarnat
 		d.judgeMappings()
 		d.give(now)
 		d.changed()
+		d.startInspections(now)
 	}
 	in := plan.Guarded{Node: node, Incarnation: incarnation, Watchdog: t.SelfFence, Reach: map[string]time.Duration{}}
 	for target, ms := range g.Reach {

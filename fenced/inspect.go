@@ -30,16 +30,15 @@ const (
 func (d *Daemon) watchMappings(ctx context.Context) {
 	for native.Sleep(ctx, probeTick) == nil {
 		_, _ = d.learnTarget(ctx, d.node) // the next tick tries again
-		if every := d.file.Load().Fencing.Probe; every > 0 {
-			_ = d.post(func(now time.Time) { d.startInspections(now, every) })
-		}
+		_ = d.post(d.startInspections)
 	}
 }
 
-// startInspections starts the inspections that are due. Only the loop calls it.
-func (d *Daemon) startInspections(now time.Time, every time.Duration) {
-	m, v := &d.state.mappings, d.view.Load()
-	if v == nil || v.Stale {
+// startInspections starts the inspections that are due. It also follows a new device, agent or member, because a
+// device gives no evidence about a suspect before its first inspection. Only the loop calls it.
+func (d *Daemon) startInspections(now time.Time) {
+	m, v, every := &d.state.mappings, d.view.Load(), d.file.Load().Fencing.Probe
+	if v == nil || v.Stale || every == 0 {
 		return
 	}
 	var members []string

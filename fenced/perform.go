@@ -148,6 +148,7 @@ func (d *Daemon) learn(ctx context.Context, l device.Learn) {
 	_ = d.post(func(now time.Time) {
 		d.give(now, in)
 		d.configureMappings(now)
+		d.startInspections(now)
 	})
 }
 

@@ -102,7 +102,12 @@ func (d *Daemon) putConfig(w http.ResponseWriter, r *http.Request) {
 		ipc.Fail(w, err)
 		return
 	}
-	_, err := query(r.Context(), d, func() bool { d.configure(time.Now(), c); d.saveConfig(c); return true })
+	_, err := query(r.Context(), d, func() bool {
+		if d.configure(time.Now(), c); d.saveConfig(c) {
+			d.startInspections(time.Now())
+		}
+		return true
+	})
 	if err != nil {
 		ipc.Fail(w, err)
 		return
