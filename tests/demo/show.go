@@ -53,7 +53,8 @@ const (
 // writes the timeline of the failover to timeline.
 func show(ctx context.Context, out, timeline io.Writer, nodes int) (err error) {
 	fmt.Fprintf(out, "\n== A cluster of %d nodes ==\n", nodes)
-	c, err := holdfast.New(holdfast.Options{Options: lab.Options{Nodes: nodes, Log: slog.New(slog.DiscardHandler)}})
+	c, err := holdfast.New(holdfast.Options{Options: lab.Options{Nodes: nodes, Log: slog.New(slog.DiscardHandler)},
+		Totem: "# defaults"})
 	if err != nil {
 		return err
 	}
@@ -121,6 +122,9 @@ func failover(ctx context.Context, out io.Writer, c *holdfast.Cluster, browser *
 		return f, err
 	}
 	f.victim = strings.TrimPrefix(answer.Text, "hello from ")
+	if err := c.WaitInspected(ctx, f.victim); err != nil {
+		return f, err
+	}
 	fmt.Fprintf(out, "http://%s/ answers %q. It is asked every %d ms. Now the power of %s is cut.\n", c.Net.Float(0), answer.Text,
 		askEvery.Milliseconds(), f.victim)
 	f.cut = time.Now()

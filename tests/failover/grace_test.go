@@ -22,20 +22,6 @@ func (w *world) awaitPrinted(n *lab.Node, command, want string) {
 	})
 }
 
-// awaitInspections waits until every node has read the power state of a victim.
-func (w *world) awaitInspections(victim *lab.Node) {
-	w.T.Helper()
-	w.Until("each node has read the power of "+victim.Name, func(ctx context.Context) (bool, error) {
-		for _, n := range trial.Others(w.Nodes(), victim) {
-			r, err := n.Run(ctx, "hcs", "stonith", "health")
-			if !strings.Contains(r.Stdout, "fence "+victim.Name+" once") {
-				return false, fmt.Errorf("%s prints %s (%v)", n.Name, r.Stdout, err)
-			}
-		}
-		return true, nil
-	})
-}
-
 // The grace period is longer than any wait of this test, so only evidence can end it.
 func TestGrace_RidesOutSilenceButNotAPowerCut(t *testing.T) {
 	for _, size := range []int{2, 3} {
@@ -44,7 +30,7 @@ func TestGrace_RidesOutSilenceButNotAPowerCut(t *testing.T) {
 			w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: size}, Totem: "stall_grace = 60000"}, size)
 			dc, before := w.Idle(), w.Running(w.Ctx)
 			other := trial.Others(w.Nodes(), dc)[0]
-			w.awaitInspections(dc)
+			w.Must(w.WaitInspected(w.Ctx, dc.Name))
 
 			w.Must(dc.Freeze())
 			w.awaitPrinted(other, "hcs status", "node "+dc.Name+" is suspect")

@@ -129,3 +129,21 @@ func (c *Cluster) WaitIdle(ctx context.Context) (*lab.Node, error) {
 	}
 	return c.Node(dc), nil
 }
+
+// WaitInspected waits until a fence device has answered every other node about a target. From then on, they notice its
+// loss of power without a grace period.
+func (c *Cluster) WaitInspected(ctx context.Context, target string) error {
+	hasAnswered := func(m api.FenceMapping) bool { return m.Node == target && m.Checked != 0 && !m.Unreachable }
+	return Poll(ctx, "the device of "+target+" is inspected", formTimeout, func(ctx context.Context) (bool, error) {
+		for _, n := range c.Nodes() {
+			if n.Name == target {
+				continue
+			}
+			h, err := call[api.FenceHealth](ctx, n, "fenced", "GET", api.PathFenceHealth, nil)
+			if !slices.ContainsFunc(h.Mappings, hasAnswered) {
+				return false, errors.Join(fmt.Errorf("%s has the mappings %+v", n.Name, h.Mappings), err)
+			}
+		}
+		return true, nil
+	})
+}
