@@ -84,6 +84,9 @@ func (b *bench) failoverOnce(ctx context.Context, wantDC bool, fail func(node st
 	if err := s.powerOn(ctx, victim); err != nil {
 		return err
 	}
+	if err := s.pull(victim, false); err != nil {
+		return err
+	}
 	rejoin := time.Now()
 	if _, err := settled(ctx, s); err != nil {
 		return err

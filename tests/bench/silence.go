@@ -55,9 +55,6 @@ func (b *bench) measureDeadAndHung(ctx context.Context, suffix string) error {
 		if err := b.failoverOnce(ctx, i%2 == 0, fail); err != nil {
 			return fmt.Errorf("%s, repeat %d: %w", b.kind[1:], i%b.repeats+1, err)
 		}
-		if err := reconnect(s); err != nil {
-			return err
-		}
 		if suffix != "" {
 			time.Sleep(verificationTime / 2) // the node that has booted reads the others
 		}
@@ -74,13 +71,6 @@ func freeze(s stack, node string, on bool) error {
 		return errors.Join(signalDaemon(s, node, "", syscall.SIGSTOP), s.pull(node, true))
 	}
 	return errors.Join(s.pull(node, false), signalDaemon(s, node, "", syscall.SIGCONT))
-}
-
-func reconnect(s stack) (err error) {
-	for _, n := range s.nodes() {
-		err = errors.Join(err, s.pull(n, false))
-	}
-	return err
 }
 
 // measureTolerance finds the longest silence, in steps of a second, after which no node was fenced and the service has

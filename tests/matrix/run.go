@@ -17,8 +17,8 @@ import (
 const (
 	// operatorDelay is how long the service stays down, or a revert is refused, before an operator follows advice.
 	operatorDelay = 15 * time.Second
-	// markerDelay places configuration changes after a fault has been detected, but before a short one ends.
-	markerDelay = 2 * token
+	// markerDelay places configuration changes when a node is suspect or lost, but before a short fault ends.
+	markerDelay = 2 * time.Second
 )
 
 // runCell runs one cell, and adds its result to the report however it ends.
