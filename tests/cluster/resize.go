@@ -42,7 +42,7 @@ func (c *Cluster) removeWhenLeft(n *node, give time.Time) {
 	c.net.At(100*time.Millisecond, func() {
 		switch {
 		case c.calm || c.now().After(give) || !n.power:
-		case !n.left || n.net.Up || c.member(n) || c.leader() == nil || c.awaitsFence(n): // hcs node remove refuses it
+		case !n.left || n.net.Up || c.member(n) || c.leader() == nil || c.needsFence(n): // hcs node remove refuses it
 			c.removeWhenLeft(n, give)
 		default:
 			c.note("%s is removed", n.name)
@@ -59,10 +59,11 @@ func (c *Cluster) removeWhenLeft(n *node, give time.Time) {
 	})
 }
 
-// awaitsFence reports whether the DC has missed a node's clean shutdown, and has not fenced it yet.
-func (c *Cluster) awaitsFence(n *node) bool {
+// needsFence reports whether the DC has missed a node's clean shutdown, or that has left resources running.
+func (c *Cluster) needsFence(n *node) bool {
 	state := c.leader().machine.Document().Child("status").Find("node_state", n.id.String())
-	return state.Get("expected") == "member"
+	return state.Get("expected") == "member" ||
+		slices.ContainsFunc(c.agents.services, func(s *service) bool { return s.n == n })
 }
 
 // member reports whether another node has this one in its view.
