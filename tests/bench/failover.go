@@ -76,7 +76,7 @@ func (b *bench) failoverOnce(ctx context.Context, wantDC bool, fail func(node st
 		return err
 	}
 	// What was asked within the next milliseconds may have been answered by the victim.
-	answer, err := o.pinger.FirstAsked(limit, cut.Add(20*time.Millisecond))
+	answer, err := o.pinger.FirstAsked(limit, time.Now().Add(20*time.Millisecond))
 	if err != nil {
 		return fmt.Errorf("%s: power cut of %s (DC: %v): %w", s.name(), victim, wantDC, err)
 	}

@@ -68,7 +68,7 @@ func freeze(s stack, node string, on bool) error {
 		return nil // it has been fenced
 	}
 	if on {
-		return errors.Join(signalDaemon(s, node, "", syscall.SIGSTOP), s.pull(node, true))
+		return errors.Join(s.pull(node, true), signalDaemon(s, node, "", syscall.SIGSTOP))
 	}
 	return errors.Join(s.pull(node, false), signalDaemon(s, node, "", syscall.SIGCONT))
 }
