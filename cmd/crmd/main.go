@@ -7,13 +7,12 @@ import (
 	"os"
 
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
+	"github.com/holdfast-ha/holdfast/cmd/internal/startup"
 	"github.com/holdfast-ha/holdfast/crmd"
 	"github.com/holdfast-ha/holdfast/internal/cores"
 	"github.com/holdfast-ha/holdfast/internal/crashlog"
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
-	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
-	"github.com/holdfast-ha/holdfast/internal/realtime"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
 
@@ -35,12 +34,11 @@ func main() {
 }
 
 func run(level string) (code int, err error) {
-	queue := realtime.NewLogQueue(os.Stderr)
-	defer queue.Start()()
-	log, free, err := logx.New(os.Stderr, queue, level)
+	log, free, stopLog, err := startup.Prepare(level)
 	if err != nil {
 		return 0, err
 	}
+	defer stopLog()
 	ctx, stop := signals.Context()
 	defer stop()
 	d, err := crmd.New(crmd.Config{Dirs: paths.FromEnv(), Log: log, Level: free, Cores: cores.New()})

@@ -9,11 +9,10 @@ import (
 	"runtime"
 
 	"github.com/holdfast-ha/holdfast/cmd/internal/signals"
+	"github.com/holdfast-ha/holdfast/cmd/internal/startup"
 	"github.com/holdfast-ha/holdfast/fenced"
 	"github.com/holdfast-ha/holdfast/internal/crashlog"
-	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
-	"github.com/holdfast-ha/holdfast/internal/realtime"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
 
@@ -35,12 +34,11 @@ func main() {
 
 func run(level, agents string) error {
 	runtime.GOMAXPROCS(1) // it has little to compute, and more threads would wake each other for every message
-	queue := realtime.NewLogQueue(os.Stderr)
-	defer queue.Start()()
-	log, free, err := logx.New(os.Stderr, queue, level)
+	log, free, stopLog, err := startup.Prepare(level)
 	if err != nil {
 		return err
 	}
+	defer stopLog()
 	if agents == "" {
 		agents = os.Getenv("HOLDFAST_FENCE_AGENTS")
 	}

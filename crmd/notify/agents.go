@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/alert"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/envfile"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
 )
 
@@ -95,8 +96,7 @@ func (a *Agents) Tell(ev alert.Event) {
 			continue
 		}
 		a.sequence++
-		env := append([]string{"PATH=" + SearchPath}, agent.Environment(&ev, a.sequence)...)
-		if !a.enqueue(call{agent, env}) {
+		if !a.enqueue(call{agent, agent.Environment(&ev, a.sequence)}) {
 			a.dropped()
 			a.cfg.Log.Warn("dropped an alert: the queue is full", "alert", agent.ID, "kind", ev.Kind, "node", ev.Node)
 		}
@@ -104,6 +104,8 @@ func (a *Agents) Tell(ev alert.Event) {
 }
 
 func (a *Agents) run(ctx context.Context, agent alert.Agent, env []string) {
+	host, _ := envfile.ReadAgentEnvironment("/") // crmd logs the bad lines when it starts
+	env = envfile.Merge([]string{"PATH=" + SearchPath}, host, env)
 	exit, err := a.cfg.Programs.Exec(ctx, ocfexec.Command{Path: agent.Path, Env: env, Timeout: agent.Timeout, As: haclient(), Label: "alert " + agent.ID})
 	switch {
 	case err != nil:

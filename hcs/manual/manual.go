@@ -169,6 +169,9 @@ func files(r *roff) {
 	r.item("/etc/holdfast/cluster.toml", "The cluster file; see cluster.toml(5).")
 	r.item("/etc/holdfast/pki, /etc/holdfast/gossip.key",
 		"The cluster's CA, this node's certificate, and the heartbeat key.")
+	r.item("/etc/default/holdfast, /etc/sysconfig/holdfast", "NAME=VALUE lines for the environment of resource, "+
+		"fence and alert agents. They override the files named pacemaker in these directories, which are read too. "+
+		"Restart holdfast-crmd and holdfast-fenced after a change.")
 	r.item("/var/lib/holdfast", "The node's copy of the configuration, and the state of the daemons.")
 	r.item("/run/holdfast", "The sockets of the daemons.")
 }

@@ -146,6 +146,8 @@ type rule struct {
 var rules = []rule{
 	{"cib/cibxml", []string{"internal/charset"}, "the XML tree is the bottom"},
 	{"cib/value", nil, "simple types"},
+	{"internal/envfile", []string{"internal/charset"}, "a file format"},
+	{"cmd/internal/startup", []string{"internal"}, "runs before a daemon exists"},
 	{"cib/lrm", []string{"cib/cibxml"}, "operation history is XML and nothing else"},
 	{"cib/metadata", []string{"cib/cibxml", "cib/value"}, "what agents say of themselves is XML and nothing else"},
 	{"cib/schema", []string{"cib/cibxml"}, "a schema looks at XML only"},
