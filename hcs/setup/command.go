@@ -130,6 +130,15 @@ func setUp(ctx context.Context, s *session.Session, o options, hcs *cobra.Comman
 			return err
 		}
 	}
+	if o.commands != "" { // after the accounts, which own some of the directories
+		if err := createPeerDirectories(root); err != nil {
+			return failed(err)
+		}
+		for _, path := range listAliasOverrides(root) {
+			s.Warn("%s was written for the old stack, and now applies to holdfast.service or hides it; "+
+				"remove it unless you mean that", path)
+		}
+	}
 	if root == "/" && BySystemd(s) {
 		if out, err := exec.CommandContext(ctx, "systemctl", "daemon-reload").CombinedOutput(); err != nil {
 			return session.Fail(api.CodeError, "the files are in place, but systemd could not reload its units: %v\n"+
@@ -170,11 +179,22 @@ func wanted(s *session.Session, o options, hcs *cobra.Command) ([]file, error) {
 	}
 	var files []file
 	if o.commands != onlyCommands {
-		if err := complete(o.bin, programs); err != nil {
+		var present, absent []string
+		for _, name := range programs {
+			if optional[name] != "" && !isThere(filepath.Join(o.bin, name)) {
+				absent = append(absent, name)
+			} else {
+				present = append(present, name)
+			}
+		}
+		if err := complete(o.bin, present); err != nil {
 			return nil, err
 		}
-		if files, err = ofNode(dirs, o.bin, hcs); err != nil {
+		if files, err = ofNode(dirs, o.bin, absent, hcs); err != nil {
 			return nil, err
+		}
+		for _, name := range absent {
+			s.Warn("%s has no %s, so %s", o.bin, name, optional[name])
 		}
 	}
 	if o.commands != "" {

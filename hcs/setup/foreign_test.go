@@ -88,13 +88,12 @@ func status(name string) string {
 	return "Package: " + name + "\nStatus: install ok installed\nMaintainer: nobody\nArchitecture: all\nVersion: 1\nDescription: test\n\n"
 }
 
-func TestSetup_NeedsEveryProgram(t *testing.T) {
+func TestSetup_NeedsEveryRequiredProgram(t *testing.T) {
 	bin := t.TempDir()
 	if err := os.Symlink(filepath.Join(programs, "hcs"), filepath.Join(bin, "hcs")); err != nil {
 		t.Fatal(err)
 	}
-	refused(t, t.TempDir(), api.CodeNoInput, []string{"has no corosyncd, cpgd, crmd, fenced, holdfast-agents, holdfast-offline, " +
-		"holdfast-remote, holdfast-tools",
+	refused(t, t.TempDir(), api.CodeNoInput, []string{"has no corosyncd, crmd, fenced, holdfast-agents, holdfast-tools",
 		"go install ./cmd/..."}, "--bin-dir", bin)
 }
 

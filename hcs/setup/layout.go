@@ -24,6 +24,14 @@ import (
 var programs = []string{"corosyncd", "cpgd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-offline",
 	"holdfast-remote", "holdfast-tools"}
 
+// optional are the programs that a node can do without, with what it then lacks. Install scripts that were written
+// before a program existed do not copy it.
+var optional = map[string]string{
+	"cpgd":             "Corosync's client libraries and DLM will not work",
+	"holdfast-remote":  "bundles cannot run a resource on this node",
+	"holdfast-offline": "some drop-in commands will start more slowly",
+}
+
 // remotePrograms are those that a remote node needs.
 var remotePrograms = []string{"holdfast-agents", "holdfast-offline", "holdfast-remote", "holdfast-tools"}
 
@@ -77,11 +85,18 @@ func (f *file) mode() os.FileMode {
 	return 0o644
 }
 
-// ofNode lists what a node needs. The programs are copied from bin. root is the command hcs, whose completion is installed.
-func ofNode(dirs map[string]string, bin string, root *cobra.Command) ([]file, error) {
+// ofNode lists what a node needs. The programs are copied from bin, which lacks the absent ones. root is the command
+// hcs, whose completion is installed.
+func ofNode(dirs map[string]string, bin string, absent []string, root *cobra.Command) ([]file, error) {
 	var list []file
 	for _, name := range programs {
 		at := filepath.Join(dirs["sbin"], name)
+		if slices.Contains(absent, name) {
+			if name == "holdfast-offline" { // holdfast-tools has its commands too
+				list = append(list, file{path: at, link: "holdfast-tools"})
+			}
+			continue
+		}
 		if slices.Contains(daemons, name) {
 			link := at
 			at = filepath.Join(dirs["libexec"], name)
@@ -102,6 +117,11 @@ func ofNode(dirs map[string]string, bin string, root *cobra.Command) ([]file, er
 	if err != nil {
 		return nil, err
 	}
+	texts = slices.DeleteFunc(texts, func(f file) bool { // the units of absent programs
+		unit := strings.TrimSuffix(filepath.Base(f.path), filepath.Ext(f.path))
+		return filepath.Dir(f.path) == filepath.Clean(dirs["unit"]) &&
+			(slices.Contains(absent, unit) || slices.Contains(absent, strings.TrimPrefix(unit, "holdfast-")))
+	})
 	completion, err := completions(dirs["share"], root)
 	return slices.Concat(list, texts, completion), err
 }

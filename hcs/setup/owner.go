@@ -4,7 +4,6 @@ import (
 	"debug/buildinfo"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -23,7 +22,7 @@ func ours(at string, f *file) bool {
 	if err != nil {
 		return false
 	}
-	if f.link != "" && !info.Mode().IsRegular() {
+	if (f.link != "" || f.program != "") && !info.Mode().IsRegular() {
 		to, err := os.Readlink(at)
 		return err == nil && (filepath.Base(to) == filepath.Base(f.link) || slices.Contains(programs, filepath.Base(to)))
 	}
@@ -36,47 +35,6 @@ func ours(at string, f *file) bool {
 	}
 	text, err := os.ReadFile(at)
 	return err == nil && mark.Match(text)
-}
-
-// packagesOf names the packages that files belong to, by the file's path; the others are left out. root is the top of the file system.
-func packagesOf(root string, paths []string) map[string]string {
-	owners := map[string]string{}
-	if len(paths) == 0 {
-		return owners
-	}
-	if admin := filepath.Join(root, "var/lib/dpkg"); isThere(filepath.Join(admin, "status")) {
-		args := []string{"--admindir=" + admin, "--search"}
-		for _, path := range paths {
-			args = append(args, path, elsewhere(path))
-		}
-		// It fails when it does not know one of the files, and names the packages of the others.
-		out, _ := exec.Command("dpkg-query", args...).Output()
-		for line := range strings.Lines(string(out)) {
-			owner, path, _ := strings.Cut(strings.TrimSpace(line), ": ")
-			if strings.HasPrefix(owner, "diversion by ") {
-				continue
-			}
-			owners[path], owners[elsewhere(path)] = owner, owner
-		}
-	}
-	// Without a database, rpm would create one.
-	hasDatabase := isThere(filepath.Join(root, "var/lib/rpm")) || isThere(filepath.Join(root, "usr/lib/sysimage/rpm"))
-	if _, err := exec.LookPath("rpm"); err == nil && hasDatabase {
-		for _, path := range paths {
-			if out, err := exec.Command("rpm", "--root", root, "-qf", "--qf", `%{NAME}\n`, path).Output(); err == nil {
-				owners[path], _, _ = strings.Cut(string(out), "\n")
-			}
-		}
-	}
-	return owners
-}
-
-// elsewhere is the other name of a file where /lib is a link to /usr/lib: a package may know it by either.
-func elsewhere(path string) string {
-	if short, ok := strings.CutPrefix(path, "/usr/"); ok {
-		return "/" + short
-	}
-	return "/usr" + path
 }
 
 func isThere(path string) bool {

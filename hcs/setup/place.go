@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/hcs/internal/hostpkg"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 )
@@ -48,7 +49,7 @@ func free(root string, changes []change) error {
 			there = append(there, c.path)
 		}
 	}
-	packages := packagesOf(root, there)
+	packages := hostpkg.FindOwners(root, there)
 	var foreign conflicts
 	for _, c := range changes {
 		if owner := packages[c.path]; c.replace && owner != "" {
