@@ -24,7 +24,7 @@ STRICT = $(if $(CI),-strict)
 # Where `make deps` puts Go, and Pacemaker's commands to compare with, on a machine that has none.
 export PATH := $(CURDIR)/.tools/go/bin:$(PATH):/usr/local/go/bin:$(CURDIR)/.tools/peer/usr/sbin
 
-.PHONY: help help-long check test test-all race lint demo play build install install-node install-commands install-remote packages deps clean
+.PHONY: help help-long check test test-all race lint demo play build install install-node install-commands install-remote packages release deps clean
 
 LIST_TARGETS = awk -F ':.*\#\# ' '/^[a-z-]+:.*\#\# / { printf "%-17s %s\n", $$1, $$2 }'
 
@@ -81,9 +81,17 @@ packages: build ## deb and rpm for amd64 and arm64 below dist/, as an apt and a 
 	@FORMATS="$(FORMATS)" tests/deps.sh packages
 	GO="$(GO)" conf/packages/build.sh $(VERSION)
 
+release: build ## the packages and archives of this commit below dist/, reproducibly, with checksums and licences
+	@FORMATS="$(FORMATS)" tests/deps.sh packages
+	GO="$(GO)" conf/packages/release.sh
+
 $(STATICCHECK):
 	@tests/deps.sh demo
 	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install honnef.co/go/tools/cmd/staticcheck@v0.8.2
+
+.tools/nfpm:
+	@tests/deps.sh demo
+	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
 
 $(APIDIFF):
 	@tests/deps.sh demo

@@ -1,5 +1,5 @@
 #!/bin/sh
-# deps.sh [demo|play|test|lab|all|bench|vm|packages] - install what a target of the Makefile needs and this machine lacks.
+# deps.sh [demo|play|test|lab|all|bench|vm|packages|debian13|release-test] - install what a target of the Makefile needs and this machine lacks.
 #
 #   demo   Go
 #   play   also Python, for the web server of the README
@@ -10,6 +10,8 @@
 #   bench  the peers to measure; with BENCH=databases, Patroni, etcd and HAProxy
 #   vm     qemu, what the virtual machines run, and Debian's kernel and a Debian with systemd in .tools/vm
 #   packages  the tools that write repository metadata, for the package FORMATS in the environment
+#   debian13  mmdebstrap, with which tests/trixie.sh makes that system
+#   release-test  rpm and a static busybox
 #
 # Only root can install packages, with apt-get. Their services are neither started nor enabled. For other users the
 # missing packages are listed, and the tests that need them are skipped.
@@ -47,10 +49,15 @@ if [ "$what" = packages ]; then
 	case ${FORMATS:-rpm} in *rpm*) need createrepo_c createrepo-c ;; esac
 	what=demo
 fi
-if [ "$what" = play ]; then
-	need /usr/bin/python3 python3
+case $what in
+play) need /usr/bin/python3 python3 && what=demo ;;
+debian13) need mmdebstrap mmdebstrap && what=demo ;;
+release-test)
+	need rpm rpm
+	need /var/lib/dpkg/info/busybox-static.list busybox-static
 	what=demo
-fi
+	;;
+esac
 if [ "$what" != demo ]; then
 	need ip iproute2
 	need ps procps

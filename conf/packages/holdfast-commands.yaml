@@ -16,20 +16,39 @@ description: |
   Pacemaker and Corosync.
 contents:
   - {type: tree, src: "@STAGE@/", dst: /}
-  - {src: LICENSE, dst: /usr/share/doc/holdfast-commands/copyright}
+  - {src: LICENSE, dst: /usr/share/doc/holdfast-commands/copyright, file_info: {mode: 0644}}
 scripts:
-  postinstall: conf/packages/commands-postinstall.sh
+  preinstall: conf/packages/commands-preinstall.sh
   postremove: conf/packages/commands-postremove.sh
-# crmsh reads the schemas that these bring.
+rpm:
+  buildhost: holdfast
+  scripts:
+    posttrans: conf/packages/commands-postinstall.sh
+# Only a Provides with a version meets a dependency with one. The versions are the newest whose interfaces Holdfast has,
+# because other packages ask for a minimum, or break older ones. hcs/adopt/internal/host has them too.
+# The recommendations have Pacemaker's agents, and the schemas that crmsh reads.
 overrides:
   deb:
+    scripts:
+      postinstall: conf/packages/commands-postinstall.sh
     depends: ["holdfast (= ${VERSION}-1)"]
-    recommends: [pacemaker-common]
-    provides: [pacemaker-cli-utils, pacemaker, corosync, sbd]
+    recommends: [dbus, pacemaker-common, pacemaker-resource-agents, resource-agents]
+    provides:
+      - pacemaker (= 3.0.2)
+      - pacemaker-cli-utils (= 3.0.2)
+      - corosync (= 3.1.9)
+      - corosync-qdevice (= 3.0.3)
+      - sbd (= 1.5.2)
     conflicts: [pacemaker-cli-utils, pacemaker, corosync, corosync-qdevice, sbd]
     replaces: [pacemaker-cli-utils, pacemaker, corosync, corosync-qdevice, sbd]
   rpm:
     depends: ["holdfast = ${VERSION}-1"]
-    recommends: [pacemaker-schemas]
-    provides: [pacemaker-cli, pacemaker, corosync, sbd]
+    recommends: [pacemaker-schemas, resource-agents]
+    provides:
+      - pacemaker = 3.0.2
+      - pacemaker-cli = 3.0.2
+      - pcmk-cluster-manager = 3.0.2
+      - corosync = 3.1.9
+      - corosync-qdevice = 3.0.3
+      - sbd = 1.5.2
     conflicts: [pacemaker-cli, pacemaker, pacemaker-remote, corosync, corosync-qdevice, sbd]

@@ -18,23 +18,29 @@ description: |
   Cluster nodes need the package holdfast instead.
 contents:
   - {type: tree, src: "@STAGE@/", dst: /}
-  - {src: LICENSE, dst: /usr/share/doc/holdfast-remote/copyright}
-  - {src: conf/firewalld/holdfast-remote.xml, dst: /usr/lib/firewalld/services/holdfast-remote.xml}
+  - {src: LICENSE, dst: /usr/share/doc/holdfast-remote/copyright, file_info: {mode: 0644}}
+  - {src: conf/firewalld/holdfast-remote.xml, dst: /usr/lib/firewalld/services/holdfast-remote.xml, file_info: {mode: 0644}}
+  - {src: conf/packages/keep-agents, dst: /usr/lib/holdfast/keep-agents, file_info: {mode: 0755}}
+  - {src: conf/packages/apt.conf, dst: /etc/apt/apt.conf.d/01holdfast, packager: deb, file_info: {mode: 0644}}
   - {type: dir, dst: /etc/holdfast, file_info: {mode: 0755}}
 scripts:
   postinstall: conf/packages/postinstall.sh
   preremove: conf/packages/preremove.sh
   postremove: conf/packages/remote-postremove.sh
+rpm:
+  buildhost: holdfast
+  scripts:
+    posttrans: conf/packages/remote-posttrans.sh
 # The recommendations also keep the agents that pacemaker-remote has pulled in from being removed as unused.
 overrides:
   deb:
     depends: [iproute2, procps]
     recommends: [dbus, resource-agents, pacemaker-resource-agents]
-    provides: [pacemaker-remote, pacemaker-cli-utils]
+    provides: [pacemaker-remote (= 3.0.2), pacemaker-cli-utils (= 3.0.2)]
     conflicts: [holdfast, holdfast-commands, pacemaker-remote, pacemaker-cli-utils, pacemaker]
     replaces: [holdfast, holdfast-commands, pacemaker-remote, pacemaker-cli-utils, pacemaker]
   rpm:
     depends: [iproute, procps-ng]
     recommends: [resource-agents]
-    provides: [pacemaker-remote, pacemaker-cli]
+    provides: [pacemaker-remote = 3.0.2, pacemaker-cli = 3.0.2, pcmk-cluster-manager = 3.0.2]
     conflicts: [holdfast, holdfast-commands, pacemaker-remote, pacemaker-cli, pacemaker]

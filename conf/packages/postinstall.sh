@@ -6,6 +6,11 @@ getent group haclient >/dev/null || groupadd --system haclient
 getent passwd hacluster >/dev/null || useradd --system --gid haclient --home-dir /var/lib/holdfast --no-create-home \
 	--shell /usr/sbin/nologin --comment "cluster user" hacluster
 
+case $1 in
+[0-9]*) /usr/lib/holdfast/keep-agents save rpm ;;
+*) /usr/lib/holdfast/keep-agents save deb ;;
+esac
+
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 case "$1-$2" in
