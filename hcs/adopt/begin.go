@@ -55,6 +55,9 @@ func adopt(ctx context.Context, s *session.Session, r reach) error {
 	if err != nil {
 		return err
 	}
+	if err := surveyHosts(ctx, s, r, in.CIB, report); err != nil {
+		return err
+	}
 	// --check lists these as manual steps, which must have been taken by now.
 	report.Refused = append(report.Refused, survey.CheckRemoteNodes(state.Read(in.CIB, s.Now()), "pcs")...)
 	if !s.JSON {

@@ -27,7 +27,7 @@ func reachFlags(f *pflag.FlagSet, r *reach) {
 
 // Command is "cluster adopt".
 func Command(s *session.Session) *cobra.Command {
-	var check, keeping bool
+	var check, keeping, surveying bool
 	var part string
 	var r reach
 	return verb.New(verb.Verb{
@@ -35,8 +35,8 @@ func Command(s *session.Session) *cobra.Command {
 		Long: `Install Holdfast on all nodes of a Corosync and Pacemaker cluster, then run this command on one of
 them. It first reports what must be fixed, what stays the same, what will differ and why, and the manual steps, and
 asks for confirmation. It compares the plans of Pacemaker's and Holdfast's schedulers for the current state and for
-the loss of each node, and lists every difference. --check stops after this report. The exit status is 1 if
-something must be fixed first.
+the loss of each node, and lists every difference. Over ssh it surveys each node's environment files, systemd
+units and packages. --check stops after this report. The exit status is 1 if something must be fixed first.
 
 The cluster then enters maintenance mode, Pacemaker stops on all nodes at once, and Holdfast starts with the same
 configuration, node ids, fail counts and promotion scores. Services keep running. Maintenance mode ends when every
@@ -56,7 +56,8 @@ that everything is running.`,
 			f.StringVar(&part, "part", "",
 				"read this node's part from a `file` that the command wrote on another node; - is standard input")
 			f.BoolVar(&keeping, "keep", false, "resume this node's part")
-			f.Lookup("keep").Hidden = true
+			f.BoolVar(&surveying, "survey-host", false, "print this node's part of the report as JSON")
+			f.Lookup("keep").Hidden, f.Lookup("survey-host").Hidden = true, true
 		},
 		Run: func(ctx context.Context, args []string) error {
 			switch {
@@ -64,8 +65,10 @@ that everything is running.`,
 				return keep(ctx, s)
 			case part != "":
 				return accept(ctx, s, part)
+			case surveying:
+				return printHostSurvey(ctx, s)
 			case check:
-				return checkOnly(ctx, s, args)
+				return checkOnly(ctx, s, r, args)
 			case len(args) > 0:
 				return session.Fail(api.CodeUsage,
 					"hcs cluster adopt acts on this node's cluster; to check files instead, add --check")
@@ -91,7 +94,7 @@ command again.`,
 }
 
 // checkOnly judges the cluster of this node, or the one that the files describe.
-func checkOnly(ctx context.Context, s *session.Session, paths []string) error {
+func checkOnly(ctx context.Context, s *session.Session, nodes reach, paths []string) error {
 	read := func() (*foreign.Imported, error) { return foreign.Import(ctx, paths) }
 	if len(paths) == 0 {
 		read = func() (*foreign.Imported, error) { return running(ctx, s) }
@@ -105,6 +108,11 @@ func checkOnly(ctx context.Context, s *session.Session, paths []string) error {
 	}
 	r, err := look(ctx, s, in)
 	if err != nil {
+		return err
+	}
+	if len(paths) > 0 {
+		r.ByHand = append(r.ByHand, uncheckedHosts("nodes", "only copies of the configuration were given"))
+	} else if err := surveyHosts(ctx, s, nodes, in.CIB, r); err != nil {
 		return err
 	}
 	if s.JSON {
