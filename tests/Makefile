@@ -120,7 +120,18 @@ adopt: ## clusters of two and three nodes change from Pacemaker to Holdfast and 
 systemd: RUNS = 5
 systemd: ## hosts with the real systemd and the deb: Ansible, rolling upgrade from 0de2ac97, restarts and reboots under a client; a cluster of pcs with sbd is adopted and returned RUNS times, with reboots
 	@tests/deps.sh all
-	HOLDFAST_SYSTEMD=1 HOLDFAST_RUNS=$(RUNS) $(SUITE) -v systemd -race -p 1 -timeout 2h -run 'TestHosts_|ClusterOfPCS' ./tests/systemd ./tests/adopt
+	HOLDFAST_SYSTEMD=1 HOLDFAST_RUNS=$(RUNS) $(SUITE) -v systemd -race -p 1 -timeout 2h -run 'TestHosts_|ClusterOfPCS|TestLifecycle' ./tests/systemd ./tests/adopt
+
+.PHONY: debian13 release-test
+debian13: .tools/nfpm ## on Debian 13 with Pacemaker 3: install, adoption and return, package swap, autoremove, reboots, failover, uninstall
+	@tests/deps.sh debian13
+	@$(RELEASE) $(GO) mod download
+	HOLDFAST_SYSTEMD=1 $(RELEASE) tests/trixie.sh $(GO) run ./tests/internal/suite -strict -v debian13 -timeout 1h \
+		-parallel 1 -run 'TestLifecycle|TestPage' ./tests/adopt
+
+release-test: ## make release gives the same bytes twice; its rpms replace stand-ins of Pacemaker's in a scratch root, and upgrade
+	@tests/deps.sh release-test
+	HOLDFAST_RELEASE=1 $(RELEASE) $(SUITE) -v release-test -timeout 1h ./tests/internal/release
 
 upgrade: deps ## clusters of commits a84c57c, 0de2ac97 and 9a184aae are upgraded, stopped and node by node, and work with both versions
 	HOLDFAST_UPGRADE=1 $(SUITE) -v upgrade -race -timeout 60m ./tests/upgrade
