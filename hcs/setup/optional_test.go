@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tools"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 )
 
 func TestSetup_DoesWithoutOptionalPrograms(t *testing.T) {
+	testtier.Full(t)
 	bin, root, complete := t.TempDir(), t.TempDir(), t.TempDir()
 	for _, name := range []string{"corosyncd", "crmd", "fenced", "hcs", "holdfast-agents", "holdfast-tools"} {
 		if err := os.Symlink(filepath.Join(programs, name), filepath.Join(bin, name)); err != nil {

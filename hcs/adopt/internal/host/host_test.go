@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/hcs/adopt/survey"
 	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/testtier"
 )
 
 const agentsCIB = `<cib><configuration><crm_config/><resources>
@@ -114,6 +115,7 @@ func TestSurvey_NamesOverridesAndDependentUnits(t *testing.T) {
 }
 
 func TestSurvey_NamesWhatThePackageSwapWouldRemove(t *testing.T) {
+	testtier.Full(t)
 	if _, err := exec.LookPath("dpkg-query"); err != nil {
 		t.Skip("dpkg-query is not installed")
 	}
