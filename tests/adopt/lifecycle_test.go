@@ -82,7 +82,13 @@ func TestLifecycle_FromPacemakerToUninstall(t *testing.T) {
 	for _, node := range x.Names() {
 		x.undisturbed(node, "sh", "-ec", swapPackages)
 	}
-	x.undisturbed("n1", "sh", "-ec", "crm_resource --wait --timeout=120; hcs status --check")
+	x.undisturbed("n1", "crm_resource", "--wait", "--timeout=120")
+	status := x.exec("n1", "crm_mon", "--output-as=xml", "--inactive")
+	for _, sign := range []string{`<failure `, `failed="true"`, `active="false"`, `online="false"`} {
+		if strings.Contains(status, sign) {
+			x.Fatalf("the status after the swap has %s:\n%s", sign, status)
+		}
+	}
 	x.rebootAndCheck(there, x.Names()...)
 	x.exec("n1", "pcs", "config")
 
