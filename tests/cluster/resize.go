@@ -42,7 +42,8 @@ func (c *Cluster) removeWhenLeft(n *node, give time.Time) {
 	c.net.At(100*time.Millisecond, func() {
 		switch {
 		case c.calm || c.now().After(give) || !n.power:
-		case !n.left || n.net.Up || c.member(n) || c.leader() == nil || c.needsFence(n): // hcs node remove refuses it
+		case !n.left || n.net.Up || c.member(n) || c.leader() == nil ||
+			c.leader().machine.CheckRemoval(n.name) != nil: // hcs node remove refuses it
 			c.removeWhenLeft(n, give)
 		default:
 			c.note("%s is removed", n.name)
@@ -57,13 +58,6 @@ func (c *Cluster) removeWhenLeft(n *node, give time.Time) {
 			})
 		}
 	})
-}
-
-// needsFence reports whether the DC has missed a node's clean shutdown, or that has left resources running.
-func (c *Cluster) needsFence(n *node) bool {
-	state := c.leader().machine.Document().Child("status").Find("node_state", n.id.String())
-	return state.Get("expected") == "member" ||
-		slices.ContainsFunc(c.agents.services, func(s *service) bool { return s.n == n })
 }
 
 // member reports whether another node has this one in its view.
