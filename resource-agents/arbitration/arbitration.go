@@ -68,6 +68,8 @@ type Member struct {
 	Claim    int    // the newest generation that it was to begin with the data that it has, if it has not written anything in that; else 0
 	Dead     bool   // it is proven that nothing runs there
 	Renew    bool   // somebody wants its data to be copied anew
+	// Restored is where the data of a member ends that may lack commits which it has confirmed. Its Term is 0 then.
+	Restored Horizon
 }
 
 // Input is what an arbiter sees.
@@ -77,7 +79,9 @@ type Input struct {
 	Quorate bool // this side of the cluster may act
 	// Choice is the member that somebody else wants promoted, for example the cluster's scheduler. Without one the best is.
 	Choice string
-	// Failures counts promotions that have failed since a human has looked.
+	// Unreachable lists the members from which Choice has failed to fetch.
+	Unreachable []string
+	// Failures is ignored: failed promotions only change the order of the candidates (Snapshot.Score).
 	Failures int
 }
 
@@ -92,10 +96,11 @@ const (
 	Follow  Verb = "follow"  // unlock, and receive from From
 	Demote  Verb = "demote"  // take no writes
 	Wait    Verb = "wait"    // nothing can be done yet
-	GiveUp  Verb = "give up" // a human has to decide
+	Yield   Verb = "yield"   // this member cannot be promoted now, so another one has to be chosen
+	GiveUp  Verb = "give up" // never returned; kept for importers
 )
 
-// Output is an order to one member. Wait and GiveUp are about the whole set.
+// Output is an order to one member. Wait is about the whole set.
 type Output struct {
 	Do   Verb
 	Node string
@@ -103,7 +108,7 @@ type Output struct {
 	Why  string
 }
 
-// Tries is how many promotions may fail before a human has to look.
+// Tries is kept for importers. The number of failed promotions is not limited.
 const Tries = 3
 
 // Machine arbitrates one set.
@@ -120,11 +125,12 @@ type rules struct {
 	enough func(in Input, locked []string) string
 	less   func(a, b Member) int
 	over   func(lock int, r Record) bool
+	covers func(r Rule, names []string) bool
 }
 
 // New makes a machine.
 func New(patience time.Duration) *Machine {
-	return &Machine{Patience: patience, rules: rules{enough, Newest, over}}
+	return &Machine{Patience: patience, rules: rules{enough, Newest, over, Rule.Covers}}
 }
 
 // Deadline is when Step has to be called again without news; zero if there is nothing to wait for.
@@ -191,9 +197,6 @@ func over(lock int, r Record) bool { return lock < r.Generation }
 
 // elect locks the standbys, and promotes one when that is safe.
 func (m *Machine) elect(now time.Time, in Input) (out []Output) {
-	if in.Failures >= Tries {
-		return []Output{{Do: GiveUp, Why: "three promotions have failed"}}
-	}
 	var locked []Member
 	var names []string
 	waiting := ""
@@ -202,11 +205,16 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 		case x.Dead:
 		case x.Locked != in.Record.Generation || x.Source != "":
 			out = append(out, Output{Do: Lock, Node: x.Node})
-		case x.Term != 0 || in.Record.Generation == 0: // without data it has no copy of anything
+		case x.Term != 0 || in.Record.Generation == 0 && !x.IsRestored(): // without data it has no copy of anything
 			locked, names = append(locked, x), append(names, x.Node)
 		}
 	}
 	if why := m.rules.enough(in, names); why != "" {
+		if in.Choice != "" && slices.ContainsFunc(in.Members, Member.IsRestored) &&
+			Awaited(in.Record, in.Members) != nil {
+			return append(out, Output{Do: Yield, Node: in.Choice,
+				Why: "a restored server may lack acknowledged commits"})
+		}
 		return append(out, Output{Do: Wait, Why: why})
 	}
 	if old := in.Record.Primary; old != "" && !slices.Contains(names, old) && !harmless(in, old) && now.Before(m.missed.Add(m.Patience)) {
@@ -277,11 +285,21 @@ func (m *Machine) choose(in Input, locked []Member) Output {
 		return Output{Do: Promote, Node: best.Node}
 	}
 	i := slices.IndexFunc(locked, func(x Member) bool { return x.Node == in.Choice })
-	switch {
-	case i < 0:
+	if i < 0 {
 		return Output{Do: Wait, Why: in.Choice + " is not a synchronous replica that takes part in the election"}
-	case m.rules.less(best, locked[i]) < 0:
-		return Output{Do: Fetch, Node: in.Choice, From: best.Node, Why: best.Node + " has writes that it lacks"}
+	}
+	var contained []string // the members whose WAL the candidate has
+	for _, x := range locked {
+		switch {
+		case m.rules.less(x, locked[i]) >= 0:
+			contained = append(contained, x.Node)
+		case !slices.Contains(in.Unreachable, x.Node):
+			return Output{Do: Fetch, Node: in.Choice, From: x.Node, Why: x.Node + " has writes that it lacks"}
+		}
+	}
+	// WAL that only unreachable members have is unacknowledged if the others intersect every quorum.
+	if len(contained) < len(locked) && !m.rules.covers(in.Record.Rule, contained) {
+		return Output{Do: Yield, Node: in.Choice, Why: "cannot fetch WAL that may be acknowledged from " + best.Node}
 	}
 	return Output{Do: Promote, Node: in.Choice}
 }

@@ -58,9 +58,14 @@ func TestStep(t *testing.T) {
 	if got := say(New(0).Step(time.Unix(100, 0), chosen)); got != "fetch n2 n3" {
 		t.Errorf("the one that the cluster has chosen lacks something: %q", got)
 	}
-	chosen.Failures = Tries
-	if got := say(New(0).Step(time.Unix(100, 0), chosen)); got != "give up" {
-		t.Errorf("after three failures: %q", got)
+	chosen.Unreachable = []string{"n3"}
+	if got := say(New(0).Step(time.Unix(100, 0), chosen)); got != "yield n2" {
+		t.Errorf("only an unreachable member may have an acknowledged write: %q", got)
+	}
+	chosen = set(locked("n1", "a", 7, 12), locked("n2", "b", 7, 9), locked("n3", "b", 7, 9))
+	chosen.Choice, chosen.Unreachable = "n2", []string{"n1"}
+	if got := say(New(0).Step(time.Unix(100, 0), chosen)); got != "promote n2" {
+		t.Errorf("the quorum does not need the WAL of the unreachable member: %q", got)
 	}
 }
 

@@ -3,6 +3,7 @@ package arbitration
 import (
 	"encoding/json"
 	"strings"
+	"time"
 )
 
 // HealthAttribute is the node attribute in which a member publishes its Health.
@@ -40,6 +41,14 @@ type Health struct {
 	StreamError string `json:"stream_error,omitempty"`
 	Replay      Replay `json:"replay,omitempty"`
 
+	// Login is set while the server refuses the agent. The rest of the report is then as old as the last login.
+	Login Login `json:"login,omitempty"`
+	// Refusal is the error that the server gives every client, while the agent can still log in.
+	Refusal string `json:"refusal,omitempty"`
+	// Retained is set when the replica cannot follow the primary, and its data is kept for an administrator.
+	Retained bool    `json:"retained,omitempty"`
+	Probes   []Probe `json:"probes,omitempty"`
+
 	Senders []Sender `json:"senders,omitempty"`
 	// Unsafe says why the primary may acknowledge commits that no replica has, whatever the record says.
 	Unsafe string `json:"unsafe,omitempty"`
@@ -53,6 +62,15 @@ type Health struct {
 	Alarms []string `json:"alarms,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
 }
+
+// Login says why a running server refuses the agent's connection.
+type Login string
+
+// The reasons for a refusal.
+const (
+	LoginFull    Login = "full" // the agent can free a connection when it needs one
+	LoginRefused Login = "refused"
+)
 
 // Kind is a restriction that the administrator has put on a member.
 type Kind string
@@ -92,6 +110,31 @@ type Sender struct {
 	Node     string `json:"node"`
 	Flushed  uint64 `json:"flushed"`
 	Replayed uint64 `json:"replayed"`
+	// BehindSince is when the replica was first seen at Flushed with more WAL waiting, on the primary's monotonic
+	// clock. It is 0 for a replica that has everything.
+	BehindSince time.Duration `json:"behind_since,omitempty"`
+}
+
+// stallTimeout is how long a replica may confirm nothing while WAL waits for it.
+const stallTimeout = 3 * time.Second
+
+// Track returns the sender with BehindSince, given the primary's position and its previous report.
+func (s Sender) Track(now time.Duration, position uint64, previous []Sender) Sender {
+	if s.Flushed >= position {
+		return s
+	}
+	s.BehindSince = now
+	for _, p := range previous {
+		if p.Node == s.Node && p.Flushed == s.Flushed && p.BehindSince != 0 {
+			s.BehindSince = p.BehindSince
+		}
+	}
+	return s
+}
+
+// IsStalled reports whether the replica is connected, but has stopped confirming WAL.
+func (s Sender) IsStalled(now time.Duration) bool {
+	return s.BehindSince != 0 && now-s.BehindSince > stallTimeout
 }
 
 // Horizon is a point in the WAL. For the archive it says how far that is complete: it has the history files up to
@@ -152,6 +195,13 @@ func (h Health) PromotionObstacle() string {
 		return "cannot replay its WAL"
 	case h.Config.ReloadBlocked:
 		return "has an error in its configuration"
+	case h.Login == LoginRefused:
+		return "refuses the agent's login"
+	case h.Retained:
+		return "cannot follow the primary"
 	}
 	return ""
 }
+
+// IsLockable reports whether the agent can lock the replica, which needs a login and a reload.
+func (h Health) IsLockable() bool { return !h.Config.ReloadBlocked && h.Login != LoginRefused }

@@ -15,7 +15,7 @@ import (
 func (w *world) carryOut(orders []Output, read Record) {
 	for _, o := range orders {
 		s := w.named(o.Node)
-		if s == nil || !s.up || s.busy || !w.quiet && w.rng.IntN(6) == 0 {
+		if s == nil || !s.isManaged() || s.busy || !w.quiet && w.rng.IntN(6) == 0 {
 			continue
 		}
 		switch o.Do {
@@ -27,6 +27,8 @@ func (w *world) carryOut(orders []Output, read Record) {
 		case Fetch:
 			s.source = w.named(o.From)
 			w.publish(s)
+		case Yield:
+			s.failures++
 		case Follow:
 			s.published = nil // first nobody may count its lock any more
 			s.source, s.locked = w.named(o.From), 0
@@ -62,7 +64,7 @@ func (w *world) goOn() {
 // arbitrate is a step of the side with a majority. It fences everybody else first, if it can.
 func (w *world) arbitrate() {
 	var in Input
-	in.Record, in.Quorate, in.Failures = w.record, true, w.failures
+	in.Record, in.Quorate = w.record, true
 	for _, s := range w.servers {
 		if !w.quorate(s) {
 			if w.fencing {
@@ -79,14 +81,19 @@ func (w *world) arbitrate() {
 	if !slices.ContainsFunc(w.servers, w.quorate) {
 		return
 	}
-	if w.rng.IntN(3) == 0 {
+	switch k := w.rng.IntN(3); {
+	case slices.ContainsFunc(in.Members, func(m Member) bool { return m.Primary }):
+	case w.quiet || k == 0:
+		in.Choice = w.schedule(in.Members)
+	case k == 1:
 		in.Choice = w.servers[w.rng.IntN(len(w.servers))].name
 	}
-	orders := w.arbiter.Step(w.now, in)
-	if len(orders) == 1 && orders[0].Do == GiveUp {
-		w.failures = 0 // the human
+	for _, s := range w.servers {
+		if in.Choice != "" && !streams(s, w.named(in.Choice)) {
+			in.Unreachable = append(in.Unreachable, s.name)
+		}
 	}
-	w.carryOut(orders, in.Record)
+	w.carryOut(w.arbiter.Step(w.now, in), in.Record)
 }
 
 // disturb is one random event.
@@ -98,6 +105,9 @@ func (w *world) disturb() {
 				s = p
 			}
 		}
+	}
+	if w.misbehaves && w.rng.IntN(20) == 0 {
+		w.misbehave(s)
 	}
 	switch k := w.rng.IntN(200); {
 	case k < 45:
@@ -156,8 +166,9 @@ func (w *world) disturb() {
 }
 
 // history runs a random history of a set, and ends with a minute without faults, in which it has to work again.
-func history(seed uint64, r rules) *world {
-	w := newWorld(seed, r)
+func history(seed uint64, plant func(*world)) *world {
+	w := newWorld(seed)
+	plant(w)
 	for range 600 {
 		w.now = w.now.Add(time.Duration(w.rng.IntN(1000)) * time.Millisecond)
 		w.disturb()
@@ -166,33 +177,17 @@ func history(seed uint64, r rules) *world {
 		}
 	}
 	for _, s := range w.servers {
+		w.damage(s, "")
 		s.up, s.side = true, 0
 	}
 	w.quiet = true
 	w.goOn()
 	possible := w.bury()
 	before := len(w.acked)
-	for range 60 {
-		w.now = w.now.Add(time.Second)
-		w.failures = 0
-		for _, s := range w.servers {
-			if s.up {
-				w.publish(s)
-			}
-		}
-		w.arbitrate()
-		for _, s := range w.servers {
-			for range 5 {
-				w.replicate(s)
-			}
-			if s.primary {
-				w.write(s, 1)
-				w.upkeep(s)
-				w.acknowledge(s)
-			}
-		}
+	w.runCalm(60)
+	if w.stuck = possible && len(w.acked) == before; !w.stuck {
+		w.checkLiveness()
 	}
-	w.stuck = possible && len(w.acked) == before
 	return w
 }
 
@@ -208,8 +203,9 @@ func setting(name string, usual int) int {
 func runs() int { return setting("HOLDFAST_HISTORIES", 400) }
 
 // find runs n histories, or fewer if one is wrong.
-func find(first, n int, r rules, wrong func(*world) bool) (worst *world, seed uint64, promoted, acked int) {
-	var next, all, sum atomic.Int64
+func find(first, n int, plant func(*world), wrong func(*world) bool,
+) (worst *world, seed uint64, promoted, acked, promised int) {
+	var next, all, sum, failovers atomic.Int64
 	next.Store(int64(first) - 1)
 	var mu sync.Mutex
 	var pool sync.WaitGroup
@@ -223,7 +219,8 @@ func find(first, n int, r rules, wrong func(*world) bool) (worst *world, seed ui
 				if done {
 					return
 				}
-				w := history(uint64(i), r)
+				w := history(uint64(i), plant)
+				failovers.Add(int64(w.promised))
 				all.Add(int64(w.promoted))
 				sum.Add(int64(len(w.acked)))
 				if wrong(w) {
@@ -235,26 +232,27 @@ func find(first, n int, r rules, wrong func(*world) bool) (worst *world, seed ui
 		})
 	}
 	pool.Wait()
-	return worst, seed, int(all.Load()), int(sum.Load())
+	return worst, seed, int(all.Load()), int(sum.Load()), int(failovers.Load())
 }
 
 func TestHistories_NoAcknowledgedWriteIsLost(t *testing.T) {
-	w, seed, promoted, acked := find(setting("HOLDFAST_FIRST", 1), runs(), New(0).rules, func(w *world) bool { return len(w.broken) > 0 || w.stuck })
+	w, seed, promoted, acked, promised := find(setting("HOLDFAST_FIRST", 1), runs(), func(*world) {},
+		func(w *world) bool { return len(w.broken) > 0 || w.stuck })
 	if w != nil {
 		t.Fatalf("history %d: %v, stuck: %v, record %+v\n%s", seed, w.broken, w.stuck, w.record, w)
 	}
-	t.Logf("%d histories: %d promotions, %d acknowledged writes", runs(), promoted, acked)
-	if promoted < 2*runs() {
+	t.Logf("%d histories: %d promotions, %d acknowledged writes, %d promised failovers", runs(), promoted, acked,
+		promised)
+	if promoted < 2*runs() || promised < runs()/10 {
 		t.Errorf("only %d promotions: the histories prove little", promoted)
 	}
 }
 
 // A simulation that misses these mistakes would miss others.
 func TestHistories_FindPlantedMistakes(t *testing.T) {
-	right := New(0).rules
-	for name, plant := range map[string]func(*rules){
-		"a majority of the reachable members": func(r *rules) {
-			r.enough = func(in Input, locked []string) string {
+	for name, plant := range map[string]func(*world){
+		"a majority of the reachable members": func(w *world) {
+			w.arbiter.rules.enough = func(in Input, locked []string) string {
 				here := slices.DeleteFunc(slices.Clone(in.Members), func(x Member) bool { return x.Dead })
 				if 2*len(locked) <= len(here) {
 					return "too few"
@@ -262,23 +260,36 @@ func TestHistories_FindPlantedMistakes(t *testing.T) {
 				return ""
 			}
 		},
-		"position before term": func(r *rules) {
-			r.less = func(a, b Member) int {
+		"position before term": func(w *world) {
+			w.arbiter.rules.less = func(a, b Member) int {
 				if a.Position != b.Position {
 					return Newest(Member{Position: a.Position}, Member{Position: b.Position})
 				}
 				return Newest(a, b)
 			}
 		},
-		"unlock too early": func(r *rules) { r.over = func(int, Record) bool { return true } },
+		"unlock too early": func(w *world) {
+			w.misbehaves = false // it is rare enough without servers that are out of order
+			w.arbiter.rules.over = func(int, Record) bool { return true }
+		},
+		"trust a restored directory": func(w *world) { w.forgets = true },
+		"skip the WAL of any unreachable member": func(w *world) {
+			w.arbiter.rules.covers = func(Rule, []string) bool { return true }
+		},
 	} {
-		wrong := right
-		plant(&wrong)
-		w, seed, _, _ := find(1, 20000, wrong, func(w *world) bool { return len(w.broken) > 0 })
+		w, seed, _, _, _ := find(1, 20000, plant, func(w *world) bool { return len(w.broken) > 0 })
 		if w == nil {
 			t.Errorf("%s: no history shows it", name)
 			continue
 		}
 		t.Logf("%s: history %d: %v", name, seed, w.broken)
+	}
+}
+
+// The liveness check has to notice an election that waits for WAL which the quorum does not need.
+func TestHistories_FindAStuckElection(t *testing.T) {
+	insist := func(w *world) { w.arbiter.rules.covers = func(Rule, []string) bool { return false } }
+	if w, _, _, _, _ := find(1, 2000, insist, func(w *world) bool { return w.stuck && w.promised > 0 }); w == nil {
+		t.Error("no history shows it")
 	}
 }

@@ -1,6 +1,7 @@
 package arbitration
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -12,7 +13,7 @@ type Readiness struct {
 	Health   map[string]Health // by node
 	Fencing  bool
 	Paused   bool
-	Failures int // as in Input
+	Failures int // ignored, as in Input
 }
 
 // Candidates returns the members that could replace the primary if its node were lost now. If there is none, why
@@ -26,8 +27,6 @@ func (r Readiness) Candidates() (nodes []string, why string) {
 		return nil, "there is no primary"
 	case r.Paused:
 		return nil, "automatic failover is paused"
-	case r.Failures >= Tries:
-		return nil, "three promotions have failed"
 	case r.Health[primary].Unsafe != "":
 		return nil, r.Health[primary].Unsafe
 	case r.Record.Copies <= 1:
@@ -50,11 +49,13 @@ func (r Readiness) Candidates() (nodes []string, why string) {
 			continue
 		case r.Members[i].Dead:
 			obstacles = append(obstacles, name+" is stopped")
+		case r.Members[i].IsRestored():
+			obstacles = append(obstacles, name+" is restored and has not caught up")
 		case r.Members[i].Term == 0:
 			obstacles = append(obstacles, name+" has no usable data")
-		case r.Health[name].PromotionObstacle() != "":
-			obstacles = append(obstacles, name+" "+r.Health[name].PromotionObstacle())
-			if r.Health[name].Config.ReloadBlocked { // locking needs a reload
+		case r.Obstacle(name) != "":
+			obstacles = append(obstacles, name+" "+r.Obstacle(name))
+			if !r.Health[name].IsLockable() {
 				continue
 			}
 		default:
@@ -69,6 +70,11 @@ func (r Readiness) Candidates() (nodes []string, why string) {
 		return nil, strings.Join(obstacles, ", ")
 	}
 	return nil, "without fencing, the replicas are not a majority of the servers"
+}
+
+// Obstacle says why a replica should not take over, "" if nothing speaks against it.
+func (r Readiness) Obstacle(node string) string {
+	return cmp.Or(r.Health[node].PromotionObstacle(), r.NetworkObstacle(node))
 }
 
 // WithoutForeignTerms corrects the members that were promoted by hand. Such a member has a term that the record never

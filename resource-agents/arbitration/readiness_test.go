@@ -15,7 +15,7 @@ func TestCandidates(t *testing.T) {
 		"n2":                           func(r *Readiness) { r.Health["n3"] = Health{Replay: ReplayStuck} },
 		"there is no primary":          func(r *Readiness) { r.Members = r.Members[1:] },
 		"automatic failover is paused": func(r *Readiness) { r.Paused = true },
-		"three promotions have failed": func(r *Readiness) { r.Failures = Tries },
+		"n2 refuses the agent's login": func(r *Readiness) { r.Health["n2"] = Health{Login: LoginRefused} },
 		"commits do not wait":          func(r *Readiness) { r.Health["n1"] = Health{Unsafe: "commits do not wait"} },
 		"n3 is lost":                   func(r *Readiness) { r.Members = r.Members[:2] },
 		"n3 is stopped":                func(r *Readiness) { r.Members[2].Dead = true },

@@ -68,6 +68,9 @@ func undash(s string) string {
 // claims stands between the role of a standby and its Claim. A version that does not know that reads a standby, too.
 const claims = "-"
 
+// restoredRole is the role of a member with Restored. An older version reads a standby without data.
+const restoredRole = "restored:%d:%d"
+
 // Text writes what a member says of itself as one line, without its name.
 func (m Member) Text() string {
 	role := "standby"
@@ -78,6 +81,8 @@ func (m Member) Text() string {
 		role = "stopped"
 	case m.Primary:
 		role = "primary"
+	case m.IsRestored():
+		role = fmt.Sprintf(restoredRole, m.Restored.Timeline, m.Restored.Position)
 	case m.Claim != 0:
 		role += claims + strconv.Itoa(m.Claim)
 	}
@@ -93,6 +98,7 @@ func ParseMember(node, text string) (m Member, ok bool) {
 	var errs [4]error
 	_, claim, _ := strings.Cut(f[0], claims)
 	m = Member{Node: node, Dead: f[0] == "stopped", Primary: f[0] == "primary", Renew: f[0] == "renew", Source: undash(f[4]), Site: undash(f[5])}
+	_, _ = fmt.Sscanf(f[0], restoredRole, &m.Restored.Timeline, &m.Restored.Position) // fails for the other roles
 	m.Claim, _ = strconv.Atoi(claim)
 	m.Locked, errs[0] = strconv.Atoi(f[1])
 	m.Term, errs[1] = strconv.ParseUint(f[2], 10, 64)

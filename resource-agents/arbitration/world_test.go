@@ -30,40 +30,46 @@ type server struct {
 	claim   int // on its disk, as the log is
 	// published is what it last said of itself, which others go by; nil after a restart.
 	published *Member
+	watermark Watermark
+	backup    []write
+	defect    defect
+	failures  int // of its promotions
 }
 
 // world is a set in a cluster that fails at random. The record is replicated by the cluster: only a side with a majority changes it, and
 // only from the version that was read.
 type world struct {
-	rng      *rand.Rand
-	now      time.Time
-	servers  []*server
-	record   Record
-	fencing  bool
-	least    int
-	arbiter  *Machine
-	failures int
-	late     []func() // promotions that were decided and have not begun
-	quiet    bool     // no new faults
-	wears    bool     // disks are replaced, and replicas copied anew
-	gives    bool     // an administrator gives up the newest writes
-	written  int
-	acked    map[write]int // with their place in the log
-	taken    uint64        // the newest term in which a write was acknowledged
-	broken   []string      // acknowledged writes that are lost, or acknowledged by two
-	stuck    bool          // nothing is acknowledged although every member is there
-	promoted int
-	trace    []string
+	rng         *rand.Rand
+	now         time.Time
+	servers     []*server
+	record      Record
+	fencing     bool
+	least       int
+	arbiter     *Machine
+	hasRestored bool     // a backup may have replaced the only copy of a write
+	misbehaves  bool     // servers get defects, and are restored
+	forgets     bool     // a planted mistake: watermarks are ignored
+	promised    int      // failovers that the status has promised
+	late        []func() // promotions that were decided and have not begun
+	quiet       bool     // no new faults
+	wears       bool     // disks are replaced, and replicas copied anew
+	gives       bool     // an administrator gives up the newest writes
+	written     int
+	acked       map[write]int // with their place in the log
+	taken       uint64        // the newest term in which a write was acknowledged
+	broken      []string      // acknowledged writes that are lost, or acknowledged by two
+	stuck       bool          // nothing is acknowledged although every member is there
+	promoted    int
+	trace       []string
 }
 
 // patience is what a primary gets to see that it has lost its quorum. A simulated one never sees that: no write may get lost all the same.
 const patience = 2 * time.Second
 
-func newWorld(seed uint64, r rules) *world {
+func newWorld(seed uint64) *world {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	w := &world{rng: rng, now: time.Unix(1000, 0), fencing: rng.IntN(2) == 0, acked: map[write]int{}, arbiter: New(patience)}
-	w.arbiter.rules = r
-	w.gives = seed%4 == 3
+	w.gives, w.misbehaves = seed%4 == 3, seed%3 != 0
 	n := 3 + rng.IntN(5)
 	if w.wears = seed%2 == 0; seed%8 == 0 {
 		n, w.fencing = 2, true
@@ -137,14 +143,14 @@ func (w *world) claim(s *server, read, next Record) bool {
 // replicate gives a standby some of what its source has.
 func (w *world) replicate(s *server) {
 	from := s.source
-	if from == nil || !connected(s, from) || s.primary {
+	if from == nil || !streams(s, from) || s.primary {
 		return
 	}
 	// A write stands behind the same writes in every log.
 	same := min(len(s.log), len(from.log))
 	if len(s.log) == 0 { // a copy counts when it is whole
 		if from.primary && w.rng.IntN(8) == 0 {
-			s.log = slices.Clone(from.log)
+			s.log, s.watermark = slices.Clone(from.log), Watermark{}
 		}
 		return
 	}
@@ -155,6 +161,9 @@ func (w *world) replicate(s *server) {
 		return // it is ahead of the one that it follows
 	}
 	more := min(len(from.log)-same, 1+w.rng.IntN(4))
+	if same < len(s.log) && from.primary { // a rewind ends when the server has caught up
+		more, s.watermark = len(from.log)-same, Watermark{}
+	}
 	s.log = append(s.log[:same], from.log[same:same+more]...)
 }
 
@@ -163,7 +172,8 @@ func (w *world) acknowledge(p *server) {
 	for i := p.done; i < len(p.log); i++ {
 		copies := 0
 		for _, s := range w.servers {
-			if slices.Contains(p.rule.Members, s.name) && (s == p || s.source == p && connected(s, p) && i < len(s.log) && s.log[i] == p.log[i]) {
+			if slices.Contains(p.rule.Members, s.name) &&
+				(s == p || s.source == p && streams(s, p) && i < len(s.log) && s.log[i] == p.log[i]) {
 				copies++
 			}
 		}
@@ -186,12 +196,12 @@ func (w *world) acknowledge(p *server) {
 func (w *world) upkeep(p *server) {
 	present := []string{p.name}
 	for _, s := range w.servers {
-		if s != p && s.source == p && connected(s, p) && len(s.log) > 0 {
+		if s != p && s.source == p && streams(s, p) && w.verified(s).Term != 0 && s.isManaged() {
 			present = append(present, s.name)
 		}
 	}
 	read := w.record
-	if read.Primary != p.name || !p.primary {
+	if read.Primary != p.name || !p.primary || !p.isManaged() {
 		return
 	}
 	for range 1 + w.rng.IntN(4) {
@@ -224,7 +234,8 @@ func (w *world) settled(p *server, r Rule) bool {
 		for range 4 {
 			w.replicate(s)
 		}
-		if slices.Contains(r.Members, s.name) && (s == p || s.source == p && connected(s, p) && len(s.log) > 0 && s.log[len(s.log)-1] == p.log[len(p.log)-1]) {
+		if slices.Contains(r.Members, s.name) && (s == p || s.source == p && streams(s, p) && len(s.log) > 0 &&
+			s.log[len(s.log)-1] == p.log[len(p.log)-1]) {
 			copies++
 		}
 	}
@@ -245,13 +256,18 @@ func (s *server) report() Member {
 
 // publish tells the others how a server is doing.
 func (w *world) publish(s *server) {
-	m := s.report()
+	w.trackWatermark(s)
+	m := w.verified(s)
 	s.published = &m
 }
 
 // promote makes a server the primary, as an agent does: it reads, claims the next generation, and only then takes writes.
 func (w *world) promote(s *server, read Record) {
-	if !s.up || s.primary || s.locked != read.Generation || s.source != nil || len(s.log) == 0 {
+	if !s.up || s.primary || s.locked != read.Generation || s.source != nil || w.verified(s).Term == 0 {
+		return
+	}
+	if s.defect == promotionFails {
+		s.failures++
 		return
 	}
 	next := read.After(s.report())
@@ -259,15 +275,16 @@ func (w *world) promote(s *server, read Record) {
 	if !w.claim(s, read, next) {
 		return
 	}
+	s.watermark = Watermark{Generation: next.Generation, Horizon: Horizon{s.report().Term, uint64(len(s.log))}}
 	if !w.quiet && w.rng.IntN(8) == 0 {
 		w.say("%s dies while it is promoted", s.name)
-		w.failures++
+		s.failures++
 		w.crash(s)
 		return
 	}
 	if !w.quiet && w.rng.IntN(8) == 0 {
 		w.say("%s is not promoted after all", s.name)
-		w.failures++
+		s.failures++
 		return
 	}
 	w.say("%s is primary %d with %d writes; %v", s.name, next.Generation, len(s.log), next.Rule)
@@ -276,7 +293,9 @@ func (w *world) promote(s *server, read Record) {
 			w.fault("%s has not got the acknowledged write %v", s.name, a)
 		}
 	}
-	w.failures = 0
+	for _, o := range w.servers {
+		o.failures = 0
+	}
 	w.promoted++
 	s.primary, s.locked, s.term, s.rule = true, 0, next.Term, Rule{max(next.Copies, w.least+1), next.Members}
 	s.done, s.claim = len(s.log), 0
@@ -298,7 +317,7 @@ func (w *world) empty(s *server) {
 	rest := []Member{{Node: s.name}}
 	for _, o := range w.servers {
 		if o != s {
-			rest = append(rest, o.report())
+			rest = append(rest, w.verified(o))
 		}
 	}
 	if s.primary || w.record.Generation == 0 || Awaited(w.record, rest) != nil {
@@ -306,6 +325,7 @@ func (w *world) empty(s *server) {
 	}
 	w.say("%s has no data any more", s.name)
 	up := s.up
+	w.trackWatermark(s) // it is stopped cleanly first
 	w.crash(s)
 	s.log, s.claim, s.up = nil, 0, up
 }
@@ -339,15 +359,17 @@ func (w *world) giveUp() {
 
 // bury has some servers never come back, and reports whether the others have to go on by themselves.
 func (w *world) bury() bool {
-	if w.rng.IntN(2) == 0 {
-		return true // all are back
-	}
 	lost := w.rng.IntN((len(w.servers) + 1) / 2)
+	if w.rng.IntN(2) == 0 { // all are back
+		if lost = 0; !w.hasRestored {
+			return true
+		}
+	}
 	var all []Member
 	for i, at := range w.rng.Perm(len(w.servers)) {
 		s := w.servers[at]
 		if i >= lost {
-			all = append(all, s.report())
+			all = append(all, w.verified(s))
 			continue
 		}
 		w.say("%s is gone for good", s.name)

@@ -1,0 +1,154 @@
+package arbitration
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// healthy is a set of three in which n1 is the primary.
+func healthy() Snapshot {
+	return Snapshot{
+		Record: Record{Generation: 3, Primary: "n1", Term: 4, Rule: Rule{2, []string{"n1", "n2", "n3"}}},
+		Members: []Member{{Node: "n1", Term: 4, Primary: true}, {Node: "n2", Term: 4, Source: "n1"},
+			{Node: "n3", Term: 4, Source: "n1"}},
+		Health: map[string]Health{}, Online: []string{"n1", "n2", "n3"}, Fencing: true,
+	}
+}
+
+func (s Snapshot) probe(from, to string, result ProbeResult) {
+	h := s.Health[from]
+	h.Probes = append(h.Probes, Probe{Node: to, Generation: 3, Result: result})
+	s.Health[from] = h
+}
+
+func TestScore(t *testing.T) {
+	for _, c := range []struct {
+		name, want string
+		change     func(*Snapshot)
+	}{
+		{"healthy", "1000 800 800", func(*Snapshot) {}},
+		{"paused", "1000 0 0", func(s *Snapshot) { s.Paused = true }},
+		{"delayed", "1000 0 800", func(s *Snapshot) { s.Kinds = map[string]Kind{"n2": Delayed} }},
+		{"restored", "1000 0 800", func(s *Snapshot) { s.Members[1] = s.Members[1].AsRestored() }},
+		{"refused login", "1000 0 800", func(s *Snapshot) { s.Health["n2"] = Health{Login: LoginRefused} }},
+		{"full", "1000 800 800", func(s *Snapshot) { s.Health["n2"] = Health{Login: LoginFull} }},
+		{"refuses clients", "1000 8 800", func(s *Snapshot) { s.Health["n2"] = Health{Refusal: "no library"} }},
+		{"backlog", "1000 795 80", func(s *Snapshot) {
+			s.Health["n2"], s.Health["n3"] = Health{Position: 1 << 25, Replayed: 1}, Health{Position: 1 << 30,
+				Replayed: 1}
+		}},
+		{"one failure", "1000 6 800", func(s *Snapshot) { s.FailedPromotions = map[string]int{"n2": 1} }},
+		{"candidates take turns", "0 7 800", func(s *Snapshot) {
+			s.Members[0], s.FailedPromotions = Member{Node: "n1", Dead: true}, map[string]int{"n2": 51, "n3": 50}
+		}},
+		{"restored primary and a lost replica", "0 0 0", func(s *Snapshot) {
+			s.Members[0].Primary = false
+			s.Members, s.Online = []Member{s.Members[0].AsRestored(), s.Members[1]}, []string{"n1", "n2"}
+		}},
+		{"not listening", "1000 8 800", func(s *Snapshot) { s.probe("n1", "n2", ProbeRefused) }},
+		{"one lost probe", "1000 800 800", func(s *Snapshot) { s.probe("n1", "n2", ProbeSuspect) }},
+		{"a probe of an earlier generation", "1000 800 800", func(s *Snapshot) {
+			s.probe("n1", "n2", ProbeRefused)
+			s.Record.Generation++
+		}},
+		{"isolated primary", "0 800 800", func(s *Snapshot) {
+			for node, other := range map[string]string{"n2": "n3", "n3": "n2"} {
+				s.probe("n1", node, ProbeNoAnswer)
+				s.probe(node, "n1", ProbeNoAnswer)
+				s.probe(node, other, ProbeOK)
+			}
+		}},
+		{"a dead switch", "1000 8 8", func(s *Snapshot) {
+			for node, other := range map[string]string{"n2": "n3", "n3": "n2"} {
+				s.probe("n1", node, ProbeNoAnswer)
+				s.probe(node, "n1", ProbeNoAnswer)
+				s.probe(node, other, ProbeNoAnswer)
+			}
+		}},
+	} {
+		s := healthy()
+		c.change(&s)
+		if got := fmt.Sprint(s.Score("n1"), s.Score("n2"), s.Score("n3")); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestNeedsLogin(t *testing.T) {
+	s := healthy()
+	if s.Members[2].Dead = true; s.NeedsLogin("n1") || s.NeedsLogin("n2") {
+		t.Error("clients would be evicted although commits go on")
+	}
+	if s.Members[1].Source = ""; !s.NeedsLogin("n2") {
+		t.Error("a full replica would never follow the primary")
+	}
+	if s.Members[1].Dead = true; !s.NeedsLogin("n1") {
+		t.Error("commits on a full primary would wait forever")
+	}
+}
+
+func TestWatermark(t *testing.T) {
+	r := healthy().Record
+	w := Watermark{Generation: 3, Horizon: Horizon{4, 100}}
+	final := w
+	final.Final = true
+	for _, c := range []struct {
+		name string
+		w    Watermark
+		end  Horizon
+		want bool
+	}{
+		{"unchanged", w, Horizon{4, 100}, true},
+		{"a snapshot", w, Horizon{4, 99}, false},
+		{"an older timeline", w, Horizon{3, 500}, false},
+		{"a newer timeline", w, Horizon{5, 90}, true},
+		{"a backup after a crash", w.AfterRestore(r), Horizon{4, 500}, false},
+		{"a backup on a new machine", Watermark{}.AfterRestore(r), Horizon{4, 500}, false},
+		{"a backup after a clean stop", final.AfterRestore(r), Horizon{4, 100}, true},
+	} {
+		if got := c.w.IsReachedBy(c.end); got != c.want {
+			t.Errorf("%s: got %v", c.name, got)
+		}
+	}
+	alone := Record{Generation: 3, Primary: "n1", Rule: Rule{1, []string{"n1"}}}
+	if !w.Binds(r, "n2") || !w.Binds(alone, "n1") || w.Binds(alone, "n2") ||
+		w.Binds(r.Without(Member{Node: "n1"}), "n1") {
+		t.Error("a watermark must bind exactly the quorum's members, until a forced failover")
+	}
+}
+
+func TestMember_RestoredSurvivesItsText(t *testing.T) {
+	actual := Member{Node: "n1", Term: 4, Position: 100, Locked: 3}
+	got, ok := ParseMember("n1", actual.AsRestored().Text())
+	if !ok || got.Term != 0 || got.Claim != 0 || got.Actual() != actual {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestHistory_IsUnacknowledged(t *testing.T) {
+	h := History{{Generation: 1, Term: 2, Node: "n1"}}
+	for _, c := range []struct {
+		name, node string
+		r          Record
+		want       bool
+	}{
+		{"a former primary", "n1", Record{Generation: 2, Primary: "n2", Term: 3}, true},
+		{"a replica after a failover", "n3", Record{Generation: 2, Primary: "n2", Term: 3}, true},
+		{"a replica ahead of its own primary", "n3", Record{Generation: 2, Primary: "n1", Term: 3}, false},
+		{"the same after a forced failover", "n3", Record{Generation: 3, Primary: "n1", Term: 3}, true},
+	} {
+		if got := h.IsUnacknowledged(c.r, c.node, 2); got != c.want {
+			t.Errorf("%s: got %v", c.name, got)
+		}
+	}
+}
+
+func TestSender_IsStalledOnlyWithoutProgress(t *testing.T) {
+	first := []Sender{Sender{Node: "n2", Flushed: 5}.Track(time.Second, 9, nil)}
+	for flushed, want := range map[uint64]bool{5: true, 6: false, 9: false} {
+		if s := (Sender{Node: "n2", Flushed: flushed}).Track(time.Minute, 9, first); s.IsStalled(time.Minute) != want {
+			t.Errorf("flushed %d: %+v", flushed, s)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package arbitration
+
+import "slices"
+
+// Watermark is the newest WAL position that a member's data is known to have reached. It is stored outside the data
+// directory, so it reveals a directory that was put back to a backup or a snapshot.
+type Watermark struct {
+	Generation int // in which it was written
+	Horizon
+	// Final is set after a clean shutdown of a primary: the member never had more.
+	Final bool
+	// Unbounded is set when the data is a backup and it is unknown how much the member had, so no position suffices.
+	Unbounded bool
+}
+
+// Binds reports whether acknowledged commits may rely on the node still having its WAL up to the watermark. They do
+// not if the node is outside the synchronous quorum, or if an administrator has since forced a failover to it.
+func (w Watermark) Binds(r Record, node string) bool {
+	isForced := r.Generation > w.Generation && r.Primary == node && len(r.Members) == 1
+	return r.Generation > 0 && slices.Contains(r.Members, node) && !isForced
+}
+
+// AfterRestore returns the watermark for a data directory that is known to be a backup.
+func (w Watermark) AfterRestore(r Record) Watermark {
+	w.Generation, w.Unbounded = r.Generation, !w.Final
+	return w
+}
+
+// IsReachedBy reports whether data that ends at a point has everything up to the watermark.
+func (w Watermark) IsReachedBy(end Horizon) bool {
+	return !w.Unbounded && (end.Timeline > w.Timeline || end.Timeline == w.Timeline && end.Position >= w.Position)
+}
+
+// AsRestored returns the report of a member that may lack commits which it has confirmed. Every version of the agent
+// counts it as having no data.
+func (m Member) AsRestored() Member {
+	m.Restored = Horizon{m.Term, m.Position}
+	m.Term, m.Position, m.Claim = 0, 0, 0
+	return m
+}
+
+// IsRestored reports whether the member has data that is not known to be complete.
+func (m Member) IsRestored() bool { return m.Restored != Horizon{} }
+
+// Actual returns the member with the term and position of its data, complete or not.
+func (m Member) Actual() Member {
+	if m.IsRestored() {
+		m.Term, m.Position, m.Restored = m.Restored.Timeline, m.Restored.Position, Horizon{}
+	}
+	return m
+}
+
+// IsUnacknowledged reports whether the WAL that a node has beyond the end of a term can be discarded. A promotion has
+// every acknowledged commit, so it normally can. But no replica is ever ahead of the server that wrote the term. If
+// that server itself began the next generation with less, it has lost data.
+func (h History) IsUnacknowledged(r Record, node string, term uint64) bool {
+	turns := append(slices.Clone(h), Turn{Generation: r.Generation, Term: r.Term, Node: r.Primary})
+	for i, t := range slices.Backward(turns[:len(turns)-1]) {
+		if next := turns[i+1]; t.Term == term {
+			// A forced failover uses a generation of its own, so its promotion comes two generations later.
+			return t.Node == node || next.Node != t.Node || next.Generation != t.Generation+1
+		}
+	}
+	return true
+}
