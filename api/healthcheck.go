@@ -43,4 +43,6 @@ type DatabaseProbe struct {
 	Received  uint64 `json:"received,omitempty"`
 	Replayed  uint64 `json:"replayed,omitempty"`
 	Streaming bool   `json:"streaming,omitempty"`
+	// Unreachable is set when the other nodes cannot connect to the server, and says why.
+	Unreachable string `json:"unreachable,omitempty"`
 }

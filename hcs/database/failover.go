@@ -163,7 +163,12 @@ func (x *set) wayOut() string {
 
 // able are the servers that run and have the database, the best first.
 func (x *set) able() []arbitration.Member {
-	list := slices.DeleteFunc(slices.Clone(x.members), func(m arbitration.Member) bool { return m.Dead || m.Term == 0 })
+	var list []arbitration.Member
+	for _, m := range x.members {
+		if !m.Dead && m.Actual().Term != 0 {
+			list = append(list, m.Actual())
+		}
+	}
 	slices.SortStableFunc(list, arbitration.Newest)
 	return list
 }

@@ -29,7 +29,7 @@ type Archive struct {
 // report returns what a running server has reported in its present role.
 func (x *set) report(node string) (arbitration.Health, bool) {
 	h, ok := x.health[node]
-	if m := x.member(node); !ok || m == nil || m.Dead || m.Term == 0 || m.Primary != h.Primary {
+	if m := x.member(node); !ok || m == nil || m.Dead || m.Actual().Term == 0 || m.Primary != h.Primary {
 		return arbitration.Health{}, false
 	}
 	return h, true
@@ -68,7 +68,7 @@ func (x *set) addHealth(s *Server) {
 	if known {
 		s.Lag = newest - flushed
 	}
-	if replayed != 0 {
+	if replayed != 0 && known {
 		lag := newest - min(newest, replayed)
 		s.ReplayLag = &lag
 	}
@@ -113,10 +113,14 @@ func (a *Archive) text() string {
 	return a.State
 }
 
+func (x *set) readiness() arbitration.Readiness {
+	return arbitration.Readiness{Record: x.record, Members: x.members, Health: x.health, Fencing: x.fencing,
+		Paused: x.paused}
+}
+
 // canFailOver asks the arbitration which servers are safe to promote, and the scheduler whether it would promote one.
 func (x *set) canFailOver(s *session.Session) Failover {
-	nodes, why := arbitration.Readiness{Record: x.record, Members: x.members, Health: x.health,
-		Fencing: x.fencing, Paused: x.paused}.Candidates()
+	nodes, why := x.readiness().Candidates()
 	if why == "" && !x.schedulerWouldPromote(s) {
 		nodes, why = nil, "the cluster would promote no other server; see: hcs explain "+x.clone()
 	}

@@ -63,7 +63,7 @@ returns when the backup has started; hcs database status shows when it is comple
 						return err
 					}
 					now := x.member(node)
-					if now != nil && !now.Renew && now.Term == 0 {
+					if now != nil && !now.Renew && now.Actual().Term == 0 {
 						s.Say("Started a base backup of %s to %s.", name, node)
 						return nil
 					}
@@ -89,7 +89,7 @@ func (x *set) replica(node string) (arbitration.Member, error) {
 	case replays(*m):
 		return arbitration.Member{}, session.Fail(api.CodeError,
 			"the server of %s on %s is replaying its WAL; wait until it is done", x.name, node)
-	case m.Term == 0:
+	case m.Actual().Term == 0:
 		return arbitration.Member{}, session.Fail(api.CodeExists, "a base backup of %s to %s is already in progress",
 			x.name, node)
 	}

@@ -169,6 +169,10 @@ func (x *set) lacksSince(before *set, restarted string) string {
 		case was.Stream == arbitration.Streaming && h.Replay != arbitration.ReplayDelayed &&
 			(h.Stream != arbitration.Streaming || !sends):
 			return m.Node + " is not streaming"
+		case x.readiness().NetworkObstacle(m.Node) != "" && before.readiness().NetworkObstacle(m.Node) == "":
+			return m.Node + " " + x.readiness().NetworkObstacle(m.Node)
+		case m.Node == restarted && primary.ProbeOf(m.Node, x.record.Generation).Result == arbitration.ProbeSuspect:
+			return m.Node + " does not accept connections from " + x.primary()
 		case slices.Contains(before.record.Members, m.Node) && !m.Dead && !slices.Contains(x.record.Members, m.Node):
 			return m.Node + " has not become synchronous again"
 		}

@@ -38,6 +38,7 @@ type Server struct {
 	Position    string `json:"position"`
 	Lag         uint64 `json:"lag"` // in bytes that it has not received
 	Site        string `json:"site,omitempty"`
+	LagUnknown  bool   `json:"lag_unknown,omitempty"` // there is no primary to compare with
 
 	// The rest is what PostgreSQL has reported at the last monitor.
 	ReplayLag *uint64   `json:"replay_lag,omitempty"` // in bytes that it has not replayed
@@ -105,8 +106,11 @@ waiting for. If they are gone for good: hcs database failover.`,
 }
 
 func lag(x Server, bytes *uint64) string {
-	if x.Role != "replica" || x.Term == 0 || bytes == nil {
+	switch {
+	case x.Role != "replica" || x.Term == 0 || bytes == nil:
 		return ""
+	case x.LagUnknown:
+		return "unknown"
 	}
 	return fmt.Sprintf("%d kB", *bytes/1024)
 }
@@ -216,11 +220,13 @@ func (x *set) servers() (list []Server) {
 		newest = m.Position
 	}
 	for _, m := range x.members {
-		s := Server{Database: x.name, Node: m.Node, Role: "replica", Site: m.Site, Term: m.Term, Position: position(m),
+		s := Server{Database: x.name, Node: m.Node, Role: "replica", Site: m.Site, Term: m.Actual().Term,
+			Position:    position(m.Actual()),
 			Synchronous: !m.Dead && slices.Contains(x.record.Members, m.Node)}
-		if newest > m.Position && m.Term != 0 {
-			s.Lag = newest - m.Position
+		if own := m.Actual(); newest > own.Position && own.Term != 0 {
+			s.Lag = newest - own.Position
 		}
+		s.LagUnknown = newest == 0 && !m.Dead && !m.Primary
 		switch {
 		case m.Dead:
 			s = Server{Database: x.name, Node: m.Node, Role: "stopped", Site: m.Site}
@@ -228,6 +234,8 @@ func (x *set) servers() (list []Server) {
 			s.Role = "primary"
 		case replays(m):
 			s.State = "replaying WAL"
+		case m.IsRestored():
+			s.State = "restored, may lack commits"
 		case m.Term == 0:
 			s.State = "being resynced"
 		case m.Source == "":

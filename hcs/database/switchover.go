@@ -175,7 +175,10 @@ func (x *set) unfit(node string) string {
 	if ok && primary.Archive.Failing != "" && h.Archive.Oldest > primary.Archive.Horizon.Position {
 		return "lacks WAL that " + x.primary() + " has failed to archive, so the archive would have a gap"
 	}
-	return h.PromotionObstacle()
+	if !ok {
+		return ""
+	}
+	return x.readiness().Obstacle(node)
 }
 
 // slotTimeout is how long a replica may take to mirror a new slot: one monitor of the primary, and one of its own.

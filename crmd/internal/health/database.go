@@ -48,6 +48,8 @@ func (db *database) checkServer(r role) string {
 		return "the server is not running"
 	case state == api.DatabaseCopying:
 		return "the server is being copied, rewound or recovered"
+	case db.probe.Unreachable != "":
+		return "the server " + db.probe.Unreachable
 	case r == promoted && state == api.DatabaseReplica:
 		return "the server is in recovery, although the cluster has promoted it"
 	case r == promoted:
@@ -66,15 +68,12 @@ func (db *database) hasData() bool { return db.self.Term != 0 }
 func (db *database) isSynchronous(node string) bool { return slices.Contains(db.record.Members, node) }
 
 // lag is how far replay is behind the newest LSN that this node knows of. It is nil for a replica that does not
-// stream from a running primary, because the primary's published LSN can be arbitrarily old in maintenance mode.
+// stream from a running primary, because every LSN that it knows of can then be arbitrarily old.
 func (db *database) lag() *uint64 {
-	newest := db.probe.Received
-	if db.primary != nil {
-		newest = max(newest, db.primary.Position)
-	}
-	if db.probe.State != api.DatabaseReplica || db.primary != nil && !db.probe.Streaming {
+	if db.probe.State != api.DatabaseReplica || db.primary == nil || !db.probe.Streaming {
 		return nil
 	}
+	newest := max(db.probe.Received, db.primary.Position)
 	lag := newest - min(newest, db.probe.Replayed)
 	return &lag
 }

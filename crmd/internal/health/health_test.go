@@ -295,7 +295,11 @@ func TestDatabase_TheServerHasTheLastWord(t *testing.T) {
 	s.expect(t, "/resource/db/replica?lag=1023", "503 1024 bytes")
 	s.Probe.Received = 6000 // newer than the primary's last monitor
 	s.expect(t, "/resource/db/read-only?lag=1kB", "503 2024 bytes")
-	s.Probe.Streaming = false
+	s.Probe.Unreachable = "is unreachable"
+	s.expect(t, "/resource/db/replica", "503 is unreachable")
+	s.Probe.Unreachable, s.Members[1].Value = "", "stopped 0 0 0 - - 0"
+	s.expect(t, "/resource/db/replica?lag=1GB", "503 lag is unknown")
+	s.Probe.Streaming, s.Members[1].Value = false, "primary 0 3 5000 - - 0"
 	s.expect(t, "/resource/db/replica?lag=1GB", "503 does not stream")
 	s.expect(t, "/resource/db/sync", "200")
 	s.expect(t, "/resource/db/async", "503 is synchronous")
