@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -31,12 +32,12 @@ func (x *instance) startServer(ctx context.Context) error {
 	if err := x.halt(ctx, 10*time.Second); err != nil { // what a crashed server has left behind
 		return err
 	}
+	if err := x.checkVolumes(); err != nil {
+		return err
+	}
 	m := arbitration.Member{Node: x.node}
 	m.Site, m.Priority = x.site(ctx)
 	if x.empty() {
-		if err := x.missing(); err != nil {
-			return err
-		}
 		if x.call.Logf("there is no database in %s yet; a base backup will be taken from the primary",
 			x.data); exists(x.copying()) {
 			x.call.Logf("its contents are treated as an unfinished base backup. If it is a restored backup, delete %s",
@@ -68,18 +69,21 @@ func (x *instance) startServer(ctx context.Context) error {
 		}
 		x.publishHealth(ctx, h)
 	}
-	return x.introduce(ctx, m)
+	return x.introduce(ctx, f, m)
 }
 
 // introduce tells the others of the server that was started. If the cluster's daemons are away for a moment, the next monitor does. Until then the
 // others go by what this node was before, and it receives from nobody.
-func (x *instance) introduce(ctx context.Context, m arbitration.Member) error {
-	var c configuration
+func (x *instance) introduce(ctx context.Context, f facts, m arbitration.Member) error {
 	var all []arbitration.Member
-	err := x.publish(ctx, m)
+	c, err := x.configured(ctx)
 	if err == nil {
-		c, err = x.configured(ctx)
+		m = x.verified(c.record, f, m, nil)
+		if pg, ok := x.postgres(); ok && c.other == "" {
+			pg.advanceWatermark(c.record, f.position, false)
+		}
 	}
+	err = errors.Join(err, x.publish(ctx, m))
 	if err == nil {
 		all, err = x.members(ctx)
 	}
@@ -115,6 +119,9 @@ func (x *instance) surrender(ctx context.Context, m arbitration.Member) error {
 		return ocf.Errorf(ocf.ErrGeneric, "%v; restore a backup with all of its WAL, or empty %s on this node if "+
 			"another node has the database", errIncomplete, x.data)
 	}
+	if x.kind(x.node) == arbitration.Delayed {
+		return ocf.Errorf(ocf.ErrGeneric, "%v; to replace this delayed replica, empty %s", errIncomplete, x.data)
+	}
 	x.call.Logf("%v; fetching them from the primary", errIncomplete)
 	if err := x.halt(ctx, 10*time.Second); err != nil {
 		return err
@@ -129,10 +136,14 @@ func stop(ctx context.Context, x *instance) error {
 	x.stopMending()
 	x.stopBackfill()
 	_ = os.Remove(x.restFile())
+	wasRunning := x.postmaster() != 0
 	if err := x.halt(ctx, x.call.Timeout()*3/4); err != nil {
 		return err
 	}
 	if pg, ok := x.postgres(); ok && !x.empty() {
+		if c, err := x.configured(ctx); err == nil && wasRunning && c.other == "" {
+			pg.sealWatermark(c.record)
+		}
 		if err := pg.releaseIfRemoved(ctx); err != nil {
 			x.call.Logf("cannot make the server standalone: %v", err)
 		}
@@ -151,8 +162,13 @@ func stop(ctx context.Context, x *instance) error {
 
 // demote makes the primary a replica that receives from nobody. The server can only do that with a restart, and the start can wait.
 func demote(ctx context.Context, x *instance) error {
-	if x.postmaster() == 0 || x.engine.standby() && !x.promised(ctx) {
+	if x.postmaster() == 0 {
 		return nil
+	}
+	if x.engine.standby() { // its promotion has failed, or has timed out
+		if x.withdraw(ctx); !x.promised(ctx) {
+			return nil
+		}
 	}
 	// What the server would write at its end is written while it still works. Before a switchover that was done a moment ago.
 	if last, err := os.Stat(x.file("global/pg_control")); x.unanswered() == 0 && (err != nil || time.Since(last.ModTime()) > 10*time.Second) {

@@ -14,29 +14,24 @@ import (
 // attend looks after the server: a replica follows the primary, and a primary keeps its rule. Its result is that of a
 // monitor.
 func (x *instance) attend(ctx context.Context) error {
-	var f facts
-	var c configuration
-	var all []arbitration.Member
-	var silent error
-	var worst disk
-	err := together(
-		func() error { worst = x.disks(ctx); return nil },
-		func() error { f, silent = x.awake(ctx); return nil },
-		func() (err error) { c, err = x.configured(ctx); return err },
-		func() error { return x.loadReports(ctx) },
-		func() (err error) { all, err = x.members(ctx); return err })
-	if err == nil {
-		if err := x.tryDisks(c, all); err != nil {
+	o := x.observe(ctx)
+	if o.clusterErr == nil {
+		if err := x.tryDisks(o.config, o.members); err != nil {
 			return err
 		}
 	}
-	if refusal(silent) == tooManyClients { // it works, and another server would be as full soon
-		code := ocf.DegradedPromoted
-		if x.engine.standby() {
-			code = ocf.Degraded
-		}
-		return ocf.Errorf(code, "no connection is free for the agent, so it cannot manage the server: %v", silent)
+	if o.volumeErr != nil {
+		return o.volumeErr
 	}
+	if classifyRefusal(o.serverErr) == arbitration.LoginFull && o.clusterErr == nil &&
+		x.snapshot(o.config, o.members).NeedsLogin(x.node) {
+		x.mayEvict = true
+		o.facts, o.serverErr = x.awake(ctx)
+	}
+	if classifyRefusal(o.serverErr) != "" {
+		return x.attendRefused(ctx, o)
+	}
+	f, c, all, silent, err := o.facts, o.config, o.members, o.serverErr, o.clusterErr
 	if silent != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "%s is running but does not answer: %v", x.name(), silent)
 	}
@@ -51,7 +46,10 @@ func (x *instance) attend(ctx context.Context) error {
 	if err := x.stranger(c, all); err != nil && !f.primary {
 		return err
 	}
-	m := x.self(ctx, f, all)
+	m, dataAlarms := x.trackData(ctx, c, f, all)
+	if f.primary && m.IsRestored() {
+		return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", dataAlarms[0])
+	}
 	if f.primary && c.record.Generation == 0 {
 		if c, err = x.adopt(ctx, c, m, all); err != nil {
 			x.call.Logf("%v", err)
@@ -65,16 +63,19 @@ func (x *instance) attend(ctx context.Context) error {
 		case o.Do == arbitration.Demote:
 			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", o.Why)
 		case o.Do == arbitration.Follow:
-			if err := x.follow(ctx, f, m, o.From); err != nil {
+			if own := at(all, x.node); own >= 0 && all[own].Renew {
+				return x.resync(ctx, c, m, o.From, requested)
+			}
+			if err := x.follow(ctx, c, f, m, o.From); err != nil {
 				x.call.Logf("%v", err)
-				return x.reportUnfollowed(ctx, c, f, o.From, err)
+				return x.reportUnfollowed(ctx, c, f, all, o.From, err)
 			}
 			if _, reports := x.postgres(); !reports || x.call.Action == "notify" || x.mending() != nil {
 				return nil
 			}
 			if f, err = x.awaitStream(ctx); err == nil {
 				x.followsPrimary = true
-				if h, ok := x.inspect(ctx, c, f); ok {
+				if h, ok := x.inspect(ctx, c, f, all); ok {
 					x.publishHealth(ctx, h)
 				}
 			}
@@ -89,7 +90,7 @@ func (x *instance) attend(ctx context.Context) error {
 		x.call.Logf("cannot publish this node's state to the other nodes: %v", err)
 	}
 	if f.primary {
-		return x.attendPrimary(ctx, c, f, withMember(all, m), worst)
+		return x.attendPrimary(ctx, c, f, withMember(all, m), o.fullestDisk)
 	}
 	if err := x.engine.stalled(ctx, f); err != nil {
 		return err
@@ -99,9 +100,18 @@ func (x *instance) attend(ctx context.Context) error {
 	}
 	i := at(all, f.source)
 	x.followsPrimary = m.Locked == 0 && i >= 0 && all[i].Primary
-	h, inspected := x.inspect(ctx, c, f)
+	h, inspected := x.inspect(ctx, c, f, all)
 	if err := cmp.Or(foreign, x.checkFirstPrimary(c, withMember(all, m))); err != nil {
 		h.Alarms = append([]string{err.Error()}, h.Alarms...)
+	}
+	h.Alarms = append(dataAlarms, h.Alarms...)
+	if foreign == nil {
+		x.date(ctx, m.Actual(), all)
+		if err := x.tend(ctx, c, f, m, all); errors.Is(err, errRetained) {
+			h.Retained, h.Alarms = true, append([]string{err.Error()}, h.Alarms...)
+		} else if err != nil || x.mending() != nil {
+			return err
+		}
 	}
 	if inspected {
 		x.publishHealth(ctx, h)
@@ -109,23 +119,70 @@ func (x *instance) attend(ctx context.Context) error {
 	if err := x.rank(ctx, c, m, all); err != nil {
 		x.call.Logf("%v", err)
 	}
-	if foreign == nil {
-		x.date(ctx, m, all)
-		if err := x.tend(ctx, f, m, all); err != nil || x.mending() != nil {
-			return err
-		}
-	}
 	return degraded(false, h.Alarms)
 }
 
-// reportUnfollowed is the result of a monitor on a replica that cannot reach the primary that it has to follow.
-func (x *instance) reportUnfollowed(ctx context.Context, c configuration, f facts, primary string, cause error) error {
-	h, ok := x.inspect(ctx, c, f)
+// trackData returns this node's report, and the alarms of data that is not known to be complete.
+func (x *instance) trackData(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+) (m arbitration.Member, alarms []string) {
+	pg, ok := x.postgres()
+	if ok && x.call.Action != "notify" && x.unanswered() == 0 && c.other == "" {
+		if f.streaming && f.source == c.record.Primary {
+			if err := pg.boundWatermark(ctx, c.record, f.source); err != nil {
+				x.call.Logf("%v", err)
+			}
+		}
+		if err := pg.trackRestore(ctx, c.record, f); err != nil {
+			alarms = append(alarms, err.Error())
+		}
+		pg.advanceWatermark(c.record, f.position, false)
+	}
+	m = x.verified(c.record, f, x.self(ctx, f, all), all)
+	if m.IsRestored() && f.whole && !f.streaming && !pg.reachesWatermark(c.record, f.position) {
+		alarms = append(alarms, x.describeShortfall(m))
+	}
+	return m, alarms
+}
+
+// attendRefused is attend for a server that works, but refuses the agent. A restart would not help, and a failover
+// would interrupt its clients.
+func (x *instance) attendRefused(ctx context.Context, o observation) error {
+	isPrimary, h := !x.engine.standby(), x.reports[x.node]
+	h.Login, h.Primary, h.Probes = classifyRefusal(o.serverErr), isPrimary, nil
+	h.Alarms = []string{"the server refuses the agent's login: " + describeRefusal(o.serverErr)}
+	if o.clusterErr != nil {
+		return degraded(isPrimary, h.Alarms)
+	}
+	m := x.snapshot(o.config, o.members).Member(x.node)
+	m.Primary = isPrimary
+	in := arbitration.Input{Record: o.config.record, Members: withMember(o.members, m), Quorate: true}
+	for _, out := range arbitration.New(0).Step(time.Now(), in) {
+		if out.Node == x.node && out.Do == arbitration.Demote && in.Record.Generation > 0 {
+			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", out.Why)
+		}
+	}
+	x.publishHealth(ctx, h)
+	if !isPrimary {
+		if err := x.rank(ctx, o.config, m, o.members); err != nil {
+			x.call.Logf("%v", err)
+		}
+	}
+	return degraded(isPrimary, h.Alarms)
+}
+
+// reportUnfollowed is the result of a monitor on a replica that cannot follow the primary.
+func (x *instance) reportUnfollowed(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+	primary string, cause error,
+) error {
+	h, ok := x.inspect(ctx, c, f, all)
 	if !ok {
 		return nil
 	}
 	h.Source, h.Stream, h.StreamError = primary, arbitration.Disconnected, connectionCause(cause)
 	h.Alarms = append(h.Alarms, "does not stream from "+primary+": "+h.StreamError)
+	if h.Retained = errors.Is(cause, errRetained); h.Retained && x.preferred(ctx) != 0 {
+		x.withdraw(ctx)
+	}
 	x.publishHealth(ctx, h)
 	return degraded(false, h.Alarms)
 }
@@ -144,26 +201,23 @@ func (x *instance) attendPrimary(ctx context.Context, c configuration, f facts, 
 	if err := x.guard(ctx, f, worst); err != nil {
 		alarms = append([]string{err.Error()}, alarms...)
 	}
-	if h, ok := x.inspect(ctx, c, f); ok {
+	if h, ok := x.inspect(ctx, c, f, all); ok {
 		alarms = append(alarms, x.reportPrimary(ctx, c, h, all)...)
 	}
 	return degraded(true, alarms)
 }
 
 // tend resyncs a replica on request, or when it has diverged or needs WAL that the primary has removed.
-func (x *instance) tend(ctx context.Context, f facts, m arbitration.Member, all []arbitration.Member) error {
-	i := slices.IndexFunc(all, func(o arbitration.Member) bool { return o.Primary && o.Node == f.source })
-	if i < 0 {
-		return nil
-	}
-	if own := at(all, x.node); own >= 0 && all[own].Renew {
-		return x.renew(ctx, m, f.source, "an administrator requested it")
-	}
-	if x.engine.strayed(ctx, f, m, f.source) {
-		return x.rewound(ctx, m, f.source)
-	}
-	if x.engine.forsaken(ctx, f, f.source) {
-		return x.renew(ctx, m, f.source, "the primary has removed WAL that this replica needs")
+func (x *instance) tend(ctx context.Context, c configuration, f facts, m arbitration.Member, all []arbitration.Member,
+) error {
+	switch own := at(all, x.node); {
+	case !slices.ContainsFunc(all, func(o arbitration.Member) bool { return o.Primary && o.Node == f.source }):
+	case own >= 0 && all[own].Renew:
+		return x.resync(ctx, c, m, f.source, requested)
+	case x.engine.strayed(ctx, f, m.Actual(), f.source):
+		return x.resync(ctx, c, m, f.source, diverged)
+	case x.engine.forsaken(ctx, f, f.source):
+		return x.resync(ctx, c, m, f.source, walRemoved)
 	}
 	return nil
 }

@@ -179,7 +179,7 @@ func (c *testCluster) call(node, action string, run func(context.Context, *insta
 	a := Agent()
 	a.Validate = nil
 	a.Actions = []ocf.Action{{Name: action, Run: with(func(ctx context.Context, x *instance) error {
-		x.stack = c
+		x.stack, x.varDir = c, c.dir(node)
 		x.background = func(from, how string, _ func(int) bool) error {
 			if how == archiveBacklog {
 				return postgreSQL{x}.runBackfill(ctx)

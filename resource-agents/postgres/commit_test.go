@@ -238,7 +238,9 @@ func TestRate_ReplicaMayTakeOverAsSoonAsItCounts(t *testing.T) {
 			n2.Term = 2
 		}
 		x := bare(instance{stack: known, node: "n1", rsc: "db"})
-		if err := x.rate(t.Context(), r, []arbitration.Member{{Node: "n1", Primary: true, Term: 2}, n2}); err != nil || (known["n2 master-db"] != "") != c.want || known["n1 master-db"] != "1000" {
+		all := []arbitration.Member{{Node: "n1", Primary: true, Term: 2}, n2}
+		if err := x.rate(t.Context(), configuration{record: r}, all, r.Members); err != nil ||
+			(known["n2 master-db"] != "") != c.want || known["n1 master-db"] != "1000" {
 			t.Errorf("%s: %v, %v", name, known, err)
 		}
 	}

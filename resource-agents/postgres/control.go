@@ -15,11 +15,12 @@ type controlFile struct {
 	timeline, position uint64
 }
 
-// The states in pg_control of a server that last ran as a primary.
+// The states in pg_control. All but stateReplicaShutDown are those of a server that last ran as a primary.
 const (
-	stateShutDown     = 1
-	stateShuttingDown = 3
-	stateInProduction = 6
+	stateShutDown        = 1
+	stateReplicaShutDown = 2
+	stateShuttingDown    = 3
+	stateInProduction    = 6
 )
 
 func (x postgreSQL) control() (controlFile, error) {
@@ -42,6 +43,11 @@ func (x postgreSQL) control() (controlFile, error) {
 // wasPrimary reports whether the server last ran as a primary.
 func (c controlFile) wasPrimary() bool {
 	return c.state == stateShutDown || c.state == stateShuttingDown || c.state == stateInProduction
+}
+
+// isShutDown reports whether the server has completed a clean shutdown.
+func (c controlFile) isShutDown() bool {
+	return c.state == stateShutDown || c.state == stateReplicaShutDown
 }
 
 func (x postgreSQL) checkpoint() uint64 {

@@ -190,7 +190,7 @@ func TestForsaken_AfterSeveralFailovers(t *testing.T) {
 		replica := bare(*x.instance)
 		replica.node, replica.data = "n2", p.other
 		p.run("sh", "-ec", "mkdir -p "+p.other+"/pg_wal "+p.other+"/global; cp "+p.own+"/global/pg_control "+p.other+"/global; touch "+p.other+"/pg_wal/"+name)
-		f := facts{position: position, replayed: position}
+		f := facts{position: position, replayed: position, whole: true}
 		if replica.forsaken(ctx, f, p.sockets()) || replica.strayed(ctx, f, arbitration.Member{Term: 1}, p.sockets()) {
 			t.Error("a replica that can go on is given up")
 		}

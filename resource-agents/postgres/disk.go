@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -121,20 +120,4 @@ func unmounted(path, fstab, mounts string) string {
 		}
 	}
 	return ""
-}
-
-// missing reports that the database is not here because its disk is not. It would be copied to the disk below.
-func (x *instance) missing() error {
-	fstab, _ := os.ReadFile("/etc/fstab")
-	mounts, _ := os.ReadFile("/proc/mounts")
-	paths := []string{x.data}
-	if real, err := filepath.EvalSymlinks(x.data); err == nil {
-		paths = append(paths, real)
-	}
-	for _, path := range paths {
-		if at := unmounted(path, string(fstab), string(mounts)); at != "" {
-			return ocf.Errorf(ocf.ErrGeneric, "%s is not mounted, so the database is missing", at)
-		}
-	}
-	return nil
 }

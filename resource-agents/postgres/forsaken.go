@@ -10,7 +10,7 @@ import (
 
 // forsaken reports whether the primary has not got a part of the log that this replica needs. It would wait for that for ever.
 func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool {
-	if f.receiver != 0 || f.position == 0 {
+	if f.receiver != 0 || f.position == 0 || !f.whole { // it asks for WAL only after it has replayed its own
 		return false
 	}
 	now, history, err := x.timelines(ctx, primary)

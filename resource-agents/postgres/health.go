@@ -54,7 +54,8 @@ func (x postgreSQL) baseHealth(position uint64) arbitration.Health {
 
 // inspect asks the server for its health, and does the upkeep that no failover waits for. It is skipped in
 // notifications, which clients wait for, and while a disk may hang.
-func (x *instance) inspect(ctx context.Context, c configuration, f facts) (h arbitration.Health, ok bool) {
+func (x *instance) inspect(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+) (h arbitration.Health, ok bool) {
 	pg, ok := x.postgres()
 	if !ok || x.call.Action == "notify" || x.unanswered() > time.Second {
 		return h, false
@@ -62,7 +63,12 @@ func (x *instance) inspect(ctx context.Context, c configuration, f facts) (h arb
 	h = pg.baseHealth(f.position)
 	h.Primary, h.Replayed = f.primary, f.replayed
 	h.Unused = c.record.Generation == 0 && pg.isUnused(ctx)
-	errs := []error{pg.trackConfig(ctx, &h)}
+	probes := make(chan []arbitration.Probe, 1)
+	go func() { probes <- pg.probePeers(ctx, c.record, all, f.primary) }()
+	errs := []error{pg.trackConfig(ctx, chooseCanary(all, x.reports), &h)}
+	if err := pg.checkSession(ctx); err != nil {
+		h.Refusal = err.Error()
+	}
 	x.keep() // not before: only a new connection is certain to see a reload
 	defer x.part()
 	if err := errors.Join(pg.trackArchive(ctx, f, &h), pg.trackSlots(ctx, f, &h)); err != nil {
@@ -86,6 +92,7 @@ func (x *instance) inspect(ctx context.Context, c configuration, f facts) (h arb
 		x.call.Logf("%v", err)
 		h.Notes = append(h.Notes, strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
+	h.Probes = <-probes
 	return h, true
 }
 
@@ -195,9 +202,19 @@ func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitra
 	if err == nil {
 		h.Position = own
 	}
+	now := monotonic()
 	for _, r := range list {
 		if at(all, r.node) >= 0 && !x.isImpostor(r, r.node) {
-			h.Senders = append(h.Senders, arbitration.Sender{Node: r.node, Flushed: r.flushed, Replayed: r.replayed})
+			s := arbitration.Sender{Node: r.node, Flushed: r.flushed, Replayed: r.replayed}
+			h.Senders = append(h.Senders, s.Track(now, own, x.reports[x.node].Senders))
+		}
+	}
+	h.Alarms = append(stallAlarms(now, c.record.Rule, h.Senders), h.Alarms...)
+	x.reports[x.node] = h
+	readiness := x.snapshot(c, all).Readiness()
+	for _, m := range all {
+		if why := readiness.NetworkObstacle(m.Node); why != "" && !m.Dead {
+			h.Alarms = append(h.Alarms, m.Node+" "+why)
 		}
 	}
 	if impostors := x.evictImpostors(ctx, c.record.Rule, all, list); impostors != nil {
@@ -212,13 +229,36 @@ func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitra
 		h.HoldsQuorum = d.isNeededForQuorum(ctx, x.node)
 	}
 	x.publishHealth(ctx, h)
-	_, why := arbitration.Readiness{Record: c.record, Members: all, Health: x.reports, Fencing: c.fencing,
-		Paused: c.paused, Failures: x.failures(ctx, c)}.Candidates()
+	_, why := readiness.Candidates()
 	if why == "" || x.call.Meta("clone_max") == "1" {
 		return h.Alarms
 	}
 	// The cause of a "no" comes first, if it is known.
 	return append(h.Alarms, "cannot fail over without loss: "+why)
+}
+
+// stallAlarms names the synchronous replicas that are connected but confirm nothing. They stay in the quorum until
+// wal_sender_timeout: if the primary's own network is at fault, removing them would rule out the failover.
+func stallAlarms(now time.Duration, rule arbitration.Rule, senders []arbitration.Sender) []string {
+	var stalled []string
+	confirming := 1
+	for _, s := range senders {
+		switch {
+		case !slices.Contains(rule.Members, s.Node):
+		case s.IsStalled(now):
+			stalled = append(stalled, s.Node)
+		default:
+			confirming++
+		}
+	}
+	switch text := strings.Join(stalled, " and ") + " stopped confirming WAL"; {
+	case stalled == nil:
+		return nil
+	case confirming < rule.Copies:
+		return []string{"commits hang: " + text}
+	default:
+		return []string{text}
+	}
 }
 
 // degraded is the result of a monitor of a working server with these alarms.

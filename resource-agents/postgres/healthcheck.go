@@ -3,8 +3,10 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -29,6 +31,9 @@ func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
 	if x.empty() || x.mending() != nil {
 		return api.DatabaseProbe{State: api.DatabaseCopying}
 	}
+	if why := x.findUnreachable(ctx); why != "" {
+		return api.DatabaseProbe{State: api.DatabaseUnknown, Unreachable: why}
+	}
 	f, err := x.engine.facts(ctx)
 	switch {
 	case err != nil:
@@ -39,4 +44,23 @@ func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
 	}
 	return api.DatabaseProbe{State: api.DatabaseReplica, Received: f.position, Replayed: f.replayed,
 		Streaming: f.streaming}
+}
+
+// findUnreachable says why the other nodes cannot connect to this server. It is "" if they can, or if that is unknown.
+func (x *instance) findUnreachable(ctx context.Context) string {
+	if x.loadReports(ctx) != nil {
+		return ""
+	}
+	hasFailed := func(p arbitration.Probe) bool { return p.Node == x.node && p.Error != "" }
+	for _, h := range x.reports {
+		if h.Refusal != "" || slices.ContainsFunc(h.Probes, hasFailed) { // else the other queries can be saved
+			c, err := x.configured(ctx)
+			all, unknown := x.members(ctx)
+			if err != nil || unknown != nil {
+				return ""
+			}
+			return x.snapshot(c, all).Readiness().Unreachable(x.node)
+		}
+	}
+	return ""
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
@@ -27,7 +28,10 @@ type instance struct {
 	node   string
 	rsc    string // the resource, without the number of the instance
 	data   string
-	kept   *keeper // nil where every question has a connection of its own
+	varDir string // the cluster's state directory
+	// mayEvict allows terminating client sessions to get a connection.
+	mayEvict bool
+	kept     *keeper // nil where every question has a connection of its own
 	// reports is the health that the members have published, by node.
 	reports map[string]arbitration.Health
 	// followsPrimary is set when this replica is unlocked and its source is the running primary.
@@ -43,6 +47,8 @@ func open(c *ocf.Call) *instance {
 	if x.node == "" {
 		x.node, _ = os.Hostname()
 	}
+	x.varDir = paths.FromEnv().Var
+	x.mayEvict = slices.Contains([]string{"start", "promote", "notify"}, c.Action)
 	x.engine, x.kinds, x.background = engineOf(x), readKinds(c), x.spawn
 	return x
 }

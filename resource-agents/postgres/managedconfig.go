@@ -53,26 +53,36 @@ func formatManaged(s pgsettings.Settings) string {
 	return text
 }
 
-// installSettings writes the managed file if the server's own parser accepts all of it.
-func (x postgreSQL) installSettings(ctx context.Context) (changed bool, err error) {
+// pendingSettings returns the text that the managed file should get, and whether that is a change. The server's own
+// parser has to accept all of it.
+func (x postgreSQL) pendingSettings(ctx context.Context) (text string, changed bool, err error) {
 	s, digest := x.clusterSettings()
 	if raw, _ := os.ReadFile(x.rejectedFile()); strings.HasPrefix(string(raw), digest) {
-		return false, errors.New(string(raw[len(digest):]))
+		return "", false, errors.New(string(raw[len(digest):]))
 	}
 	removeIfExists(x.rejectedFile())
-	text := formatManaged(s)
-	if old, _ := os.ReadFile(x.managedFile()); string(old) != text {
-		var args []string
-		for _, name := range s.Names() {
-			args = append(args, "-c", name+"="+s[name])
-		}
-		if err := x.checkConfig(ctx, args...); err != nil && text != "" {
-			return false, err
-		}
-		if err := x.writeOwned(x.managedFile(), text); err != nil {
-			return false, err
-		}
-		changed = true
+	text = formatManaged(s)
+	if old, _ := os.ReadFile(x.managedFile()); string(old) == text {
+		return text, false, nil
+	}
+	var args []string
+	for _, name := range s.Names() {
+		args = append(args, "-c", name+"="+s[name])
+	}
+	if err := x.checkConfig(ctx, args...); err != nil && text != "" {
+		return "", false, err
+	}
+	return text, true, nil
+}
+
+// installSettings writes the managed file, and has postgresql.conf include it.
+func (x postgreSQL) installSettings(ctx context.Context) (changed bool, err error) {
+	text, changed, err := x.pendingSettings(ctx)
+	if changed {
+		err = x.writeOwned(x.managedFile(), text)
+	}
+	if err != nil {
+		return false, err
 	}
 	main, err := os.ReadFile(x.mainConfigFile())
 	if text == "" || err != nil || strings.Contains("\n"+string(main), "\n"+managedInclude) {
@@ -114,11 +124,15 @@ func (x postgreSQL) launchWithSettings(ctx context.Context, launch func() error)
 	case string(current) == string(previous):
 		return err
 	case err == nil:
+		if refused := x.checkSession(ctx); refused != nil {
+			x.call.Logf("%v", x.rollBackSettings(ctx, string(previous), refused))
+			return nil
+		}
 		return x.writeOwned(x.startedFile(), string(current))
 	case ctx.Err() != nil || x.postmaster() != 0:
 		return err
 	}
-	if x.writeOwned(x.managedFile(), string(previous)) != nil || launch() != nil {
+	if x.writeOwned(x.managedFile(), x.withDelay(string(previous))) != nil || launch() != nil {
 		return errors.Join(err, x.writeOwned(x.managedFile(), string(current)))
 	}
 	_, digest := x.clusterSettings()
@@ -126,18 +140,14 @@ func (x postgreSQL) launchWithSettings(ctx context.Context, launch func() error)
 }
 
 // trackConfig applies the cluster-wide settings, and adds the state of the configuration to a report.
-func (x postgreSQL) trackConfig(ctx context.Context, h *arbitration.Health) error {
+func (x postgreSQL) trackConfig(ctx context.Context, canary string, h *arbitration.Health) error {
 	s, digest := x.clusterSettings()
 	h.Config.Digest = digest
-	changed, err := x.installSettings(ctx)
-	if err != nil {
+	if err := x.rollOutSettings(ctx, canary); errors.Is(err, errAwaitsCanary) {
+		h.Config.Digest = x.reports[x.node].Config.Digest
+	} else if err != nil {
 		h.Config.Rejected = err.Error()
 		h.Alarms = append(h.Alarms, "cannot apply the cluster-wide settings: "+err.Error())
-	}
-	if changed {
-		if err := x.reloadAndWait(ctx); err != nil {
-			return err
-		}
 	}
 	var floorNames []string
 	for _, f := range floors {

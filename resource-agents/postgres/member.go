@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -102,17 +104,20 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // lock cuts this replica off from the primary of a generation, and says so.
-func (x *instance) lock(ctx context.Context, generation int, all []arbitration.Member) (arbitration.Member, error) {
+func (x *instance) lock(ctx context.Context, r arbitration.Record, all []arbitration.Member) (arbitration.Member,
+	error) {
 	f, err := x.engine.detach(ctx)
 	if err != nil {
 		return arbitration.Member{}, err
 	}
-	return x.locked(ctx, f, generation, all)
+	return x.locked(ctx, f, r, all)
 }
 
-func (x *instance) locked(ctx context.Context, f facts, generation int, all []arbitration.Member) (arbitration.Member, error) {
+func (x *instance) locked(ctx context.Context, f facts, r arbitration.Record,
+	all []arbitration.Member) (arbitration.Member, error) {
 	m := x.self(ctx, f, all)
-	m.Locked = generation
+	m.Locked = r.Generation
+	m = x.verified(r, f, m, all)
 	return m, x.publish(ctx, m)
 }
 
@@ -131,7 +136,7 @@ func (x *instance) lockNow(ctx context.Context, next string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = x.locked(ctx, f, c.record.Generation, all); err != nil {
+	if _, err = x.locked(ctx, f, c.record, all); err != nil {
 		return err
 	}
 	if i := at(all, next); !x.engine.traits().relays || next == x.node || i < 0 || all[i].Primary || all[i].Dead {
@@ -141,14 +146,14 @@ func (x *instance) lockNow(ctx context.Context, next string) error {
 }
 
 // follow makes this replica receive from a primary. Before that nobody may count its lock any more.
-func (x *instance) follow(ctx context.Context, f facts, m arbitration.Member, primary string) error {
-	apart, err := x.engine.apart(ctx, f, m.Term, primary)
+func (x *instance) follow(ctx context.Context, c configuration, f facts, m arbitration.Member, primary string) error {
+	apart, err := x.engine.apart(ctx, f, m.Actual().Term, primary)
 	if err != nil {
 		return err
 	}
 	m.Locked, m.Source = 0, primary
 	if apart {
-		return x.rewound(ctx, m, primary)
+		return x.resync(ctx, c, m, primary, diverged)
 	}
 	if err := x.publish(ctx, m); err != nil {
 		return err
@@ -165,22 +170,44 @@ func (x *instance) follow(ctx context.Context, f facts, m arbitration.Member, pr
 	return x.engine.receive(ctx, primary)
 }
 
-// rewound has this replica take back what the primary has not got.
-func (x *instance) rewound(ctx context.Context, m arbitration.Member, primary string) error {
-	x.call.Logf("this node has writes that %s does not have; rewinding it", primary)
+// resyncCause is the reason why a replica's data has to be replaced.
+type resyncCause string
+
+const (
+	requested  resyncCause = "an administrator requested it"
+	diverged   resyncCause = "this replica has WAL that the primary lacks"
+	walRemoved resyncCause = "the primary has removed WAL that this replica needs"
+)
+
+// errRetained is the error of a replica whose data only an administrator may replace.
+var errRetained = errors.New("its data is kept")
+
+// checkOverwrite returns errRetained if a resync would destroy data that may matter and that no other server has.
+func checkOverwrite(c configuration, m arbitration.Member, kind arbitration.Kind, cause resyncCause) error {
+	switch history := arbitration.ParseHistory(c.history); {
+	case cause == requested:
+	case kind == arbitration.Delayed:
+		return fmt.Errorf("%s; %w, because it is delayed", cause, errRetained)
+	case cause == diverged && !history.IsUnacknowledged(c.record, m.Node, m.Actual().Term):
+		return fmt.Errorf("this replica has commits that the primary has lost; %w", errRetained)
+	}
+	return nil
+}
+
+// resync replaces this replica's data with the primary's, by a rewind if it has only diverged.
+func (x *instance) resync(ctx context.Context, c configuration, m arbitration.Member, primary string,
+	cause resyncCause,
+) error {
+	if err := checkOverwrite(c, m, x.kind(x.node), cause); err != nil {
+		return fmt.Errorf("%w. To replace it: hcs database reinit %s %s", err, x.rsc, x.node)
+	}
+	x.call.Logf("replacing the data with that of %s: %s", primary, cause)
 	m.Source = primary
 	if err := x.hollow(ctx, m); err != nil {
 		return err
 	}
-	return x.mend(primary, "")
-}
-
-// renew has this replica's database copied from the primary, whatever is here.
-func (x *instance) renew(ctx context.Context, m arbitration.Member, primary, why string) error {
-	x.call.Logf("taking a base backup of %s: %s", primary, why)
-	m.Source = primary
-	if err := x.hollow(ctx, m); err != nil {
-		return err
+	if cause == diverged {
+		return x.mend(primary, "")
 	}
 	return x.mend(primary, copyAll)
 }

@@ -3,11 +3,13 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -37,23 +39,32 @@ func (x postgreSQL) signalStandby() error {
 }
 
 func (x postgreSQL) start(ctx context.Context) error {
-	if err := x.checkRestore(ctx); err != nil {
+	c, err := x.configured(ctx)
+	if err != nil && x.isBackup() {
+		return fmt.Errorf("cannot start from a backup: %w", err)
+	}
+	if err := x.checkRestore(ctx, c.record); err != nil {
 		return err
 	}
-	x.closeArchive()
-	if err := x.openArchiveForBackup(ctx); err != nil {
+	if c.other == "" {
+		if err := x.prepareWatermark(c.record); err != nil {
+			return err
+		}
+	}
+	if err := x.resumeRestore(ctx, c.record); err != nil {
 		return err
 	}
+	removeIfExists(x.file("recovery.signal"))
 	return x.serve(ctx, "", "")
 }
 
 // checkRestore refuses a point-in-time restore that has been prepared but not run, unless this server is to become a
 // replica. The agent would ignore the target, and replay the mistake that the restore is meant to undo.
-func (x postgreSQL) checkRestore(ctx context.Context) error {
+func (x postgreSQL) checkRestore(ctx context.Context, r arbitration.Record) error {
 	if !exists(x.file("recovery.signal")) {
 		return nil
 	}
-	if c, err := x.configured(ctx); err != nil || c.record.Generation == 0 || c.record.Primary == x.node {
+	if r.Generation == 0 || r.Primary == x.node {
 		for _, suffix := range []string{"", "_name", "_time", "_xid", "_lsn"} {
 			if value, _ := x.fileSetting(ctx, "recovery_target"+suffix); value != "" {
 				return ocf.Errorf(ocf.ErrGeneric, "%s is prepared for a restore to recovery_target%s = %s: finish it "+
@@ -61,7 +72,7 @@ func (x postgreSQL) checkRestore(ctx context.Context) error {
 			}
 		}
 	}
-	return os.Remove(x.file("recovery.signal"))
+	return nil
 }
 
 // noRecoveryTarget overrides what a point-in-time restore has left in the configuration. A primary ignores these

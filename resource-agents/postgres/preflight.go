@@ -77,10 +77,10 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 	var errs []error
 	dirs := lines[1:]
 	if dir := x.walLocation(away); dir != "" {
-		errs = append(errs, checkTarget(dir, ofLog.MatchString), x.checkWritable(ctx, dir))
+		errs = append(errs, checkMounted(dir), checkTarget(dir, ofLog.MatchString), x.checkWritable(ctx, dir))
 	}
 	for _, dir := range dirs {
-		errs = append(errs, x.checkWritable(ctx, dir), checkTarget(dir, func(name string) bool {
+		errs = append(errs, checkMounted(dir), x.checkWritable(ctx, dir), checkTarget(dir, func(name string) bool {
 			return slices.ContainsFunc(away, func(pattern string) bool {
 				matches, _ := filepath.Match(pattern, filepath.Join(dir, name))
 				return matches

@@ -17,9 +17,18 @@ import (
 // patience is how long an old primary may need to see that it has lost its quorum, where no fencing proves that it is dead.
 const patience = 10 * time.Second
 
-// promote makes this replica the primary. The cluster has chosen it, and every other one that it reaches was locked before. This waits until
-// it is certain that no acknowledged commit gets lost.
+// promote makes this replica the primary, or has the cluster choose again.
 func promote(ctx context.Context, x *instance) error {
+	err := x.elect(ctx)
+	if err != nil && x.engine.standby() {
+		x.withdraw(ctx)
+	}
+	return err
+}
+
+// elect runs the election for the replica that the cluster has chosen. The others were locked before. It waits until it
+// is certain that no acknowledged commit gets lost.
+func (x *instance) elect(ctx context.Context) error {
 	if pg, ok := x.postgres(); ok && x.isParked() {
 		x.engine = parkedServer{pg}
 	} else if x.resting() {
@@ -33,8 +42,12 @@ func promote(ctx context.Context, x *instance) error {
 	if x.mending() != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "not promoted: this node has no database yet")
 	}
+	if err := x.checkVolumes(); err != nil {
+		return err
+	}
 	x.keep()
 	defer x.part()
+	var unreachable []string
 	arbiter := arbitration.New(patience)
 	why := "the cluster does not answer"
 	for {
@@ -50,13 +63,15 @@ func promote(ctx context.Context, x *instance) error {
 			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is not a synchronous replica, so it may lack commits",
 				x.node)
 		}
+		if i := at(in.Members, x.node); err == nil && in.Members[i].IsRestored() {
+			return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: its data is restored, and may lack commits"),
+				x.publish(ctx, in.Members[i]))
+		}
 		if err == nil {
+			in.Unreachable = unreachable
 			for _, o := range arbiter.Step(time.Now(), in) {
 				if o.Why != "" {
 					why = o.Why
-				}
-				if o.Do == arbitration.GiveUp {
-					return x.gaveUp()
 				}
 				if o.Node != x.node {
 					continue
@@ -72,18 +87,23 @@ func promote(ctx context.Context, x *instance) error {
 				}
 				switch o.Do {
 				case arbitration.Lock:
-					_, err = x.lock(ctx, c.record.Generation, in.Members)
+					_, err = x.lock(ctx, c.record, in.Members)
 					acted = err == nil
 				case arbitration.Fetch:
 					err = x.engine.fetch(ctx, in.Members[at(in.Members, o.From)])
-					if errors.Is(err, errApart) { // the cluster has to choose again
-						return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err), x.prefer(ctx, x.node, 0))
+					if errors.Is(err, errApart) {
+						return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 					}
-					acted = err == nil
+					if acted = true; err != nil {
+						x.call.Logf("%v", err)
+						unreachable = append(unreachable, o.From)
+					}
+				case arbitration.Yield:
+					return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s", o.Why)
 				case arbitration.Promote:
 					if pg, ok := x.postgres(); ok {
 						if err := pg.finishReplay(ctx); err != nil {
-							return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err), x.prefer(ctx, x.node, 0))
+							return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 						}
 					}
 					return x.lead(ctx, c, in.Members)
@@ -134,8 +154,10 @@ func (x *instance) seen(ctx context.Context) (c configuration, in arbitration.In
 	if c.record.Generation == 0 {
 		c.record.Copies, c.record.Members = 1, x.expected()
 	}
-	all = x.withFencedMembers(c, c.buried(withMember(all, x.self(ctx, f, all)), here))
-	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node, Failures: x.failures(ctx, c)}, nil
+	s := x.snapshot(c, withMember(all, x.verified(c.record, f, x.self(ctx, f, all), all)))
+	s.Online = here
+	all = x.withFencedMembers(c, s.WithFenced())
+	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node}, nil
 }
 
 // expected are the nodes of the set before anything is recorded of it. The first time all of them have to be there, since any may have the
@@ -177,6 +199,13 @@ func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.
 		})
 	if err != nil {
 		return errors.Join(err, undo())
+	}
+	if _, ok := x.engine.(openGauss); !ok { // a watermark of an earlier record must not bind in this one
+		w := arbitration.Watermark{Generation: next.Generation}
+		w.Timeline, w.Position = m.Term, m.Position
+		if err := x.writeWatermark(w); err != nil {
+			x.call.Logf("%v", err)
+		}
 	}
 	x.call.Logf("promoting generation %d, term %d", next.Generation, next.Term)
 	f, err := x.engine.promote(ctx, next.Term)

@@ -157,7 +157,10 @@ func (p *pair) within(limit time.Duration, run func(context.Context, postgreSQL)
 		env["OCF_RESKEY_"+name] = value
 	}
 	a := Agent()
-	a.Actions = []ocf.Action{{Name: "try", Run: with(func(ctx context.Context, x *instance) error { return run(ctx, postgreSQL{x}) })}}
+	a.Actions = []ocf.Action{{Name: "try", Run: with(func(ctx context.Context, x *instance) error {
+		x.varDir = filepath.Dir(p.own)
+		return run(ctx, postgreSQL{x})
+	})}}
 	ctx, cancel := context.WithTimeout(p.t.Context(), limit)
 	defer cancel()
 	var said strings.Builder

@@ -57,6 +57,7 @@ func (x postgreSQL) finishReplay(ctx context.Context) error {
 		case time.Since(progress) > stall:
 			stuck := fmt.Errorf("%w: replay ends at %s, before %s. To accept the loss of the rest, delete %s",
 				errReplayStuck, formatLSN(f.replayed), formatLSN(f.position), x.confirmedFile())
+			removeIfExists(x.watermarkFile()) // confirmedFile takes its place
 			return errors.Join(stuck, x.writeOwned(x.confirmedFile(), formatLSN(f.position)))
 		case !x.time(ctx):
 			return fmt.Errorf("it has replayed its WAL up to %s of %s", formatLSN(f.replayed), formatLSN(f.position))

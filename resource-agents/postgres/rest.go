@@ -34,7 +34,9 @@ func (x *instance) rest(ctx context.Context) error {
 	}
 	m := x.self(ctx, facts{position: position}, all)
 	m.Locked = c.record.Generation
+	m = x.verified(c.record, facts{position: position}, m, all)
 	if pg, ok := x.postgres(); ok { // the next primary learns exactly what is left to archive
+		pg.sealWatermark(c.record)
 		x.publishHealth(ctx, pg.baseHealth(position))
 	}
 	return x.publish(ctx, m)
@@ -59,6 +61,6 @@ func (x *instance) wake(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = x.lock(ctx, c.record.Generation, all)
+	_, err = x.lock(ctx, c.record, all)
 	return err
 }

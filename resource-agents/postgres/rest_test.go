@@ -55,10 +55,10 @@ func TestStart_NobodyWaitsForALongRecovery(t *testing.T) {
 			return err
 		}
 		for {
-			if err := monitor(ctx, x.instance); err != nil {
+			if err := monitor(ctx, x.instance); !isWorking(err) {
 				return err
 			}
-			if m, _ := arbitration.ParseMember("n1", known[own]); m.Term != 0 {
+			if m, _ := arbitration.ParseMember("n1", known[own]); m.IsRestored() { // nothing shows that it is complete
 				return nil
 			}
 			if err := pause(ctx, 50*time.Millisecond); err != nil {

@@ -46,7 +46,14 @@ func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 		return before
 	}
 	x.call.Logf("restarting the server on request")
-	if err = x.halt(ctx, x.call.Timeout()/2); err == nil && f.primary {
+	x.mayEvict = true
+	outcome := arbitration.RestartDone
+	err = x.halt(ctx, x.call.Timeout()/2)
+	if c, _ := pg.control(); !c.isShutDown() {
+		outcome = "its shutdown timed out, so it restarted with crash recovery, which empties unlogged tables"
+		x.call.Logf("%s", outcome)
+	}
+	if err == nil && f.primary {
 		err = pg.preset(map[string]string{"synchronous_standby_names": f.names})
 		if err == nil {
 			err = pg.startAsPrimary(ctx)
@@ -58,7 +65,7 @@ func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 		answer(err.Error())
 		return ocf.Errorf(ocf.ErrGeneric, "cannot restart the server: %v", err)
 	}
-	defer answer(arbitration.RestartDone)
+	defer answer(outcome)
 	if x.mending() != nil {
 		return nil
 	}

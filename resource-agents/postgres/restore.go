@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
 // Every server starts as a standby, and a standby prefers the archive to its own WAL. It would follow the timeline of
@@ -40,22 +44,99 @@ func (x postgreSQL) openArchive(command string, newest uint64) error {
 		newest, expandCommand(shellQuote(command), `'"$1"'`, `'"$2"'`, `'"$3"'`)))
 }
 
-func (x postgreSQL) closeArchive() { removeIfExists(x.restoreScript()) }
+// closeArchive leaves the archive open for a restore that has not reached its end.
+func (x postgreSQL) closeArchive() {
+	if !x.isRestoring() {
+		removeIfExists(x.restoreScript())
+	}
+}
 
-// openArchiveForBackup opens the archive if the data directory is a backup that has not been started yet.
-func (x postgreSQL) openArchiveForBackup(ctx context.Context) error {
-	if !exists(x.file("backup_label")) {
+// isBackup reports whether the data directory is a backup that has not been started yet.
+func (x *instance) isBackup() bool {
+	return exists(x.file("backup_label")) || exists(x.file("recovery.signal"))
+}
+
+// restoringFile exists from the start of a backup until replay has reached the end of the archive, or the server
+// streams from a primary. It names the backup's first WAL segment.
+func (x *instance) restoringFile() string { return x.file("holdfast.restoring") }
+
+func (x *instance) isRestoring() bool { return exists(x.restoringFile()) }
+
+var firstSegment = regexp.MustCompile(`START WAL LOCATION: \S+ \(file ([0-9A-F]{24})\)`)
+
+// resumeRestore opens the archive before the start of a backup, and before each later start until the restore is done.
+func (x postgreSQL) resumeRestore(ctx context.Context, r arbitration.Record) error {
+	removeIfExists(x.restoreScript())
+	if !x.isBackup() && !x.isRestoring() {
 		return nil
 	}
 	command, err := x.fileSetting(ctx, "restore_command")
-	if err != nil || command == "" {
-		return nil // the start reports an error in the configuration
+	if err != nil {
+		return ocf.Errorf(ocf.ErrGeneric, "cannot read restore_command: %v", err)
 	}
-	newest := uint64(anyTimeline)
-	if c, err := x.configured(ctx); err == nil && c.record.Generation > 0 {
-		newest = c.record.Term
+	if command == "" {
+		return nil
 	}
-	return x.openArchive(command, newest)
+	if x.isBackup() {
+		label, _ := os.ReadFile(x.file("backup_label"))
+		var first string
+		if match := firstSegment.FindSubmatch(label); match != nil {
+			first = string(match[1])
+		}
+		if err := x.writeOwned(x.restoringFile(), first); err != nil {
+			return err
+		}
+	}
+	if r.Generation == 0 {
+		return x.openArchive(command, anyTimeline)
+	}
+	return x.openArchive(command, r.Term)
+}
+
+// gapProbes is how many segments after a missing one are looked up to tell a gap from the end of the archive.
+const gapProbes = 3
+
+// checkArchiveEnd returns why replay may have stopped before the end of the archive. restore_command fails in the same
+// way for a missing file and for an outage, so the archive has to supply a file that it is known to have.
+func (x postgreSQL) checkArchiveEnd(ctx context.Context, replayed uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, x.call.Timeout()/2)
+	defer cancel()
+	command, w, timeline := x.restoreCommand(ctx), x.listWAL(), x.newestTerm(false)
+	if first, _ := os.ReadFile(x.restoringFile()); len(first) > 0 && !x.isArchived(ctx, command, string(first)) {
+		return fmt.Errorf("restore_command cannot get %s", first)
+	}
+	needed := replayed
+	if end, ok := w.recordEnd(timeline, replayed); ok && replayed != w.floor(replayed) {
+		needed = end - 1
+	}
+	for i := range uint64(gapProbes + 1) {
+		position := w.floor(needed) + i*w.segmentSize
+		if name := w.segmentName(timeline, position); position >= replayed && x.isArchived(ctx, command, name) {
+			return fmt.Errorf("replay stands at %s, and the archive has %s", formatLSN(replayed), name)
+		}
+	}
+	return ctx.Err()
+}
+
+// trackRestore ends a restore that is complete. It returns why one that has stopped replaying is not.
+func (x postgreSQL) trackRestore(ctx context.Context, r arbitration.Record, f facts) error {
+	if !x.isRestoring() {
+		return nil
+	}
+	if !f.primary && !f.streaming {
+		if !f.whole || !x.reachesWatermark(r, f.position) {
+			return nil
+		}
+		if w := x.readWatermark(); !w.Final || !w.Binds(r, x.node) { // a final watermark is proof enough
+			if err := x.checkArchiveEnd(ctx, f.replayed); err != nil {
+				return fmt.Errorf("the restore is incomplete: %w. To accept that, delete %s", err, x.restoringFile())
+			}
+		}
+	}
+	x.call.Logf("finished the restore at %s", formatLSN(f.position))
+	err := os.Remove(x.restoringFile())
+	x.closeArchive()
+	return err
 }
 
 // restoreCommand is the restore_command in the configuration files of the running server.

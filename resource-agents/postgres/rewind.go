@@ -16,7 +16,7 @@ import (
 // repair makes this node's database a copy of another node's. What is there already is rewound if possible. Until all of it is whole, the
 // data directory counts as empty, so that an interruption ends in a new copy.
 func (x postgreSQL) repair(ctx context.Context, from, how string) error {
-	x.closeArchive()
+	removeIfExists(x.restoreScript())
 	if err := x.saveLocalConfig(); err != nil {
 		return fmt.Errorf("cannot save the configuration files of this node: %w", err)
 	}
@@ -47,7 +47,9 @@ func (x postgreSQL) uncounted(from string) string {
 // complete starts the server after a copy or a rewind. What it has may need writes that the other server made meanwhile, and it answers
 // nobody before it has them. So it receives them.
 func (x postgreSQL) complete(ctx context.Context, from string) error {
-	removeIfExists(x.confirmedFile())
+	for _, path := range []string{x.confirmedFile(), x.restoringFile(), x.watermarkFile()} {
+		removeIfExists(path) // they describe the data that was replaced
+	}
 	if err := x.copyLocalConfig(x.savedConfig(), x.data); err != nil {
 		return err
 	}

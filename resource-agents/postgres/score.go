@@ -8,46 +8,28 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
-	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// rank tells the cluster how much this node suits as the next primary, in the order of package arbitration.
+// rank sets this node's promotion score.
 func (x *instance) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
-	score := x.standing(c.record, m)
-	all = arbitration.WithoutForeignTerms(c.record, withMember(all, m), x.reports)
-	if all[at(all, m.Node)].Term != m.Term { // it cannot fetch what it lacks
-		score /= 10
-	}
-	if x.checkFirstPrimary(c, withMember(all, m)) != nil {
-		score = 0
-	}
-	if m.Term == 0 || x.usurps(c, all) != nil || c.paused && c.record.Generation > 0 && c.record.Primary != x.node || x.defers(c.record, m, all) || x.hopeless(ctx, c, withMember(all, m)) || x.outdated(ctx, c.record, m, all) {
+	all = withMember(all, m)
+	score := x.scoringSnapshot(ctx, c, all).Score(m.Node)
+	all = arbitration.WithoutForeignTerms(c.record, all, x.reports)
+	if x.defers(c.record, m, all) || x.checkFirstPrimary(c, all) != nil || x.usurps(c, all) != nil ||
+		score != 0 && x.outdated(ctx, c.record, m, all) {
 		score = 0
 	}
 	if x.preferred(ctx) == score {
 		return nil
 	}
-	if score > 0 && x.failures(ctx, c) >= arbitration.Tries {
-		score = 0
-	}
 	return x.prefer(ctx, x.node, score)
 }
 
-// standing is the promotion score that the record, the parameters and the member's health allow. A replica whose replay
-// is held up comes after all others, because it has to catch up before it takes writes.
-func (x *instance) standing(r arbitration.Record, m arbitration.Member) int {
-	h := x.reports[m.Node]
-	switch score := arbitration.Standing(r, m); {
-	case m.Primary:
-		return score
-	case h.Replay == arbitration.ReplayStuck || h.Config.ReloadBlocked || x.kind(m.Node) != "" && m.Node != r.Primary:
-		return 0
-	case r.Generation == 0: // the first time whoever has the database
-		return 1
-	case h.Replay != "" || h.Replayed != 0 && h.Position > h.Replayed+far:
-		return score / 10
-	default:
-		return score
+// withdraw removes the score after a failed promotion, so that the cluster chooses again. The restart that follows sets
+// a new score, which makes the cluster plan once more if there is no other candidate.
+func (x *instance) withdraw(ctx context.Context) {
+	if err := x.prefer(ctx, x.node, 0); err != nil {
+		x.call.Logf("cannot remove the promotion score: %v", err)
 	}
 }
 
@@ -74,16 +56,6 @@ func (x *instance) outdated(ctx context.Context, r arbitration.Record, m arbitra
 	return err == nil && apart
 }
 
-// hopeless reports whether every promotion would fail, because a member that is needed is not there. The cluster is to try none then: after some failures
-// it would try none when that member is back.
-func (x *instance) hopeless(ctx context.Context, c configuration, all []arbitration.Member) bool {
-	if c.record.Generation == 0 || slices.ContainsFunc(all, func(m arbitration.Member) bool { return m.Primary && !m.Dead }) {
-		return false
-	}
-	here, _, err := x.stack.members(ctx)
-	return err == nil && arbitration.Awaited(c.record, c.buried(all, here)) != nil
-}
-
 // date tells an administrator how old the data of this replica is, while there is no primary: he may have to give up what is newer.
 func (x *instance) date(ctx context.Context, m arbitration.Member, all []arbitration.Member) {
 	if slices.ContainsFunc(all, func(o arbitration.Member) bool { return o.Primary && !o.Dead }) {
@@ -101,16 +73,6 @@ func (x *instance) date(ctx context.Context, m arbitration.Member, all []arbitra
 	}
 }
 
-// buried adds the members that are proven dead: the cluster promotes nobody before a lost node is fenced, or has left in order.
-func (c configuration) buried(all []arbitration.Member, here []string) []arbitration.Member {
-	for _, name := range c.record.Members {
-		if c.fencing && !slices.Contains(here, name) {
-			all = withMember(all, arbitration.Member{Node: name, Dead: true})
-		}
-	}
-	return all
-}
-
 // withFencedMembers adds, during a promotion, the members that were fenced and have rejoined at once. The cluster has
 // ordered the promotion knowing that no server runs there, and starts none before the promotion has ended.
 func (x *instance) withFencedMembers(c configuration, all []arbitration.Member) []arbitration.Member {
@@ -126,7 +88,7 @@ func (x *instance) withFencedMembers(c configuration, all []arbitration.Member) 
 
 // hollow says that this node has no data until that is copied or rewound, so that nobody counts on it or promotes it.
 func (x *instance) hollow(ctx context.Context, m arbitration.Member) error {
-	m.Locked, m.Term, m.Claim, m.Renew = 0, 0, 0, false
+	m.Locked, m.Term, m.Claim, m.Renew, m.Restored = 0, 0, 0, false, arbitration.Horizon{}
 	err := x.publish(ctx, m)
 	if x.preferred(ctx) != 0 {
 		err = errors.Join(err, x.prefer(ctx, x.node, 0))
@@ -149,21 +111,24 @@ func (x *instance) preferred(ctx context.Context) int {
 	return sumOf(list, x.node)
 }
 
-// failures is how many promotions of members have failed since the last one that succeeded, or since the resource was cleaned up.
-func (x *instance) failures(ctx context.Context, c configuration) int {
+// failures counts, by node, the promotions that have failed since the last successful one or since a cleanup.
+func (x *instance) failures(ctx context.Context, c configuration) map[string]int {
 	counts, _ := x.stack.attributes(ctx, "fail-count-"+x.rsc+"#promote_0")
 	if sumOf(counts, "") == 0 {
-		return 0
+		return nil
 	}
 	times, _ := x.stack.attributes(ctx, "last-failure-"+x.rsc+"#promote_0")
 	succeeded := 0
 	if h := arbitration.ParseHistory(c.history); len(h) > 0 {
 		succeeded = int(h[len(h)-1].At.Unix())
 	}
-	return sumOf(slices.DeleteFunc(counts, func(a attribute) bool {
-		at := sumOf(times, a.node)
-		return c.record.Generation > 0 && !slices.Contains(c.record.Members, a.node) || at > 0 && at <= succeeded
-	}), "")
+	failed := map[string]int{}
+	for _, a := range counts {
+		if at := sumOf(times, a.node); at == 0 || at > succeeded {
+			failed[a.node] = sumOf(counts, a.node)
+		}
+	}
+	return failed
 }
 
 // sumOf adds up an attribute of one node, or of all.
@@ -179,9 +144,4 @@ func sumOf(list []attribute, node string) (sum int) {
 		}
 	}
 	return sum
-}
-
-// gaveUp is the error after too many failed promotions.
-func (x *instance) gaveUp() error {
-	return ocf.Errorf(ocf.ErrGeneric, "%d promotions have failed; look at the servers' logs, then run hcs resource cleanup %s", arbitration.Tries, x.rsc)
 }

@@ -47,10 +47,10 @@ func TestFailures_SinceTheLastPromotion(t *testing.T) {
 	}{
 		"before it":          {notes{"n1" + count: "2", "n1" + last: "1999"}, 0},
 		"after it":           {notes{"n1" + count: "2", "n1" + last: "2001"}, 2},
-		"of nobody's heir":   {notes{"n2" + count: "3", "n2" + last: "2001"}, 0},
+		"of another node":    {notes{"n2" + count: "3", "n2" + last: "2001"}, 0},
 		"at an unknown time": {notes{"n1" + count: "INFINITY"}, 1000000},
 	} {
-		if got := bare(instance{stack: x.known, rsc: "db"}).failures(t.Context(), c); got != x.want {
+		if got := bare(instance{stack: x.known, rsc: "db"}).failures(t.Context(), c)["n1"]; got != x.want {
 			t.Errorf("%s: %d, want %d", name, got, x.want)
 		}
 	}

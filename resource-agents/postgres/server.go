@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -109,54 +107,6 @@ func (x *instance) logFile() string {
 func last(text string) string {
 	text = strings.TrimSpace(text)
 	return text[strings.LastIndex(text, "\n")+1:]
-}
-
-// unkillable is how long a server whose disk hangs gets to die.
-const unkillable = 3 * time.Second
-
-// halt ends the server. It first ends the connections and sends the replicas what they lack. If that takes too long, it is ended as by a
-// crash, which loses nothing.
-func (x *instance) halt(ctx context.Context, within time.Duration) error {
-	began := time.Now()
-	sent, looked := syscall.Signal(0), began
-	for {
-		pid, left := x.postmaster(), x.left()
-		if pid == 0 && len(left) == 0 {
-			return nil
-		}
-		// The monitor may have failed for another reason before it knew of the disk. Nothing would end this wait then but the timeout.
-		if time.Since(looked) > time.Second && slices.ContainsFunc(left, func(p proc.Process) bool { return p.State == 'D' }) {
-			x.suspectDisks()
-			looked = time.Now()
-		}
-		want, hangs := syscall.SIGINT, x.unending(ctx)
-		switch spent := time.Since(began); {
-		case hangs && spent > unkillable:
-			return ocf.Errorf(ocf.ErrGeneric, "%s cannot be killed, because the disk of %s does not answer",
-				x.name(), x.data)
-		case hangs || spent > within*3/4:
-			want = syscall.SIGKILL
-		case spent > min(within/2, 20*time.Second) || pid == 0:
-			want = syscall.SIGQUIT
-		}
-		if pid != 0 && (want != sent || want == syscall.SIGKILL) { // 0 would be the agent itself
-			x.call.Logf("sending %v to %s", want, x.name())
-			_ = syscall.Kill(pid, want)
-			sent = want
-		}
-		for _, p := range left {
-			// Orphans would keep the next server from starting, and a stopped process obeys no other signal.
-			if pid == 0 || want == syscall.SIGKILL {
-				_ = syscall.Kill(p.PID, want)
-			} else if p.State == 'T' {
-				_ = syscall.Kill(p.PID, syscall.SIGKILL)
-			}
-		}
-		ended(pid, 20*time.Millisecond)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
 }
 
 // ended waits until a process has ended, but not longer than that.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -68,8 +69,14 @@ func (x postgreSQL) session(ctx context.Context) (conn *pgconn.PgConn, release f
 	}, nil
 }
 
-// connect opens a connection to the server of this node.
+// connect opens a connection to the server of this node. It loads no session libraries, since one may be missing.
 func (x postgreSQL) connect(ctx context.Context) (*pgconn.PgConn, error) {
+	settings := x.clientSettings()
+	settings["session_preload_libraries"], settings["local_preload_libraries"] = "", ""
+	return x.connectWith(ctx, settings)
+}
+
+func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string) (*pgconn.PgConn, error) {
 	dir, port, err := x.socket()
 	if err != nil {
 		return nil, err
@@ -78,12 +85,24 @@ func (x postgreSQL) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := login(ctx, dir, port, x.call.Text("user"), who, x.clientSettings())
-	if err != nil {
-		return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
+	for victims := 1; ; victims *= 2 { // clients that reconnect compete for the freed connections
+		conn, err := login(ctx, dir, port, x.call.Text("user"), who, settings)
+		if err == nil {
+			ownBackends.Store(int(conn.PID()), true)
+			return conn, nil
+		}
+		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
+			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
+		}
+		x.evictClients(victims)
+		if err := pause(ctx, 30*time.Millisecond); err != nil {
+			return nil, err
+		}
 	}
-	return conn, nil
 }
+
+// maxVictims is above any max_connections in practice.
+const maxVictims = 1 << 14
 
 // hangUp ends a connection. The server of this node takes that at once.
 func hangUp(conn *pgconn.PgConn) {

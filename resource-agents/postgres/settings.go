@@ -40,7 +40,11 @@ func (x postgreSQL) psql(ctx context.Context, statements []string) (string, erro
 	for _, s := range statements {
 		args = append(args, "-c", s)
 	}
-	return x.run(ctx, "psql", args...)
+	out, err := x.run(ctx, "psql", args...)
+	if err != nil && ctx.Err() == nil && x.accepts(ctx) { // psql does not tell the error code
+		err = fmt.Errorf("%w: %w", errPsqlRefused, err)
+	}
+	return out, err
 }
 
 // clientSettings take back, for the agent's connections, what administrators set for their clients: nothing is cut short, and nothing is

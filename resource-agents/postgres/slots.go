@@ -41,6 +41,7 @@ func (x postgreSQL) noteSlotsOfPrimary() error {
 type localSlot struct {
 	arbitration.Slot
 	active, synced bool
+	holdsRows      bool // it has an xmin, which keeps VACUUM from removing rows
 	holdsMuch      bool // more WAL than max_wal_size
 }
 
@@ -50,12 +51,14 @@ func (x postgreSQL) listSlots(ctx context.Context, position uint64) (list []loca
 		failover = "failover, synced"
 	}
 	out, err := x.sql(ctx, `select slot_name, slot_type, restart_lsn, active, `+failover+`,
- `+quote(formatLSN(position))+`::pg_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size'))
+ `+quote(formatLSN(position))+`::pg_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size')),
+ coalesce(xmin, catalog_xmin) is not null
  from pg_replication_slots where not temporary order by 1`)
 	for line := range strings.Lines(out) {
-		if c := strings.Split(strings.TrimSpace(line), "|"); len(c) == 7 && !isOwnSlot(c[0]) {
+		if c := strings.Split(strings.TrimSpace(line), "|"); len(c) == 8 && !isOwnSlot(c[0]) {
 			s := arbitration.Slot{Name: c[0], Logical: c[1] == "logical", Restart: lsn(c[2]), Failover: c[4] == "t"}
-			list = append(list, localSlot{Slot: s, active: c[3] == "t", synced: c[5] == "t", holdsMuch: c[6] == "t"})
+			list = append(list, localSlot{Slot: s, active: c[3] == "t", synced: c[5] == "t", holdsMuch: c[6] == "t",
+				holdsRows: c[7] == "t"})
 		}
 	}
 	return list, err
@@ -127,7 +130,11 @@ func (x postgreSQL) mirrorSlots(ctx context.Context, local []localSlot, wanted [
 		if i := slices.IndexFunc(local, func(s localSlot) bool { return s.Name == w.Name }); i < 0 {
 			errs = append(errs, x.holdSlot(ctx, w.Name, false, 0, w.Restart))
 		} else if !local[i].active && !local[i].Logical {
-			errs = append(errs, x.holdSlot(ctx, w.Name, true, local[i].Restart, w.Restart))
+			restart := local[i].Restart
+			if local[i].holdsRows { // only creating the slot again clears its xmin
+				restart = 0
+			}
+			errs = append(errs, x.holdSlot(ctx, w.Name, true, restart, w.Restart))
 		}
 	}
 	return errors.Join(append(errs, x.writeHint(x.slotsFile(), strings.Join(names, "\n")))...)

@@ -52,7 +52,7 @@ func (x postgreSQL) releaseIfRemoved(ctx context.Context) error {
 	}
 	slots, _ := filepath.Glob(x.file("pg_replslot/holdfast_*"))
 	files := append(slots, x.file("pg_replslot/"+archiveSlot),
-		x.claimFile(), x.horizonFile(), x.slotsFile(), x.startedFile())
+		x.claimFile(), x.horizonFile(), x.slotsFile(), x.startedFile(), x.watermarkFile())
 	errs := []error{x.rewrite("postgresql.auto.conf", func(text string) string {
 		return ownStandbySlots.ReplaceAllString(ownLines.ReplaceAllString(text, ""), "")
 	})}

@@ -73,7 +73,7 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 		case f.receiver != 0 && time.Since(since) > time.Second/2: // it may be waiting for a server that does not answer
 			_ = syscall.Kill(f.receiver, syscall.SIGTERM)
 		case f.receiver != 0 || f.source != "":
-		case f.whole:
+		case f.whole || x.isRestoring(): // a restoring server is not counted, so nobody waits for it
 			x.closeArchive()
 			return f, nil
 		case f.replayState() == "" && time.Since(since) < time.Second/10:
@@ -113,6 +113,9 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 	f, err := x.facts(ctx)
 	if err != nil {
 		return err
+	}
+	if err := x.dialServer(ctx, from.Node); err != nil {
+		return fmt.Errorf("cannot fetch WAL from %s: %w", from.Node, err)
 	}
 	apart, err := x.apart(ctx, f, x.newestTerm(false), from.Node)
 	if err != nil {

@@ -44,8 +44,8 @@ func (x *instance) stayParked(ctx context.Context) bool {
 		return false
 	}
 	f, err := parkedServer{pg}.facts(ctx)
-	if err != nil || exists(x.file("backup_label")) || !x.isParked() &&
-		(!pg.hasUnloggedTables() || pg.checkConfig(ctx) != nil) {
+	if err != nil || x.isBackup() || !x.isParked() &&
+		(!pg.hasUnloggedTables() || x.checkVolumes() != nil || pg.checkConfig(ctx) != nil) {
 		return false
 	}
 	c, err := x.configured(ctx)
@@ -53,7 +53,8 @@ func (x *instance) stayParked(ctx context.Context) bool {
 	if err != nil || unknown != nil {
 		return x.isParked()
 	}
-	if !x.isLastWriter(c, all) || pg.signalStandby() != nil || leave(x.restFile(), parkedMark) != nil {
+	if !x.isLastWriter(c, all) || !pg.reachesWatermark(c.record, f.position) || pg.signalStandby() != nil ||
+		leave(x.restFile(), parkedMark) != nil {
 		return false
 	}
 	m := arbitration.Member{Node: x.node, Term: pg.term(f), Position: f.position, Locked: c.record.Generation}

@@ -110,31 +110,30 @@ func (x *instance) keepRule(ctx context.Context, c configuration, f facts, all [
 	if c, err = x.adapt(ctx, c, parseNames(f.names, x.node), present); err != nil {
 		return c, err
 	}
-	return c, x.rate(ctx, c.record, slices.DeleteFunc(slices.Clone(all), func(m arbitration.Member) bool { return !slices.Contains(present, m.Node) }))
+	return c, x.rate(ctx, c, all, present)
 }
 
-// rate gives a promotion score to replicas that have begun to count. They would do that themselves with their next monitors, but until then nobody
-// could take over. The primary's own one may be gone after a restart of the cluster's daemons, and the cluster would promote another server.
-func (x *instance) rate(ctx context.Context, r arbitration.Record, present []arbitration.Member) error {
+// rate gives a promotion score to replicas that have just become synchronous, so that they can take over before their
+// next monitor. It also sets the primary's own score, which a restart of the cluster's daemons may have removed.
+func (x *instance) rate(ctx context.Context, c configuration, all []arbitration.Member, present []string) error {
 	scores, err := x.stack.attributes(ctx, "master-"+x.rsc)
 	if err != nil {
 		return err
 	}
-	for _, m := range present {
-		score := x.standing(r, m)
-		has := sumOf(scores, m.Node)
-		if m.Node == x.node && score != 0 && has != score {
-			if err := x.prefer(ctx, x.node, score); err != nil {
-				return err
-			}
-		}
-		if m.Node == x.node || score == 0 || m.Term == 0 || has != 0 || x.defers(r, m, present) {
+	s := x.snapshot(c, all)
+	for _, node := range present {
+		score, has := s.Score(node), sumOf(scores, node)
+		if score == has || node != x.node && (has != 0 || x.defers(c.record, s.Member(node), all)) {
 			continue
 		}
-		if now, err := x.configured(ctx); err != nil || now.paused || x.failures(ctx, now) >= arbitration.Tries {
-			return err
+		if node != x.node { // a pause may have begun since the configuration was read
+			if now, err := x.configured(ctx); err != nil || now.paused {
+				return err
+			}
+		} else if score == 0 {
+			x.call.Logf("giving up the primary role: the other servers reach each other, but not this one")
 		}
-		if err := x.prefer(ctx, m.Node, score); err != nil {
+		if err := x.prefer(ctx, node, score); err != nil {
 			return err
 		}
 	}
@@ -227,9 +226,9 @@ func (x *instance) present(ctx context.Context, here, counted []string) ([]strin
 			names = append(names, r.node)
 		}
 	}
-	// A member that ignores reloads cannot be locked, and would keep the others from being promoted.
+	// A member that cannot be locked would keep the others from being promoted.
 	lockable := slices.DeleteFunc(slices.Clone(names), func(node string) bool {
-		return node != x.node && x.reports[node].Config.ReloadBlocked
+		return node != x.node && !x.reports[node].IsLockable()
 	})
 	if len(lockable) > max(1, x.call.Int("min_standbys")) {
 		return lockable, nil

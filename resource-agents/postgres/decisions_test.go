@@ -1,0 +1,75 @@
+package postgres
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+func TestShutdown_Signal(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		state shutdown
+		want  syscall.Signal
+	}{
+		"at first":                       {shutdown{}, syscall.SIGINT},
+		"a hung archiver in a handover":  {shutdown{elapsed: 5 * s, idle: 4 * s, hasSuccessor: true}, syscall.SIGQUIT},
+		"a slow archiver at a last stop": {shutdown{elapsed: 5 * s, idle: 4 * s}, syscall.SIGINT},
+		"a replica that still receives": {shutdown{elapsed: 15 * s, hasSenders: true, hasSuccessor: true},
+			syscall.SIGINT},
+		"a long checkpoint":            {shutdown{elapsed: 30 * s, checkpointing: true}, syscall.SIGINT},
+		"a backend that does not exit": {shutdown{elapsed: 30 * s}, syscall.SIGQUIT},
+		"near the timeout":             {shutdown{elapsed: 50 * s, checkpointing: true}, syscall.SIGKILL},
+	} {
+		if c.state.limit = time.Minute; c.state.signal() != c.want {
+			t.Errorf("%s: got %v, want %v", name, c.state.signal(), c.want)
+		}
+	}
+}
+
+func TestCheckOverwrite_KeepsADelayedReplica(t *testing.T) {
+	for cause, want := range map[resyncCause]bool{requested: false, diverged: true, walRemoved: true} {
+		m := arbitration.Member{Node: "n3", Term: 2}
+		if err := checkOverwrite(configuration{}, m, arbitration.Delayed, cause); errors.Is(err, errRetained) != want {
+			t.Errorf("%s: %v", cause, err)
+		}
+		if err := checkOverwrite(configuration{}, m, "", cause); err != nil {
+			t.Errorf("%s, without a delay: %v", cause, err)
+		}
+	}
+}
+
+func TestStallAlarms(t *testing.T) {
+	rule := arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}
+	stalled := func(node string) arbitration.Sender { return arbitration.Sender{Node: node, BehindSince: time.Second} }
+	for want, senders := range map[string][]arbitration.Sender{
+		"":                          {{Node: "n2"}, stalled("n4")},
+		"n3 stopped confirming WAL": {{Node: "n2"}, stalled("n3")},
+		"commits hang: n2 and n3 stopped confirming WAL": {stalled("n2"), stalled("n3")},
+	} {
+		if got := strings.Join(stallAlarms(time.Minute, rule, senders), ";"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// A replica started without its tablespace, and was promoted with a part of the rows.
+func TestVolumes_AMissingTablespaceIsFound(t *testing.T) {
+	data, space := t.TempDir(), t.TempDir()
+	if err := errors.Join(os.WriteFile(data+"/PG_VERSION", []byte("15"), 0o600), os.Mkdir(data+"/pg_tblspc", 0o700),
+		os.Symlink(space, data+"/pg_tblspc/16384")); err != nil {
+		t.Fatal(err)
+	}
+	x := bare(instance{data: data})
+	if err := x.checkVolumes(); err == nil || !strings.Contains(err.Error(), space) {
+		t.Errorf("an empty mount point: %v", err)
+	}
+	if err := errors.Join(os.Mkdir(space+"/PG_15_202209061", 0o700), x.checkVolumes()); err != nil {
+		t.Errorf("a mounted tablespace: %v", err)
+	}
+}

@@ -1,0 +1,52 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+// observation is what an action knows about its server, its files and its peers. Each part is valid only if its error
+// is nil; otherwise that part is unknown.
+type observation struct {
+	facts     facts
+	serverErr error
+
+	config     configuration
+	members    []arbitration.Member
+	clusterErr error
+
+	fullestDisk disk
+	volumeErr   error
+}
+
+// observe collects the parts concurrently.
+func (x *instance) observe(ctx context.Context) (o observation) {
+	o.clusterErr = together(
+		func() error { o.fullestDisk, o.volumeErr = x.disks(ctx), x.checkVolumes(); return nil },
+		func() error { o.facts, o.serverErr = x.awake(ctx); return nil },
+		func() (err error) { o.config, err = x.configured(ctx); return err },
+		func() error { return x.loadReports(ctx) },
+		func() (err error) { o.members, err = x.members(ctx); return err })
+	return o
+}
+
+// snapshot returns the input for the decisions of package arbitration, without the parts that only scores need.
+func (x *instance) snapshot(c configuration, all []arbitration.Member) arbitration.Snapshot {
+	return arbitration.Snapshot{Record: c.record, Members: all, Health: x.reports, Kinds: x.kinds, Fencing: c.fencing,
+		Paused: c.paused}
+}
+
+// scoringSnapshot adds the failed promotions and, while there is no primary, the cluster's membership.
+func (x *instance) scoringSnapshot(ctx context.Context, c configuration, all []arbitration.Member,
+) arbitration.Snapshot {
+	s := x.snapshot(c, all)
+	s.FailedPromotions = x.failures(ctx, c)
+	if !slices.ContainsFunc(all, func(m arbitration.Member) bool { return m.Primary && !m.Dead }) {
+		if here, _, err := x.stack.members(ctx); err == nil {
+			s.Online = here
+		}
+	}
+	return s
+}

@@ -1,0 +1,121 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+// How long each part of a shutdown may hold it up.
+const (
+	unkillable    = 3 * time.Second  // a server whose disk hangs
+	consumerGrace = 2 * time.Second  // logical and backup WAL senders, which delay the shutdown checkpoint
+	archiverGrace = 3 * time.Second  // the archiver after the checkpoint, if a primary will archive the rest
+	senderGrace   = 5 * time.Second  // replicas that do not confirm the checkpoint
+	shutdownGrace = 20 * time.Second // anything else but the checkpoint itself
+)
+
+// shutdown is the progress of a fast shutdown.
+type shutdown struct {
+	elapsed, limit time.Duration
+	checkpointing  bool
+	// idle is how long no WAL has been sent since the shutdown checkpoint, and 0 until that is complete. From then on,
+	// SIGQUIT causes no crash recovery.
+	idle         time.Duration
+	hasSenders   bool
+	hasSuccessor bool // a primary is about to run again
+	orphaned     bool // the postmaster is gone
+	diskHangs    bool
+}
+
+// signal returns the signal that the postmaster should have received by now.
+func (s shutdown) signal() syscall.Signal {
+	grace := archiverGrace
+	if s.hasSenders {
+		grace = senderGrace
+	}
+	switch {
+	case s.diskHangs || s.elapsed > s.limit*3/4:
+		return syscall.SIGKILL
+	case s.orphaned || s.hasSuccessor && s.idle > grace:
+		return syscall.SIGQUIT
+	case s.checkpointing && s.elapsed > s.limit*2/3, !s.checkpointing && s.elapsed > min(s.limit/2, shutdownGrace):
+		return syscall.SIGQUIT
+	}
+	return syscall.SIGINT
+}
+
+// walSenders returns the titles of the WAL senders, which show how much they have sent, and the pids of those that do
+// not stream to a physical replica.
+func walSenders(list []proc.Process) (titles string, consumers []int) {
+	for _, p := range list {
+		if title := strings.Join(proc.Cmdline(p.PID), " "); strings.Contains(title, " walsender ") {
+			if titles += title; !strings.Contains(title, " streaming ") {
+				consumers = append(consumers, p.PID)
+			}
+		}
+	}
+	return titles, consumers
+}
+
+// halt stops the server with a fast shutdown, which sends the replicas what they lack. If that takes too long, it ends
+// as a crash, which loses no commit.
+func (x *instance) halt(ctx context.Context, within time.Duration) error {
+	began := time.Now()
+	sent, looked, progressed, lastSenders := syscall.Signal(0), began, began, ""
+	s := shutdown{limit: within}
+	s.hasSuccessor = x.call.Action == "monitor" || strings.TrimSpace(x.call.Meta("notify_promote_uname")) != ""
+	for {
+		pid, left := x.postmaster(), x.left()
+		if pid == 0 && len(left) == 0 {
+			return nil
+		}
+		// The monitor may have failed for another reason before it knew of the disk.
+		waitsForDisk := func(p proc.Process) bool { return p.State == 'D' }
+		if time.Since(looked) > time.Second && slices.ContainsFunc(left, waitsForDisk) {
+			x.suspectDisks()
+			looked = time.Now()
+		}
+		s.elapsed, s.orphaned, s.diskHangs = time.Since(began), pid == 0, x.unending(ctx)
+		if s.diskHangs && s.elapsed > unkillable {
+			return ocf.Errorf(ocf.ErrGeneric, "%s cannot be killed, because the disk of %s does not answer",
+				x.name(), x.data)
+		}
+		if pg, ok := x.postgres(); ok && s.elapsed > time.Second/2 && x.unanswered() == 0 {
+			c, _ := pg.control()
+			senders, consumers := walSenders(left)
+			s.checkpointing, s.hasSenders = c.state == stateShuttingDown, len(senders) > 0
+			if s.idle = time.Since(progressed); !c.isShutDown() || senders != lastSenders {
+				s.idle, progressed, lastSenders = 0, time.Now(), senders
+			}
+			for _, consumer := range consumers {
+				if c.state == stateInProduction && s.elapsed > consumerGrace {
+					_ = syscall.Kill(consumer, syscall.SIGTERM)
+				}
+			}
+		}
+		want := s.signal()
+		if pid != 0 && (want != sent || want == syscall.SIGKILL) { // 0 would be the agent itself
+			x.call.Logf("sending %v to %s", want, x.name())
+			_ = syscall.Kill(pid, want)
+			sent = want
+		}
+		for _, p := range left {
+			// Orphans would keep the next server from starting, and a stopped process obeys no other signal.
+			if pid == 0 || want == syscall.SIGKILL {
+				_ = syscall.Kill(p.PID, want)
+			} else if p.State == 'T' {
+				_ = syscall.Kill(p.PID, syscall.SIGKILL)
+			}
+		}
+		ended(pid, 20*time.Millisecond)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+}

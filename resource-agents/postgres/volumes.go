@@ -1,0 +1,67 @@
+package postgres
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+// PostgreSQL starts without a tablespace, and WAL replay then creates the missing files with only the changed pages.
+// Such a server answers queries with a part of the rows, so it must not run at all.
+
+// checkMounted returns an error if a path belongs on a file system from /etc/fstab that is not mounted.
+func checkMounted(paths ...string) error {
+	fstab, _ := os.ReadFile("/etc/fstab")
+	mounts, _ := os.ReadFile("/proc/mounts")
+	for _, path := range paths {
+		for _, name := range []string{path, resolve(path)} {
+			if at := unmounted(name, string(fstab), string(mounts)); at != "" {
+				return fmt.Errorf("%s is not mounted, so the database is missing or incomplete", at)
+			}
+		}
+	}
+	return nil
+}
+
+// findMissingVolume returns an error if the data directory, the WAL or a tablespace is not in its place.
+func (x *instance) findMissingVolume() error {
+	paths := []string{x.data, x.file(x.engine.traits().log)}
+	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
+	if x.empty() { // a base backup replaces the links
+		links = nil
+	}
+	var missing error
+	for _, link := range links {
+		target, err := os.Readlink(link)
+		if err != nil {
+			continue // an in-place tablespace
+		}
+		if filepath.IsAbs(target) {
+			paths = append(paths, target)
+		}
+		if found, _ := filepath.Glob(link + "/PG_" + x.version() + "*"); len(found) == 0 {
+			missing = fmt.Errorf("the tablespace in %s is missing: mount or restore it, or empty %s to get a base "+
+				"backup", target, x.data)
+		}
+	}
+	if err := checkMounted(paths...); err != nil {
+		return err
+	}
+	return missing
+}
+
+// checkVolumes looks twice, because DROP TABLESPACE removes the directory a moment before the link.
+func (x *instance) checkVolumes() error {
+	err := x.findMissingVolume()
+	if err != nil && x.postmaster() != 0 {
+		time.Sleep(time.Second)
+		err = x.findMissingVolume()
+	}
+	if err != nil {
+		return ocf.Errorf(ocf.ErrGeneric, "%v", err)
+	}
+	return nil
+}
