@@ -15,38 +15,39 @@ import (
 // start starts the server as a replica that receives from nobody yet. Whom it follows, or whether it takes the writes, is decided
 // when all instances have started. Where there is no database, that will be copied.
 func start(ctx context.Context, x *instance) error {
-	if x.postmaster() == 0 && x.mending() == nil && !x.empty() && x.stayParked(ctx) {
+	if x.process().postmaster() == 0 && x.resyncer().mending() == nil && !x.dir().empty() &&
+		x.lifecycle().stayParked(ctx) {
 		x.call.Logf("the server has unlogged tables; it stays stopped until its role is decided")
 		return nil
 	}
-	if x.isParked() {
-		removeIfExists(x.restFile())
+	if x.lifecycle().isParked() {
+		removeIfExists(x.lifecycle().restFile())
 	}
-	return x.startServer(ctx)
+	return x.lifecycle().startServer(ctx)
 }
 
-func (x *instance) startServer(ctx context.Context) error {
-	if x.postmaster() != 0 || x.mending() != nil {
+func (x lifecycle) startServer(ctx context.Context) error {
+	if x.process().postmaster() != 0 || x.resyncer().mending() != nil {
 		return nil
 	}
-	if err := x.halt(ctx, 10*time.Second); err != nil { // what a crashed server has left behind
+	if err := x.process().halt(ctx, 10*time.Second); err != nil { // what a crashed server has left behind
 		return err
 	}
-	if err := x.checkVolumes(); err != nil {
+	if err := x.dir().checkVolumes(); err != nil {
 		return err
 	}
 	m := arbitration.Member{Node: x.node}
-	m.Site, m.Priority = x.site(ctx)
-	if x.empty() {
+	m.Site, m.Priority = x.scores().site(ctx)
+	if x.dir().empty() {
 		if x.call.Logf("there is no database in %s yet; a base backup will be taken from the primary",
-			x.data); exists(x.copying()) {
+			x.data); exists(x.dir().copying()) {
 			x.call.Logf("its contents are treated as an unfinished base backup. If it is a restored backup, delete %s",
-				x.copying())
+				x.dir().copying())
 		}
-		if err := x.await(); err != nil {
+		if err := x.resyncer().await(); err != nil {
 			return err
 		}
-		return x.hollow(ctx, m)
+		return x.peers().hollow(ctx, m)
 	}
 	err := x.begin(ctx)
 	switch {
@@ -61,46 +62,46 @@ func (x *instance) startServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.Term, m.Position, m.Claim = x.engine.term(f), f.position, x.claimed()
-	if pg, ok := x.postgres(); ok {
-		h := pg.baseHealth(f.position)
-		if h.Unused = pg.isUnused(ctx); x.confirmedPosition() != 0 {
+	m.Term, m.Position, m.Claim = x.engine.term(f), f.position, x.dir().claimed()
+	if x.isPostgres() {
+		h := x.inspector().baseHealth(f.position)
+		if h.Unused = x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
 			h.Replay = arbitration.ReplayStuck
 		}
-		x.publishHealth(ctx, h)
+		x.peers().publishHealth(ctx, h)
 	}
 	return x.introduce(ctx, f, m)
 }
 
 // introduce tells the others of the server that was started. If the cluster's daemons are away for a moment, the next monitor does. Until then the
 // others go by what this node was before, and it receives from nobody.
-func (x *instance) introduce(ctx context.Context, f facts, m arbitration.Member) error {
+func (x lifecycle) introduce(ctx context.Context, f facts, m arbitration.Member) error {
 	var all []arbitration.Member
-	c, err := x.configured(ctx)
+	c, err := x.peers().configured(ctx)
 	if err == nil {
-		m = x.verified(c.record, f, m, nil)
-		if pg, ok := x.postgres(); ok && c.other == "" {
-			pg.advanceWatermark(c.record, f.position, false)
+		m = x.watermarks().verified(c.record, f, m, nil)
+		if x.isPostgres() && c.other == "" {
+			x.watermarks().advanceWatermark(c.record, f.position, false)
 		}
 	}
-	err = errors.Join(err, x.publish(ctx, m))
+	err = errors.Join(err, x.peers().publish(ctx, m))
 	if err == nil {
-		all, err = x.members(ctx)
+		all, err = x.peers().members(ctx)
 	}
 	if err == nil {
-		err = x.loadReports(ctx)
+		err = x.peers().loadReports(ctx)
 	}
 	if err == nil && c.text == "" && x.reports[x.node].Unused {
 		return nil // the first monitor ranks it, when the nodes that may have a used database have started
 	}
 	if err == nil {
-		if err := x.stranger(c, all); err != nil {
-			if failed := x.halt(ctx, 10*time.Second); failed != nil {
+		if err := x.peers().stranger(c, all); err != nil {
+			if failed := x.process().halt(ctx, 10*time.Second); failed != nil {
 				x.call.Logf("%v", failed)
 			}
 			return err
 		}
-		err = x.rank(ctx, c, m, all)
+		err = x.scores().rank(ctx, c, m, all)
 	}
 	if err != nil {
 		x.call.Logf("%v", err)
@@ -110,8 +111,8 @@ func (x *instance) introduce(ctx context.Context, f facts, m arbitration.Member)
 
 // surrender gives a database that is not whole, for example one from a snapshot, what it lacks of the primary's. Where there was no other
 // primary, that may be the only one.
-func (x *instance) surrender(ctx context.Context, m arbitration.Member) error {
-	c, err := x.configured(ctx)
+func (x lifecycle) surrender(ctx context.Context, m arbitration.Member) error {
+	c, err := x.peers().configured(ctx)
 	if err != nil {
 		return err
 	}
@@ -123,28 +124,28 @@ func (x *instance) surrender(ctx context.Context, m arbitration.Member) error {
 		return ocf.Errorf(ocf.ErrGeneric, "%v; to replace this delayed replica, empty %s", errIncomplete, x.data)
 	}
 	x.call.Logf("%v; fetching them from the primary", errIncomplete)
-	if err := x.halt(ctx, 10*time.Second); err != nil {
+	if err := x.process().halt(ctx, 10*time.Second); err != nil {
 		return err
 	}
-	if err := x.await(); err != nil {
+	if err := x.resyncer().await(); err != nil {
 		return err
 	}
-	return x.hollow(ctx, m)
+	return x.peers().hollow(ctx, m)
 }
 
 func stop(ctx context.Context, x *instance) error {
-	x.stopMending()
-	x.stopBackfill()
-	_ = os.Remove(x.restFile())
-	wasRunning := x.postmaster() != 0
-	if err := x.halt(ctx, x.call.Timeout()*3/4); err != nil {
+	x.resyncer().stopMending()
+	x.archive().stopBackfill()
+	_ = os.Remove(x.lifecycle().restFile())
+	wasRunning := x.process().postmaster() != 0
+	if err := x.process().halt(ctx, x.call.Timeout()*3/4); err != nil {
 		return err
 	}
-	if pg, ok := x.postgres(); ok && !x.empty() {
-		if c, err := x.configured(ctx); err == nil && wasRunning && c.other == "" {
-			pg.sealWatermark(c.record)
+	if x.isPostgres() && !x.dir().empty() {
+		if c, err := x.peers().configured(ctx); err == nil && wasRunning && c.other == "" {
+			x.watermarks().sealWatermark(c.record)
 		}
-		if err := pg.releaseIfRemoved(ctx); err != nil {
+		if err := x.lifecycle().releaseIfRemoved(ctx); err != nil {
 			x.call.Logf("cannot make the server standalone: %v", err)
 		}
 	}
@@ -154,7 +155,7 @@ func stop(ctx context.Context, x *instance) error {
 		}
 	}
 	// Whoever is promoted next may rely on it. Without this he has to find more members that are locked.
-	if err := x.publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
+	if err := x.peers().publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
 		x.call.Logf("cannot notify the other nodes that the server has stopped: %v", err)
 	}
 	return nil
@@ -162,18 +163,19 @@ func stop(ctx context.Context, x *instance) error {
 
 // demote makes the primary a replica that receives from nobody. The server can only do that with a restart, and the start can wait.
 func demote(ctx context.Context, x *instance) error {
-	if x.postmaster() == 0 {
+	if x.process().postmaster() == 0 {
 		return nil
 	}
 	if x.engine.standby() { // its promotion has failed, or has timed out
-		if x.withdraw(ctx); !x.promised(ctx) {
+		if x.scores().withdraw(ctx); !x.lifecycle().promised(ctx) {
 			return nil
 		}
 	}
 	// What the server would write at its end is written while it still works. Before a switchover that was done a moment ago.
-	if last, err := os.Stat(x.file("global/pg_control")); x.unanswered() == 0 && (err != nil || time.Since(last.ModTime()) > 10*time.Second) {
-		if x.waits() { // the time of this checkpoint counts if the disk hangs
-			x.suspectDisks()
+	if last, err := os.Stat(x.file("global/pg_control")); x.diskWatch().unanswered() == 0 &&
+		(err != nil || time.Since(last.ModTime()) > 10*time.Second) {
+		if x.diskWatch().waits() { // the time of this checkpoint counts if the disk hangs
+			x.diskWatch().suspectDisks()
 		}
 		early, cancel := context.WithTimeout(ctx, x.call.Timeout()/4)
 		defer cancel()
@@ -181,51 +183,51 @@ func demote(ctx context.Context, x *instance) error {
 			x.call.Logf("%v", err)
 		}
 	}
-	if err := x.halt(ctx, x.call.Timeout()/2); err != nil {
+	if err := x.process().halt(ctx, x.call.Timeout()/2); err != nil {
 		return err
 	}
-	if err := x.rest(ctx); err != nil {
+	if err := x.lifecycle().rest(ctx); err != nil {
 		x.call.Logf("starting the server as a replica at once: %v", err)
-		return x.startServer(ctx)
+		return x.lifecycle().startServer(ctx)
 	}
 	return nil
 }
 
 // promised reports whether this replica may have been told to take the writes. It may have much to replay, and would take them long after the
 // promotion was given up.
-func (x *instance) promised(ctx context.Context) bool {
-	c, err := x.configured(ctx)
+func (x lifecycle) promised(ctx context.Context) bool {
+	c, err := x.peers().configured(ctx)
 	return err != nil || c.record.Primary == x.node
 }
 
 func monitor(ctx context.Context, x *instance) error {
-	if x.resting() {
-		if x.call.Probe || x.isParked() && x.stayParked(ctx) {
+	if x.lifecycle().resting() {
+		if x.call.Probe || x.lifecycle().isParked() && x.lifecycle().stayParked(ctx) {
 			return nil
 		}
-		if err := x.wake(ctx); err != nil {
+		if err := x.lifecycle().wake(ctx); err != nil {
 			return err
 		}
 	}
-	m, running := x.mending(), x.postmaster() != 0
+	m, running := x.resyncer().mending(), x.process().postmaster() != 0
 	switch {
 	case m != nil && !x.call.Probe:
 		return m.state(ctx, x)
 	case m != nil:
 		return nil
-	case !running && x.call.Probe && len(x.left()) > 0: // no stop would follow "not running"
+	case !running && x.call.Probe && len(x.process().left()) > 0: // no stop would follow "not running"
 		return ocf.Errorf(ocf.ErrGeneric, "%s has processes in %s, but postmaster.pid names none of them",
 			x.name(), x.data)
 	case !running:
 		if x.call.Probe {
-			x.publishStopped(ctx)
+			x.lifecycle().publishStopped(ctx)
 		}
 		return ocf.ErrNotRunning
 	case !x.call.Probe:
-		err := x.attend(ctx)
-		x.flush(ctx)
-		if isWorking(err) && x.mending() == nil && x.isRestartRequested(ctx) {
-			return x.restartOnRequest(ctx, err)
+		err := x.supervisor().attend(ctx)
+		x.supervisor().flush(ctx)
+		if isWorking(err) && x.resyncer().mending() == nil && x.lifecycle().isRestartRequested(ctx) {
+			return x.lifecycle().restartOnRequest(ctx, err)
 		}
 		return err
 	case x.engine.standby():
@@ -236,11 +238,11 @@ func monitor(ctx context.Context, x *instance) error {
 
 // publishStopped tells the others that a recorded member which has rejoined the cluster runs no server. They would wait
 // for it until it is started, which a node in standby never does.
-func (x *instance) publishStopped(ctx context.Context) {
+func (x lifecycle) publishStopped(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	if c, err := x.configured(ctx); err == nil && slices.Contains(c.record.Members, x.node) {
-		if err := x.publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
+	if c, err := x.peers().configured(ctx); err == nil && slices.Contains(c.record.Members, x.node) {
+		if err := x.peers().publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
 			x.call.Logf("cannot publish that the server is stopped: %v", err)
 		}
 	}
@@ -253,7 +255,7 @@ func isWorking(result error) bool {
 }
 
 // flush writes to the disk what the server would have to write at its end, when somebody wants that before a switchover. Clients still work then.
-func (x *instance) flush(ctx context.Context) {
+func (x supervisor) flush(ctx context.Context) {
 	name := arbitration.FlushAttribute(x.rsc)
 	list, err := x.stack.attributes(ctx, name)
 	if err != nil || !slices.ContainsFunc(list, func(a attribute) bool { return a.node == x.node && a.value != "" }) {
@@ -279,22 +281,22 @@ func notify(ctx context.Context, x *instance) error {
 	switch {
 	case !after && what != "promote" && !early, after && what == "demote" && !vacant:
 		return nil
-	case x.resting():
+	case x.lifecycle().resting():
 		// A parked server may have WAL that the next primary has to fetch.
-		if what != "promote" || !after && (!x.isParked() || next == x.node) {
+		if what != "promote" || !after && (!x.lifecycle().isParked() || next == x.node) {
 			return nil
 		}
-		if err := x.wake(ctx); err != nil {
+		if err := x.lifecycle().wake(ctx); err != nil {
 			return err
 		}
 	}
-	if m := x.mending(); m != nil {
+	if m := x.resyncer().mending(); m != nil {
 		if m.PID == 0 && !m.Replays && after {
-			return x.supply(ctx)
+			return x.resyncer().supply(ctx)
 		}
 		return nil
 	}
-	if x.postmaster() == 0 {
+	if x.process().postmaster() == 0 {
 		return nil
 	}
 	if !after {
@@ -302,23 +304,23 @@ func notify(ctx context.Context, x *instance) error {
 		case !x.engine.standby():
 			return nil
 		case what != "promote":
-			return x.expect(ctx)
+			return x.election().expect(ctx)
 		}
 		// Everybody who can be reached is locked before one is promoted.
-		return x.lockNow(ctx, next)
+		return x.election().lockNow(ctx, next)
 	}
 	if what == "stop" && x.engine.standby() && !vacant {
 		return nil // only the primary has to count the others anew
 	}
-	if err := x.attend(ctx); !isWorking(err) {
+	if err := x.supervisor().attend(ctx); !isWorking(err) {
 		return err
 	}
 	return nil
 }
 
 // expect prepares a replica that is about to be promoted for the others, which receive from it as soon as they are locked.
-func (x *instance) expect(ctx context.Context) error {
-	all, err := x.members(ctx)
+func (x election) expect(ctx context.Context) error {
+	all, err := x.peers().members(ctx)
 	if err == nil {
 		err = x.engine.admit(ctx, others(all, x.node))
 	}

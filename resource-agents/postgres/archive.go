@@ -21,9 +21,9 @@ import (
 const archiveSlot = "archive_holdfast"
 
 // horizonFile holds the horizon, and the node whose own archiver is responsible for all WAL after it, if there is one.
-func (x *instance) horizonFile() string { return x.file("holdfast.archived") }
+func (x walArchive) horizonFile() string { return x.file("holdfast.archived") }
 
-func (x *instance) readHorizon() (h arbitration.Horizon, owned bool) {
+func (x walArchive) readHorizon() (h arbitration.Horizon, owned bool) {
 	raw, _ := os.ReadFile(x.horizonFile())
 	var owner string
 	if _, err := fmt.Sscanf(string(raw), "%d %d %s\n", &h.Timeline, &h.Position, &owner); err != nil {
@@ -32,17 +32,17 @@ func (x *instance) readHorizon() (h arbitration.Horizon, owned bool) {
 	return h, owner == x.node
 }
 
-func (x *instance) writeHorizon(h arbitration.Horizon, owned bool) error {
+func (x walArchive) writeHorizon(h arbitration.Horizon, owned bool) error {
 	owner := "-"
 	if owned {
 		owner = x.node
 	}
-	return x.writeHint(x.horizonFile(), fmt.Sprintf("%d %d %s\n", h.Timeline, h.Position, owner))
+	return x.dir().writeHint(x.horizonFile(), fmt.Sprintf("%d %d %s\n", h.Timeline, h.Position, owner))
 }
 
 // ownHorizon is the horizon of a present or former primary, going by the .ready files of its archiver.
-func (x postgreSQL) ownHorizon(w walDirectory, position uint64) (h arbitration.Horizon, ready int) {
-	h = arbitration.Horizon{Timeline: x.newestTerm(false), Position: w.floor(position)}
+func (x walArchive) ownHorizon(w walDirectory, position uint64) (h arbitration.Horizon, ready int) {
+	h = arbitration.Horizon{Timeline: x.wal().newestTerm(false), Position: w.floor(position)}
 	entries, _ := os.ReadDir(w.path + "/archive_status")
 	for _, e := range entries {
 		name, isReady := strings.CutSuffix(e.Name(), ".ready")
@@ -60,16 +60,16 @@ func (x postgreSQL) ownHorizon(w walDirectory, position uint64) (h arbitration.H
 }
 
 // knownHorizon is the horizon that a server which is not the primary publishes. A former primary knows it exactly.
-func (x postgreSQL) knownHorizon(position uint64) arbitration.Horizon {
+func (x walArchive) knownHorizon(position uint64) arbitration.Horizon {
 	h, owned := x.readHorizon()
 	if owned {
-		h, _ = x.ownHorizon(x.listWAL(), position)
+		h, _ = x.ownHorizon(x.wal().listWAL(), position)
 	}
 	return h
 }
 
 // disownHorizon is for a former primary that is about to receive WAL, which its own archiver will not archive.
-func (x postgreSQL) disownHorizon(position uint64) error {
+func (x walArchive) disownHorizon(position uint64) error {
 	if _, owned := x.readHorizon(); !owned {
 		return nil
 	}
@@ -79,11 +79,11 @@ func (x postgreSQL) disownHorizon(position uint64) error {
 // markInheritedWAL keeps the archiver of a server that is about to be promoted away from the files that the backfill is
 // responsible for. They are .ready on a former primary, and unmarked after a base backup. The archiver would take them
 // all, and block on the first one that the archive has already.
-func (x postgreSQL) markInheritedWAL(position uint64) (err error) {
+func (x walArchive) markInheritedWAL(position uint64) (err error) {
 	if h, owned := x.readHorizon(); owned || h.Position == 0 {
 		return nil
 	}
-	w := x.listWAL()
+	w := x.wal().listWAL()
 	names := slices.DeleteFunc(w.segments, func(name string) bool { return w.segmentStart(name) >= w.floor(position) })
 	for _, timeline := range w.histories {
 		names = append(names, historyName(timeline))
@@ -92,7 +92,7 @@ func (x postgreSQL) markInheritedWAL(position uint64) (err error) {
 		if status := w.path + "/archive_status/" + name; exists(status + ".ready") {
 			err = errors.Join(err, os.Rename(status+".ready", status+".done"))
 		} else if !exists(status + ".done") {
-			err = errors.Join(err, x.replaceOwned(status+".done", "", skipSync))
+			err = errors.Join(err, x.dir().replaceOwned(status+".done", "", skipSync))
 		}
 	}
 	return err
@@ -109,8 +109,8 @@ type archiver struct {
 	command          string
 }
 
-func (x postgreSQL) readArchiver(ctx context.Context) (archiver, error) {
-	out, err := x.sql(ctx, `select current_setting('archive_mode'), archived_count, failed_count,
+func (x walArchive) readArchiver(ctx context.Context) (archiver, error) {
+	out, err := x.pg().sql(ctx, `select current_setting('archive_mode'), archived_count, failed_count,
  case when last_failed_time > coalesce(last_archived_time, '-infinity') then last_failed_wal end,
  slot_name is not null, restart_lsn, coalesce(current_setting('archive_library', true), '') <> '',
  current_setting('archive_command')
@@ -127,16 +127,16 @@ func (x postgreSQL) readArchiver(ctx context.Context) (archiver, error) {
 }
 
 // trackArchive keeps the WAL that is not archived yet, and adds the state of the archive to a report.
-func (x postgreSQL) trackArchive(ctx context.Context, f facts, h *arbitration.Health) error {
+func (x walArchive) trackArchive(ctx context.Context, f facts, h *arbitration.Health) error {
 	a, err := x.readArchiver(ctx)
 	if err != nil {
 		return err
 	}
 	if a.mode == "off" {
 		removeIfExists(x.horizonFile())
-		return x.holdSlot(ctx, archiveSlot, a.hasSlot, a.retained, dropSlot)
+		return x.slots().holdSlot(ctx, archiveSlot, a.hasSlot, a.retained, dropSlot)
 	}
-	w := x.listWAL()
+	w := x.wal().listWAL()
 	h.Archive = arbitration.Archive{Enabled: true, Oldest: f.position}
 	for _, name := range w.segments {
 		h.Archive.Oldest = min(h.Archive.Oldest, w.segmentStart(name))
@@ -149,22 +149,23 @@ func (x postgreSQL) trackArchive(ctx context.Context, f facts, h *arbitration.He
 		err = x.trackReplicaArchive(f, h)
 	}
 	target := h.Archive.Horizon.Position
-	if a.mode == "always" || !f.primary && x.isCrowded() { // with always, every server archives by itself
+	if a.mode == "always" || !f.primary && x.diskWatch().isCrowded() { // with always, every server archives by itself
 		target = dropSlot
 	}
 	if err != nil {
 		return err
 	}
-	return x.holdSlot(ctx, archiveSlot, a.hasSlot, a.retained, target)
+	return x.slots().holdSlot(ctx, archiveSlot, a.hasSlot, a.retained, target)
 }
 
-func (x postgreSQL) trackReplicaArchive(f facts, h *arbitration.Health) error {
+func (x walArchive) trackReplicaArchive(f facts, h *arbitration.Health) error {
 	primary, reports := x.reports[f.source]
 	switch {
 	case primary.Primary && primary.Archive.Enabled:
 		h.Archive.Horizon = primary.Archive.Horizon
 	case primary.Primary || !reports && f.streaming: // it does not archive, or its agent is an older one
-		h.Archive.Horizon = arbitration.Horizon{Timeline: x.newestTerm(false), Position: x.listWAL().floor(f.replayed)}
+		h.Archive.Horizon = arbitration.Horizon{Timeline: x.wal().newestTerm(false),
+			Position: x.wal().listWAL().floor(f.replayed)}
 	default:
 		h.Archive.Horizon = x.knownHorizon(f.position)
 		return nil
@@ -172,7 +173,7 @@ func (x postgreSQL) trackReplicaArchive(f facts, h *arbitration.Health) error {
 	return x.writeHorizon(h.Archive.Horizon, false)
 }
 
-func (x postgreSQL) trackPrimaryArchive(w walDirectory, f facts, a archiver, h *arbitration.Health) error {
+func (x walArchive) trackPrimaryArchive(w walDirectory, f facts, a archiver, h *arbitration.Health) error {
 	own, ready := x.ownHorizon(w, f.position)
 	h.Archive.Horizon, h.Archive.Pending = own, ready
 	switch {
@@ -191,7 +192,7 @@ func (x postgreSQL) trackPrimaryArchive(w walDirectory, f facts, a archiver, h *
 	if owned || a.mode == "always" {
 		return x.writeHorizon(own, true)
 	}
-	timeline := x.newestTerm(false)
+	timeline := x.wal().newestTerm(false)
 	for _, report := range x.reports {
 		horizon = w.laterHorizon(timeline, horizon, report.Archive.Horizon)
 	}

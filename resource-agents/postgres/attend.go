@@ -13,10 +13,10 @@ import (
 
 // attend looks after the server: a replica follows the primary, and a primary keeps its rule. Its result is that of a
 // monitor.
-func (x *instance) attend(ctx context.Context) error {
+func (x supervisor) attend(ctx context.Context) error {
 	o := x.observe(ctx)
 	if o.clusterErr == nil {
-		if err := x.tryDisks(o.config, o.members); err != nil {
+		if err := x.diskWatch().tryDisks(o.config, o.members); err != nil {
 			return err
 		}
 	}
@@ -43,7 +43,7 @@ func (x *instance) attend(ctx context.Context) error {
 		x.call.Logf("%v", err)
 		return healthy
 	}
-	if err := x.stranger(c, all); err != nil && !f.primary {
+	if err := x.peers().stranger(c, all); err != nil && !f.primary {
 		return err
 	}
 	m, dataAlarms := x.trackData(ctx, c, f, all)
@@ -64,29 +64,29 @@ func (x *instance) attend(ctx context.Context) error {
 			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", o.Why)
 		case o.Do == arbitration.Follow:
 			if own := at(all, x.node); own >= 0 && all[own].Renew {
-				return x.resync(ctx, c, m, o.From, requested)
+				return x.resyncer().resync(ctx, c, m, o.From, requested)
 			}
-			if err := x.follow(ctx, c, f, m, o.From); err != nil {
+			if err := x.resyncer().follow(ctx, c, f, m, o.From); err != nil {
 				x.call.Logf("%v", err)
 				return x.reportUnfollowed(ctx, c, f, all, o.From, err)
 			}
-			if _, reports := x.postgres(); !reports || x.call.Action == "notify" || x.mending() != nil {
+			if !x.isPostgres() || x.call.Action == "notify" || x.resyncer().mending() != nil {
 				return nil
 			}
-			if f, err = x.awaitStream(ctx); err == nil {
+			if f, err = x.inspector().awaitStream(ctx); err == nil {
 				x.followsPrimary = true
-				if h, ok := x.inspect(ctx, c, f, all); ok {
-					x.publishHealth(ctx, h)
+				if h, ok := x.inspector().inspect(ctx, c, f, all); ok {
+					x.peers().publishHealth(ctx, h)
 				}
 			}
 			return nil
 		}
 	}
-	told, foreign := m, x.usurps(c, all)
+	told, foreign := m, x.peers().usurps(c, all)
 	if foreign != nil { // it has nothing of what the set has
 		told.Term, told.Position = 0, 0
 	}
-	if err := x.publish(ctx, told); err != nil {
+	if err := x.peers().publish(ctx, told); err != nil {
 		x.call.Logf("cannot publish this node's state to the other nodes: %v", err)
 	}
 	if f.primary {
@@ -100,53 +100,52 @@ func (x *instance) attend(ctx context.Context) error {
 	}
 	i := at(all, f.source)
 	x.followsPrimary = m.Locked == 0 && i >= 0 && all[i].Primary
-	h, inspected := x.inspect(ctx, c, f, all)
-	if err := cmp.Or(foreign, x.checkFirstPrimary(c, withMember(all, m))); err != nil {
+	h, inspected := x.inspector().inspect(ctx, c, f, all)
+	if err := cmp.Or(foreign, x.peers().checkFirstPrimary(c, withMember(all, m))); err != nil {
 		h.Alarms = append([]string{err.Error()}, h.Alarms...)
 	}
 	h.Alarms = append(dataAlarms, h.Alarms...)
 	if foreign == nil {
-		x.date(ctx, m.Actual(), all)
+		x.scores().date(ctx, m.Actual(), all)
 		if err := x.tend(ctx, c, f, m, all); errors.Is(err, errRetained) {
 			h.Retained, h.Alarms = true, append([]string{err.Error()}, h.Alarms...)
-		} else if err != nil || x.mending() != nil {
+		} else if err != nil || x.resyncer().mending() != nil {
 			return err
 		}
 	}
 	if inspected {
-		x.publishHealth(ctx, h)
+		x.peers().publishHealth(ctx, h)
 	}
-	if err := x.rank(ctx, c, m, all); err != nil {
+	if err := x.scores().rank(ctx, c, m, all); err != nil {
 		x.call.Logf("%v", err)
 	}
 	return degraded(false, h.Alarms)
 }
 
 // trackData returns this node's report, and the alarms of data that is not known to be complete.
-func (x *instance) trackData(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (m arbitration.Member, alarms []string) {
-	pg, ok := x.postgres()
-	if ok && x.call.Action != "notify" && x.unanswered() == 0 && c.other == "" {
+	if x.isPostgres() && x.call.Action != "notify" && x.diskWatch().unanswered() == 0 && c.other == "" {
 		if f.streaming && f.source == c.record.Primary {
-			if err := pg.boundWatermark(ctx, c.record, f.source); err != nil {
+			if err := x.watermarks().boundWatermark(ctx, c.record, f.source); err != nil {
 				x.call.Logf("%v", err)
 			}
 		}
-		if err := pg.trackRestore(ctx, c.record, f); err != nil {
+		if err := x.restorer().trackRestore(ctx, c.record, f); err != nil {
 			alarms = append(alarms, err.Error())
 		}
-		pg.advanceWatermark(c.record, f.position, false)
+		x.watermarks().advanceWatermark(c.record, f.position, false)
 	}
-	m = x.verified(c.record, f, x.self(ctx, f, all), all)
-	if m.IsRestored() && f.whole && !f.streaming && !pg.reachesWatermark(c.record, f.position) {
-		alarms = append(alarms, x.describeShortfall(m))
+	m = x.watermarks().verified(c.record, f, x.self(ctx, f, all), all)
+	if m.IsRestored() && f.whole && !f.streaming && !x.watermarks().reachesWatermark(c.record, f.position) {
+		alarms = append(alarms, x.watermarks().describeShortfall(m))
 	}
 	return m, alarms
 }
 
 // attendRefused is attend for a server that works, but refuses the agent. A restart would not help, and a failover
 // would interrupt its clients.
-func (x *instance) attendRefused(ctx context.Context, o observation) error {
+func (x supervisor) attendRefused(ctx context.Context, o observation) error {
 	isPrimary, h := !x.engine.standby(), x.reports[x.node]
 	h.Login, h.Primary, h.Probes = classifyRefusal(o.serverErr), isPrimary, nil
 	h.Alarms = []string{"the server refuses the agent's login: " + describeRefusal(o.serverErr)}
@@ -161,9 +160,9 @@ func (x *instance) attendRefused(ctx context.Context, o observation) error {
 			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", out.Why)
 		}
 	}
-	x.publishHealth(ctx, h)
+	x.peers().publishHealth(ctx, h)
 	if !isPrimary {
-		if err := x.rank(ctx, o.config, m, o.members); err != nil {
+		if err := x.scores().rank(ctx, o.config, m, o.members); err != nil {
 			x.call.Logf("%v", err)
 		}
 	}
@@ -171,62 +170,62 @@ func (x *instance) attendRefused(ctx context.Context, o observation) error {
 }
 
 // reportUnfollowed is the result of a monitor on a replica that cannot follow the primary.
-func (x *instance) reportUnfollowed(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+func (x supervisor) reportUnfollowed(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 	primary string, cause error,
 ) error {
-	h, ok := x.inspect(ctx, c, f, all)
+	h, ok := x.inspector().inspect(ctx, c, f, all)
 	if !ok {
 		return nil
 	}
 	h.Source, h.Stream, h.StreamError = primary, arbitration.Disconnected, connectionCause(cause)
 	h.Alarms = append(h.Alarms, "does not stream from "+primary+": "+h.StreamError)
-	if h.Retained = errors.Is(cause, errRetained); h.Retained && x.preferred(ctx) != 0 {
-		x.withdraw(ctx)
+	if h.Retained = errors.Is(cause, errRetained); h.Retained && x.scores().preferred(ctx) != 0 {
+		x.scores().withdraw(ctx)
 	}
-	x.publishHealth(ctx, h)
+	x.peers().publishHealth(ctx, h)
 	return degraded(false, h.Alarms)
 }
 
 // attendPrimary keeps the rule for commits, and returns the result of the monitor.
-func (x *instance) attendPrimary(ctx context.Context, c configuration, f facts, all []arbitration.Member, worst disk,
+func (x supervisor) attendPrimary(ctx context.Context, c configuration, f facts, all []arbitration.Member, worst disk,
 ) error {
 	var alarms []string
-	c, ruleErr := x.keepRule(ctx, c, f, all)
+	c, ruleErr := x.quorum().keepRule(ctx, c, f, all)
 	if errors.Is(ruleErr, errNotApplied) {
 		alarms = append(alarms, ruleErr.Error())
 	} else if ruleErr != nil {
 		x.call.Logf("%v", ruleErr)
 	}
-	x.remember(ctx, c, all)
-	if err := x.guard(ctx, f, worst); err != nil {
+	x.election().remember(ctx, c, all)
+	if err := x.diskWatch().guard(ctx, f, worst); err != nil {
 		alarms = append([]string{err.Error()}, alarms...)
 	}
-	if h, ok := x.inspect(ctx, c, f, all); ok {
-		alarms = append(alarms, x.reportPrimary(ctx, c, h, all)...)
+	if h, ok := x.inspector().inspect(ctx, c, f, all); ok {
+		alarms = append(alarms, x.inspector().reportPrimary(ctx, c, h, all)...)
 	}
 	return degraded(true, alarms)
 }
 
 // tend resyncs a replica on request, or when it has diverged or needs WAL that the primary has removed.
-func (x *instance) tend(ctx context.Context, c configuration, f facts, m arbitration.Member, all []arbitration.Member,
+func (x supervisor) tend(ctx context.Context, c configuration, f facts, m arbitration.Member, all []arbitration.Member,
 ) error {
 	switch own := at(all, x.node); {
 	case !slices.ContainsFunc(all, func(o arbitration.Member) bool { return o.Primary && o.Node == f.source }):
 	case own >= 0 && all[own].Renew:
-		return x.resync(ctx, c, m, f.source, requested)
+		return x.resyncer().resync(ctx, c, m, f.source, requested)
 	case x.engine.strayed(ctx, f, m.Actual(), f.source):
-		return x.resync(ctx, c, m, f.source, diverged)
+		return x.resyncer().resync(ctx, c, m, f.source, diverged)
 	case x.engine.forsaken(ctx, f, f.source):
-		return x.resync(ctx, c, m, f.source, walRemoved)
+		return x.resyncer().resync(ctx, c, m, f.source, walRemoved)
 	}
 	return nil
 }
 
 // adopt records a primary that was there before the cluster.
-func (x *instance) adopt(ctx context.Context, c configuration, m arbitration.Member,
+func (x supervisor) adopt(ctx context.Context, c configuration, m arbitration.Member,
 	all []arbitration.Member) (configuration, error) {
-	if err := x.usurps(c, all); err != nil {
+	if err := x.peers().usurps(c, all); err != nil {
 		return c, err
 	}
-	return x.record(ctx, c, c.record.After(m))
+	return x.peers().record(ctx, c, c.record.After(m))
 }

@@ -41,20 +41,20 @@ const (
 	gapAlarmDuration = 24 * time.Hour
 )
 
-func (x *instance) backfillFile() string { return x.call.StateFile(".backfill") }
+func (x walArchive) backfillFile() string { return x.call.StateFile(".backfill") }
 
-func (x *instance) readBackfill() (b backfill) {
+func (x walArchive) readBackfill() (b backfill) {
 	raw, _ := os.ReadFile(x.backfillFile())
 	_ = json.Unmarshal(raw, &b) // without the file no attempt was made
 	return b
 }
 
-func (x *instance) writeBackfill(b backfill) error {
+func (x walArchive) writeBackfill(b backfill) error {
 	raw, err := json.Marshal(b)
 	if err != nil {
 		return err
 	}
-	return x.writeState(x.backfillFile(), string(raw))
+	return x.dir().writeState(x.backfillFile(), string(raw))
 }
 
 func (b backfill) isRunning() bool { return b.PID != 0 && proc.Alive(b.PID, b.Start) }
@@ -66,11 +66,11 @@ func (b backfill) gapAlarm() string {
 	return "the WAL archive may have a gap up to " + b.Gap + ", which this server does not have: take a new base backup"
 }
 
-func (x *instance) startBackfill() error {
+func (x walArchive) startBackfill() error {
 	return x.background(x.node, archiveBacklog, func(pid int) bool { return x.readBackfill().PID == pid })
 }
 
-func (x *instance) stopBackfill() {
+func (x walArchive) stopBackfill() {
 	if b := x.readBackfill(); b.isRunning() {
 		_ = syscall.Kill(b.PID, syscall.SIGKILL)
 	}
@@ -78,7 +78,7 @@ func (x *instance) stopBackfill() {
 }
 
 // runBackfill tries each inherited file once. The next monitor starts it again.
-func (x postgreSQL) runBackfill(ctx context.Context) error {
+func (x walArchive) runBackfill(ctx context.Context) error {
 	self, err := proc.Read(os.Getpid())
 	if err != nil {
 		return err
@@ -93,21 +93,22 @@ func (x postgreSQL) runBackfill(ctx context.Context) error {
 	return errors.Join(err, x.writeBackfill(b))
 }
 
-func (x postgreSQL) archiveInherited(ctx context.Context, b *backfill) error {
+func (x walArchive) archiveInherited(ctx context.Context, b *backfill) error {
 	a, err := x.readArchiver(ctx)
 	horizon, owned := x.readHorizon()
 	if err != nil || owned {
 		return err
 	}
-	w, restore := x.listWAL(), x.restoreCommand(ctx)
-	files := w.inheritedFiles(x.newestTerm(false), horizon)
+	w, restore := x.wal().listWAL(), x.restorer().restoreCommand(ctx)
+	files := w.inheritedFiles(x.wal().newestTerm(false), horizon)
 	isHere := func(i int) bool { return i >= len(files) || exists(w.path+"/"+files[i].name) }
 	if b.Done == nil {
 		b.Done = map[string]bool{}
 	}
 	refused := 0
 	for i, file := range files {
-		if x.standby() || x.postmaster() == 0 || refused > maxDuplicates || refused > 0 && a.failing != "" {
+		if x.pg().standby() || x.process().postmaster() == 0 || refused > maxDuplicates || refused > 0 &&
+			a.failing != "" {
 			return nil
 		}
 		var failure error
@@ -116,7 +117,7 @@ func (x postgreSQL) archiveInherited(ctx context.Context, b *backfill) error {
 		case b.Done[file.name]:
 		case isHere(i):
 			failure = x.archiveFile(attempt, a, restore, file.name)
-		case isSegmentName(file.name) && isHere(i+1) && !x.isArchived(attempt, restore, file.name):
+		case isSegmentName(file.name) && isHere(i+1) && !x.restorer().isArchived(attempt, restore, file.name):
 			b.Gap, b.GapSeen = file.name, monotonic()
 		}
 		cancel()
@@ -142,18 +143,18 @@ func (x postgreSQL) archiveInherited(ctx context.Context, b *backfill) error {
 }
 
 // archiveFile puts a file into the archive, or into the hands of the server's archiver.
-func (x postgreSQL) archiveFile(ctx context.Context, a archiver, restore, name string) (err error) {
+func (x walArchive) archiveFile(ctx context.Context, a archiver, restore, name string) (err error) {
 	status := x.file("pg_wal/archive_status/" + name)
 	switch {
-	case exists(status+".ready") || x.isArchived(ctx, restore, name):
+	case exists(status+".ready") || x.restorer().isArchived(ctx, restore, name):
 		return nil
 	case a.usesLibrary: // only the server can call it, and a module has to accept an identical file
-		err = x.writeOwned(status+".ready", "")
+		err = x.dir().writeOwned(status+".ready", "")
 		removeIfExists(status + ".done")
 	case a.command == "":
 		err = errors.New("archive_command is empty")
 	default:
-		err = x.runShell(ctx, expandCommand(a.command, name, "pg_wal/"+name, "%r"))
+		err = x.programs().runShell(ctx, expandCommand(a.command, name, "pg_wal/"+name, "%r"))
 	}
 	if err == nil {
 		x.call.Logf("archived %s of a former primary", name)
@@ -162,7 +163,7 @@ func (x postgreSQL) archiveFile(ctx context.Context, a archiver, restore, name s
 }
 
 // isDuplicate notes a failure of the oldest file, and reports whether the archive must have that file already.
-func (x postgreSQL) isDuplicate(ctx context.Context, b *backfill, name string, failure error) bool {
+func (x walArchive) isDuplicate(ctx context.Context, b *backfill, name string, failure error) bool {
 	now, err := x.readArchiver(ctx)
 	switch {
 	case err != nil || b.Error == "" || now.failed != b.Failed || now.failing != "":

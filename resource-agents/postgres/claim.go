@@ -8,10 +8,10 @@ import (
 )
 
 // claimFile has the generation that this server was to begin as the primary. It is a part of the data, so that an older copy of that does not have it.
-func (x *instance) claimFile() string { return x.file("holdfast.claim") }
+func (x dataDir) claimFile() string { return x.file("holdfast.claim") }
 
 // claim notes that this server will begin a generation with what it has now. If it is lost before it writes, it can still show that it lacks nothing.
-func (x *instance) claim(generation int) error {
+func (x dataDir) claim(generation int) error {
 	who, err := x.account()
 	if err != nil {
 		return err
@@ -23,14 +23,14 @@ func (x *instance) claim(generation int) error {
 }
 
 // claimed is the generation of that note, 0 if there is none.
-func (x *instance) claimed() int {
+func (x dataDir) claimed() int {
 	raw, _ := os.ReadFile(x.claimFile())
 	generation, _ := strconv.Atoi(string(raw))
 	return generation
 }
 
 // begun ends the claim of a server that takes writes, or follows one that does.
-func (x *instance) begun() {
+func (x dataDir) begun() {
 	if x.claimed() == 0 { // to delete a file waits for a disk that hangs, even if there is none
 		return
 	}

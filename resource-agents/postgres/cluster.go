@@ -32,7 +32,7 @@ func fetchSection(ctx context.Context, s stack, section string) (*effective.Conf
 }
 
 // configured reads the cluster's properties. A record of another database counts for none.
-func (x *instance) configured(ctx context.Context) (configuration, error) {
+func (x peers) configured(ctx context.Context) (configuration, error) {
 	config, err := fetchSection(ctx, x.stack, "crm_config")
 	if err != nil {
 		return configuration{}, fmt.Errorf("cannot read the cluster's configuration: %w", err)
@@ -47,7 +47,7 @@ func (x *instance) configured(ctx context.Context) (configuration, error) {
 		if err != nil {
 			return c, fmt.Errorf("the cluster property %s: %w", arbitration.Property(x.rsc), err)
 		}
-		if system == x.system() || x.empty() {
+		if system == x.dir().system() || x.dir().empty() {
 			c.record = r
 		} else {
 			c.other, c.system, c.others = r.Primary, system, r.Members
@@ -57,7 +57,7 @@ func (x *instance) configured(ctx context.Context) (configuration, error) {
 }
 
 // stranger is the error of a node that has a database of its own, for example that of a package, while the set has another one. It would wait for ever.
-func (x *instance) stranger(c configuration, all []arbitration.Member) error {
+func (x peers) stranger(c configuration, all []arbitration.Member) error {
 	if i := at(all, c.other); i < 0 || !all[i].Primary || c.other == x.node {
 		return nil
 	}
@@ -66,11 +66,11 @@ func (x *instance) stranger(c configuration, all []arbitration.Member) error {
 
 // usurps is the error of a node whose own database must not take the place of the one that is recorded, because another member may still have that. It would be
 // deleted there.
-func (x *instance) usurps(c configuration, all []arbitration.Member) error {
+func (x peers) usurps(c configuration, all []arbitration.Member) error {
 	for _, name := range c.others {
 		if i := at(all, name); name != x.node && (i < 0 || all[i].Dead || all[i].Term != 0) {
 			return fmt.Errorf("%s may have the database of %s (%s), and this node has another one (%s). To have the first one copied, %s. To use the second one: hcs property unset %s",
-				name, x.rsc, c.system, x.system(), x.engine.anew(), arbitration.Property(x.rsc))
+				name, x.rsc, c.system, x.dir().system(), x.engine.anew(), arbitration.Property(x.rsc))
 		}
 	}
 	return nil
@@ -78,7 +78,7 @@ func (x *instance) usurps(c configuration, all []arbitration.Member) error {
 
 // undecided reports whether a lost member may still be fencing this node. With Pacemaker each side of a cut can change its configuration, so this one must not
 // go on alone before that is over. With Holdfast the change is refused.
-func (x *instance) undecided(ctx context.Context, c configuration, here []string) bool {
+func (x peers) undecided(ctx context.Context, c configuration, here []string) bool {
 	if _, agreed := x.stack.(daemon); agreed || !c.fencing {
 		return false
 	}
@@ -96,9 +96,9 @@ func (x *instance) undecided(ctx context.Context, c configuration, here []string
 }
 
 // record replaces the set's record, unless somebody else has changed it since it was read.
-func (x *instance) record(ctx context.Context, was configuration, now arbitration.Record) (configuration, error) {
+func (x peers) record(ctx context.Context, was configuration, now arbitration.Record) (configuration, error) {
 	next := was
-	next.record, next.text = now, now.Text(x.system())
+	next.record, next.text = now, now.Text(x.dir().system())
 	if err := x.property(ctx, arbitration.Property(x.rsc), fmt.Sprintf(`[@value="%s"]`, was.text), was.text == "", next.text); err != nil {
 		return was, err
 	}
@@ -106,7 +106,7 @@ func (x *instance) record(ctx context.Context, was configuration, now arbitratio
 }
 
 // property writes a property of the cluster. If it is not new, it is replaced where the condition holds.
-func (x *instance) property(ctx context.Context, name, condition string, isNew bool, value string) error {
+func (x peers) property(ctx context.Context, name, condition string, isNew bool, value string) error {
 	id := "cib-bootstrap-options-" + name
 	op, at := "replace", fmt.Sprintf(`//nvpair[@id="%s"]%s`, id, condition)
 	if isNew {
@@ -119,19 +119,19 @@ func (x *instance) property(ctx context.Context, name, condition string, isNew b
 }
 
 // note adds a promotion to the history, for people.
-func (x *instance) note(ctx context.Context, c configuration, why string) error {
+func (x peers) note(ctx context.Context, c configuration, why string) error {
 	r := c.record
 	text := arbitration.ParseHistory(c.history).Promoted(arbitration.Turn{Generation: r.Generation, Term: r.Term, Node: x.node, At: time.Now(), Why: why}).Text()
 	return x.property(ctx, arbitration.HistoryProperty(x.rsc), "", c.history == "", text)
 }
 
 // publish tells the other nodes what this one is. The attribute is private, so that a new position makes no new plan.
-func (x *instance) publish(ctx context.Context, m arbitration.Member) error {
+func (x peers) publish(ctx context.Context, m arbitration.Member) error {
 	return x.stack.publish(ctx, x.node, arbitration.Property(x.rsc), m.Text(), true)
 }
 
 // members are what all nodes have published.
-func (x *instance) members(ctx context.Context) ([]arbitration.Member, error) {
+func (x peers) members(ctx context.Context) ([]arbitration.Member, error) {
 	list, err := x.stack.attributes(ctx, arbitration.Property(x.rsc))
 	if err != nil {
 		return nil, fmt.Errorf("cannot query the other members: %w", err)

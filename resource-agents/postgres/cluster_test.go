@@ -182,9 +182,9 @@ func (c *testCluster) call(node, action string, run func(context.Context, *insta
 		x.stack, x.varDir = c, c.dir(node)
 		x.background = func(from, how string, _ func(int) bool) error {
 			if how == archiveBacklog {
-				return postgreSQL{x}.runBackfill(ctx)
+				return postgreSQL{x}.archive().runBackfill(ctx)
 			}
-			defer removeIfExists(x.mendingFile())
+			defer removeIfExists(x.resyncer().mendingFile())
 			if err := x.engine.repair(ctx, from, how); err != nil {
 				c.t.Errorf("repair on %s: %v", node, err)
 			}
@@ -284,7 +284,10 @@ func (c *testCluster) awaitAnswer(node, statement, want string) {
 // powerOff kills the server of a node, and fences the node.
 func (c *testCluster) powerOff(node string) {
 	c.t.Helper()
-	if err := c.call(node, "kill", func(ctx context.Context, x *instance) error { return x.halt(ctx, 0) }); err != nil {
+	if err := c.call(node, "kill", func(ctx context.Context,
+		x *instance) error {
+		return x.process().halt(ctx, 0)
+	}); err != nil {
 		c.t.Error(err)
 	}
 	_ = os.Remove(c.data(node) + "/postmaster.pid")
@@ -312,7 +315,7 @@ func (c *testCluster) alterSystem(node, name, value string) {
 	c.t.Helper()
 	c.ask(node, "alter system set "+name+" = "+quote(value))
 	if err := c.call(node, "reload", func(ctx context.Context, x *instance) error {
-		return postgreSQL{x}.reloadAndWait(ctx)
+		return postgreSQL{x}.config().reloadAndWait(ctx)
 	}); err != nil {
 		c.t.Fatal(err)
 	}

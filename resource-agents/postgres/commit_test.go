@@ -77,7 +77,7 @@ func TestPromotion_NoCommitIsAcknowledgedAlone(t *testing.T) {
 		}
 		thaw := p.freeze(ctx, x)
 		defer thaw()
-		if err := x.enforce(ctx, arbitration.Rule{Copies: 2, Members: []string{"n1", "n2"}}); err != nil {
+		if err := x.quorum().enforce(ctx, arbitration.Rule{Copies: 2, Members: []string{"n1", "n2"}}); err != nil {
 			return err
 		}
 		if _, err := x.sql(ctx, "select pg_promote(false)", "do $$ begin while pg_is_in_recovery() loop perform pg_sleep(0.01); end loop; end $$"); err != nil {
@@ -108,15 +108,15 @@ func TestSettled_OnlyWhenCommitsWait(t *testing.T) {
 		alone := arbitration.Rule{Copies: 1, Members: []string{"n1"}}
 		thaw := p.freeze(ctx, x)
 		defer thaw()
-		if err := x.enforce(ctx, alone); err != nil {
+		if err := x.quorum().enforce(ctx, alone); err != nil {
 			return err
 		}
-		if ok, err := x.settled(ctx, alone); ok || err != nil {
+		if ok, err := x.quorum().settled(ctx, alone); ok || err != nil {
 			return fmt.Errorf("the rule counts before the server heeds it (%v)", err)
 		}
 		thaw()
 		for {
-			if ok, err := x.settled(ctx, alone); ok || err != nil {
+			if ok, err := x.quorum().settled(ctx, alone); ok || err != nil {
 				return err
 			}
 		}
@@ -132,16 +132,17 @@ func TestLock_ReceivesFromTheNextPrimary(t *testing.T) {
 			return err
 		}
 		for next, want := range map[string]string{"standby 4 2 1 - - 0": "n2", "primary 0 2 1 - - 0": ""} {
-			x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n2 - 2 2 n1,n2 ` + x.system() + `"/>`, "n2 replication-holdfast-test": next}
-			if err := x.lockNow(ctx, "n2"); err != nil {
+			x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n2 - 2 2 n1,n2 ` +
+				x.dir().system() + `"/>`, "n2 replication-holdfast-test": next}
+			if err := x.election().lockNow(ctx, "n2"); err != nil {
 				return err
 			}
 			f, err := x.facts(ctx)
 			if err != nil || f.source != want {
 				t.Errorf("%s: it receives from %q, %v", next, f.source, err)
 			}
-			all, err := x.members(ctx)
-			if m := x.self(ctx, f, all); err != nil || m.Locked != 4 || m.Source != "" {
+			all, err := x.peers().members(ctx)
+			if m := x.supervisor().self(ctx, f, all); err != nil || m.Locked != 4 || m.Source != "" {
 				t.Errorf("%s: it is no longer locked: %+v, %v", next, m, err)
 			}
 		}
@@ -164,7 +165,7 @@ func TestPresent_WhileMuchIsWritten(t *testing.T) {
 	t.Cleanup(func() { _ = replica.Process.Kill(); _ = replica.Wait() })
 	p.within(2*time.Minute, func(ctx context.Context, x postgreSQL) error {
 		for {
-			if names, err := x.present(ctx, []string{"n2"}, nil); err != nil {
+			if names, err := x.quorum().present(ctx, []string{"n2"}, nil); err != nil {
 				return err
 			} else if len(names) == 2 {
 				break
@@ -176,7 +177,8 @@ func TestPresent_WhileMuchIsWritten(t *testing.T) {
 		defer replica.Process.Kill() // or the server's shutdown waits for it until wal_sender_timeout
 		p.run("psql", "-XAtqw", "-h", p.sockets(), "-U", "postgres", "-c", "create table many as select generate_series(1, 400000) as n")
 		for counted, want := range map[string]int{"n2": 2, "n3": 1} {
-			if names, err := x.present(ctx, []string{"n2"}, []string{counted}); err != nil || len(names) != want {
+			if names, err := x.quorum().present(ctx, []string{"n2"}, []string{counted}); err != nil ||
+				len(names) != want {
 				t.Errorf("%s counted before, now %v do (%v)", counted, names, err)
 			}
 		}
@@ -193,7 +195,8 @@ func TestLead_KeepsTheLogForThoseWhoAreAway(t *testing.T) {
 		}
 		x.stack = notes{}
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n2", Term: 1, Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}}
-		if err := x.lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1}, {Node: "n3", Term: 1}}); err != nil {
+		if err := x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1},
+			{Node: "n3", Term: 1}}); err != nil {
 			return err
 		}
 		if got, err := x.sql(ctx, "select string_agg(slot_name, ' ' order by slot_name) from pg_replication_slots"); got != "holdfast_n2 holdfast_n3" {
@@ -212,7 +215,7 @@ func TestFlush_BeforeASwitchover(t *testing.T) {
 		known := notes{wish: "1"}
 		x.stack = known
 		written := p.ask("127.0.0.1", "create table new as select generate_series(1, 1000); select pg_current_wal_lsn()")
-		x.flush(ctx)
+		x.supervisor().flush(ctx)
 		if done := p.ask("127.0.0.1", "select redo_lsn from pg_control_checkpoint()"); lsn(done) < lsn(written) || known[wish] != "" {
 			t.Errorf("written up to %s, and not %s; the wish is %q", done, written, known[wish])
 		}
@@ -239,7 +242,7 @@ func TestRate_ReplicaMayTakeOverAsSoonAsItCounts(t *testing.T) {
 		}
 		x := bare(instance{stack: known, node: "n1", rsc: "db"})
 		all := []arbitration.Member{{Node: "n1", Primary: true, Term: 2}, n2}
-		if err := x.rate(t.Context(), configuration{record: r}, all, r.Members); err != nil ||
+		if err := x.quorum().rate(t.Context(), configuration{record: r}, all, r.Members); err != nil ||
 			(known["n2 master-db"] != "") != c.want || known["n1 master-db"] != "1000" {
 			t.Errorf("%s: %v, %v", name, known, err)
 		}

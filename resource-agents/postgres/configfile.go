@@ -17,7 +17,7 @@ import (
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
 // rewrite changes a configuration file in the data directory.
-func (x *instance) rewrite(name string, change func(text string) string) error {
+func (x dataDir) rewrite(name string, change func(text string) string) error {
 	path := x.file(name)
 	raw, err := x.readUserFile(path)
 	if err != nil && !os.IsNotExist(err) {
@@ -37,7 +37,7 @@ func (x *instance) rewrite(name string, change func(text string) string) error {
 
 // openUserFile opens a file in a directory that the server's user can write to. The agent runs as root, so it follows a
 // symbolic link of that user only to the user's own file, or to a world-readable one if it only reads.
-func (x *instance) openUserFile(path string, flag int, mode os.FileMode) (*os.File, error) {
+func (x dataDir) openUserFile(path string, flag int, mode os.FileMode) (*os.File, error) {
 	f, err := os.OpenFile(path, flag|syscall.O_NOFOLLOW, mode)
 	if !errors.Is(err, syscall.ELOOP) {
 		return f, err
@@ -60,7 +60,7 @@ func (x *instance) openUserFile(path string, flag int, mode os.FileMode) (*os.Fi
 	return nil, fmt.Errorf("%s is a link to a file that does not belong to the user %s", path, x.call.Text("user"))
 }
 
-func (x *instance) readUserFile(path string) ([]byte, error) {
+func (x dataDir) readUserFile(path string) ([]byte, error) {
 	f, err := x.openUserFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func withSettings(text string, settings map[string]string) string {
 }
 
 // writeOwned replaces a file durably with one that belongs to the server's user.
-func (x *instance) writeOwned(path, text string) error {
+func (x dataDir) writeOwned(path, text string) error {
 	if err := x.replaceOwned(path, text, (*os.File).Sync); err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (x *instance) writeOwned(path, text string) error {
 
 // replaceOwned changes the owner before the file gets its name: a running server exits if it finds a history file that
 // it cannot read.
-func (x *instance) replaceOwned(path, text string, sync func(*os.File) error) error {
+func (x dataDir) replaceOwned(path, text string, sync func(*os.File) error) error {
 	who, err := x.account()
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func skipSync(*os.File) error { return nil }
 
 // writeHint overwrites a file in the data directory if its text has changed. It does not wait for the disk, and uses no
 // temporary file, which a running base backup could fail to read.
-func (x *instance) writeHint(path, text string) error {
+func (x dataDir) writeHint(path, text string) error {
 	if old, _ := os.ReadFile(path); string(old) == text {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (x *instance) writeHint(path, text string) error {
 }
 
 // writeState replaces a state file with one that the server's user can read.
-func (x *instance) writeState(path, text string) error {
+func (x dataDir) writeState(path, text string) error {
 	if old, _ := os.ReadFile(path); string(old) == text {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (x *instance) writeState(path, text string) error {
 	return x.replaceOwned(path, text, skipSync)
 }
 
-func (x *instance) createOwnedDirectory(dir string) error {
+func (x dataDir) createOwnedDirectory(dir string) error {
 	who, err := x.account()
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ const (
 	stateInProduction    = 6
 )
 
-func (x postgreSQL) control() (controlFile, error) {
+func (x dataDir) control() (controlFile, error) {
 	raw, err := os.ReadFile(x.file("global/pg_control"))
 	if err != nil {
 		return controlFile{}, err
@@ -51,12 +51,12 @@ func (c controlFile) isShutDown() bool {
 }
 
 func (x postgreSQL) checkpoint() uint64 {
-	c, _ := x.control()
+	c, _ := x.dir().control()
 	return c.checkpoint
 }
 
 // end is where the WAL of a stopped primary ends: its last record is the shutdown checkpoint.
-func (x postgreSQL) end() (uint64, error) {
+func (x dataDir) end() (uint64, error) {
 	c, err := x.control()
 	if err == nil && c.state != stateShutDown {
 		err = errors.New("the server was not shut down cleanly")

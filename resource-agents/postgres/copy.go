@@ -18,11 +18,11 @@ import (
 )
 
 // copy replaces what is in the data directory by the database of another node.
-func (x postgreSQL) copy(ctx context.Context, from string) error {
-	if err := x.createOwnedDirectory(x.data); err != nil {
+func (x baseBackup) copy(ctx context.Context, from string) error {
+	if err := x.dir().createOwnedDirectory(x.data); err != nil {
 		return err
 	}
-	hasDatabase := x.version() != "" || exists(x.copying())
+	hasDatabase := x.dir().version() != "" || exists(x.dir().copying())
 	err := checkTarget(x.data, func(name string) bool {
 		_, notLink := os.Readlink(x.file(name))
 		return hasDatabase || name == "pg_wal" && notLink == nil
@@ -43,10 +43,10 @@ func (x postgreSQL) copy(ctx context.Context, from string) error {
 	if err := x.checkCopy(ctx, from, away); err != nil {
 		return fmt.Errorf("cannot copy the database of %s, so nothing was deleted: %w", from, err)
 	}
-	if err := x.halt(ctx, time.Minute); err != nil {
+	if err := x.process().halt(ctx, time.Minute); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(x.copying(), []byte(strings.Join(away, "\n")), 0o600); err != nil {
+	if err := atomicfile.Write(x.dir().copying(), []byte(strings.Join(away, "\n")), 0o600); err != nil {
 		return err
 	}
 	if err := x.clear(away); err != nil {
@@ -61,7 +61,7 @@ func (x postgreSQL) copy(ctx context.Context, from string) error {
 	if dir := x.walLocation(away); dir != "" {
 		args = append(args, "--waldir", dir)
 	}
-	if _, err := x.run(ctx, "pg_basebackup", args...); err != nil {
+	if _, err := x.programs().run(ctx, "pg_basebackup", args...); err != nil {
 		return fmt.Errorf("cannot copy the database of %s: %w", from, err)
 	}
 	return nil
@@ -72,10 +72,12 @@ var compressing = []int64{0x9123683e, 0x2fc12fc1, 0xca451a4e}
 
 // fits makes certain that there is room for the database of another node. A copy that ends for want of room would begin again and again, and above
 // disk_limit the whole set is read-only.
-func (x postgreSQL) fits(ctx context.Context, from string) error {
-	out, err := x.remote(ctx, from, "dbname=postgres", "select sum(pg_tablespace_size(oid))::bigint from pg_tablespace where pg_tablespace_location(oid) = ''")
+func (x baseBackup) fits(ctx context.Context, from string) error {
+	out, err := x.programs().remote(ctx, from, "dbname=postgres",
+		"select sum(pg_tablespace_size(oid))::bigint from pg_tablespace where pg_tablespace_location(oid) = ''")
 	if err != nil { // without pg_read_all_stats a role sees only the databases that it may connect to
-		out, err = x.remote(ctx, from, "dbname=postgres", `select coalesce(sum(pg_database_size(oid)), 0)::bigint
+		out, err = x.programs().remote(ctx, from, "dbname=postgres",
+			`select coalesce(sum(pg_database_size(oid)), 0)::bigint
  from pg_database where has_database_privilege(oid, 'connect')`)
 	}
 	if err != nil {
@@ -119,8 +121,8 @@ func sizeOf(dir string) (size int64) {
 
 // elsewhere are the patterns of what a database has outside of its directory: everything in the one for its log, and its part of each tablespace. PostgreSQL
 // copies only to where nothing is, so what an interrupted copy has left there is known from the file that it leaves.
-func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []string, err error) {
-	before, _ := os.ReadFile(x.copying())
+func (x baseBackup) elsewhere(ctx context.Context, from string) (patterns []string, err error) {
+	before, _ := os.ReadFile(x.dir().copying())
 	for pattern := range strings.Lines(string(before)) {
 		patterns = append(patterns, strings.TrimSpace(pattern))
 	}
@@ -132,11 +134,12 @@ func (x postgreSQL) elsewhere(ctx context.Context, from string) (patterns []stri
 	}
 	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
 	for _, link := range links {
-		if dir, err := os.Readlink(link); err == nil && filepath.IsAbs(dir) && x.version() != "" {
-			patterns = append(patterns, filepath.Join(dir, "PG_"+x.version()+"_*"))
+		if dir, err := os.Readlink(link); err == nil && filepath.IsAbs(dir) && x.dir().version() != "" {
+			patterns = append(patterns, filepath.Join(dir, "PG_"+x.dir().version()+"_*"))
 		}
 	}
-	out, err := x.remote(ctx, from, "dbname=postgres", `select pg_tablespace_location(oid) || '/PG_' || current_setting('server_version_num')::int / 10000 || '_*'
+	out, err := x.programs().remote(ctx, from, "dbname=postgres",
+		`select pg_tablespace_location(oid) || '/PG_' || current_setting('server_version_num')::int / 10000 || '_*'
  from pg_tablespace where pg_tablespace_location(oid) like '/%'`)
 	if err != nil {
 		return nil, fmt.Errorf("cannot get the tablespaces of %s: %w", from, err)
@@ -156,7 +159,7 @@ var ofLog = regexp.MustCompile(`^([0-9A-F]{24}(\.partial|\.[0-9A-F]{8}\.backup)?
 	`archive_status|summaries|xlogtemp\.\d+|RECOVERYXLOG|RECOVERYHISTORY|holdfast\.written|pgsql_tmp\..*)$`)
 
 // clear deletes the database, with what it has elsewhere. Where its log is a link there may be files of others. They stay.
-func (x postgreSQL) clear(away []string) error {
+func (x baseBackup) clear(away []string) error {
 	for _, pattern := range append(away, x.file("*")) {
 		dir, names := filepath.Split(pattern)
 		log := names == "*" && filepath.Clean(dir) != filepath.Clean(x.data)

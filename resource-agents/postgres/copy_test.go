@@ -47,7 +47,7 @@ func TestCopy_NoCommitWaitsForIt(t *testing.T) {
 		done := make(chan error, 1)
 		replica := bare(*x.instance)
 		replica.node, replica.data = "n2", p.other
-		go func() { done <- replica.copy(copying, p.sockets()) }()
+		go func() { done <- replica.backup().copy(copying, p.sockets()) }()
 		defer func() { stop(); <-done }()
 		for {
 			select {
@@ -65,7 +65,8 @@ func TestCopy_NoCommitWaitsForIt(t *testing.T) {
 				return err
 			}
 		}
-		if present, err := x.present(ctx, []string{"n2"}, nil); err != nil || !slices.Equal(present, []string{"n1"}) {
+		if present, err := x.quorum().present(ctx, []string{"n2"}, nil); err != nil ||
+			!slices.Equal(present, []string{"n1"}) {
 			return fmt.Errorf("%v count for commits (%v)", present, err)
 		}
 		return nil
@@ -85,7 +86,7 @@ touch log/archive_status/old; ln -s `+dir+`/log b/pg_wal; ln -s `+dir+`/tables b
 		replica := bare(*x.instance)
 		replica.node, replica.data = "n2", p.other
 		for range 2 { // the second time after an interruption
-			if err := replica.copy(ctx, p.sockets()); err != nil {
+			if err := replica.backup().copy(ctx, p.sockets()); err != nil {
 				return err
 			}
 			if at, err := os.Readlink(p.other + "/pg_wal"); at != dir+"/log" || exists(dir+"/log/archive_status/old") {
@@ -118,7 +119,8 @@ func TestCopy_OnlyWhereThereIsRoom(t *testing.T) {
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
 		replica := bare(*x.instance)
 		replica.node, replica.data = "n2", p.other
-		if err := replica.copy(ctx, p.sockets()); err == nil || !strings.Contains(err.Error(), "has room for") || !exists(p.other+"/PG_VERSION") {
+		if err := replica.backup().copy(ctx, p.sockets()); err == nil ||
+			!strings.Contains(err.Error(), "has room for") || !exists(p.other+"/PG_VERSION") {
 			t.Errorf("it is copied, or what was there is deleted: %v", err)
 		}
 		return nil
@@ -214,7 +216,7 @@ func TestClear_LeavesTheFilesOfOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := x.clear([]string{dir + "/log/*"}); err != nil {
+	if err := x.backup().clear([]string{dir + "/log/*"}); err != nil {
 		t.Fatal(err)
 	}
 	left, err := filepath.Glob(dir + "/*/*")

@@ -66,10 +66,10 @@ func TestVolumes_AMissingTablespaceIsFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := bare(instance{data: data})
-	if err := x.checkVolumes(); err == nil || !strings.Contains(err.Error(), space) {
+	if err := x.dir().checkVolumes(); err == nil || !strings.Contains(err.Error(), space) {
 		t.Errorf("an empty mount point: %v", err)
 	}
-	if err := errors.Join(os.Mkdir(space+"/PG_15_202209061", 0o700), x.checkVolumes()); err != nil {
+	if err := errors.Join(os.Mkdir(space+"/PG_15_202209061", 0o700), x.dir().checkVolumes()); err != nil {
 		t.Errorf("a mounted tablespace: %v", err)
 	}
 }

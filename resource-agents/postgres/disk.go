@@ -23,7 +23,7 @@ type disk struct {
 }
 
 // full is how much of the fullest file system with files of the server is used, in percent.
-func (x *instance) full() (most int) {
+func (x diskWatch) full() (most int) {
 	dirs, _ := filepath.Glob(x.file("pg_tblspc/*"))
 	for _, dir := range append(dirs, x.data, x.file(x.engine.traits().log)) {
 		var s syscall.Statfs_t
@@ -35,7 +35,7 @@ func (x *instance) full() (most int) {
 }
 
 // exhausted reports whether the data directory has no room at all.
-func (x *instance) exhausted() bool {
+func (x diskWatch) exhausted() bool {
 	var s syscall.Statfs_t
 	return syscall.Statfs(x.data, &s) == nil && s.Blocks > 0 && s.Bavail*uint64(s.Bsize) < 1<<20
 }
@@ -49,7 +49,7 @@ func share(part, whole uint64) int {
 }
 
 // disks tells the other nodes how full this one's disk is, and returns the fullest one of the set.
-func (x *instance) disks(ctx context.Context) disk {
+func (x diskWatch) disks(ctx context.Context) disk {
 	own := disk{x.node, x.full()}
 	if x.call.Int("disk_limit") == 0 {
 		return own
@@ -82,7 +82,7 @@ func fullest(list []attribute, own disk) (worst disk, published int) {
 }
 
 // guard makes the primary refuse writes while a disk of the set is too full, and returns the result of the monitor if there is something to say.
-func (x *instance) guard(ctx context.Context, f facts, worst disk) error {
+func (x diskWatch) guard(ctx context.Context, f facts, worst disk) error {
 	limit := x.call.Int("disk_limit")
 	closed := limit > 0 && (worst.used >= limit || f.readOnly && worst.used > limit-slack)
 	if closed != f.readOnly {

@@ -63,11 +63,12 @@ func TestGuard_SaysThatTheDiskIsFull(t *testing.T) {
 	p := newLone(t)
 	small := smallDisk(t)
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
-		if err := x.guard(ctx, facts{}, disk{}); err != nil {
+		if err := x.diskWatch().guard(ctx, facts{}, disk{}); err != nil {
 			return err
 		}
 		x.data = small
-		if err := x.guard(ctx, facts{}, disk{}); err == nil || !strings.Contains(err.Error(), small+" is full") {
+		if err := x.diskWatch().guard(ctx, facts{}, disk{}); err == nil ||
+			!strings.Contains(err.Error(), small+" is full") {
 			t.Errorf("the monitor says: %v", err)
 		}
 		return nil

@@ -100,3 +100,9 @@ func engineOf(x *instance) engine {
 
 // name is that of the server's product.
 func (x *instance) name() string { return x.engine.traits().name }
+
+// isPostgres reports whether the engine is a PostgreSQL that can be queried.
+func (x *instance) isPostgres() bool {
+	_, ok := x.postgres()
+	return ok
+}

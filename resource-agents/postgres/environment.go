@@ -16,7 +16,7 @@ const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 var debianConfig = "/etc/postgresql"
 
 // configFile is postgresql.conf where it is outside the data directory, else "".
-func (x postgreSQL) configFile() string {
+func (x programs) configFile() string {
 	if file := x.call.Text("config_file"); file != "" || exists(x.file("postgresql.conf")) {
 		return file
 	}
@@ -34,7 +34,7 @@ func (x postgreSQL) configFile() string {
 }
 
 // mainConfigFile is postgresql.conf, wherever it is.
-func (x postgreSQL) mainConfigFile() string { return cmp.Or(x.configFile(), x.file("postgresql.conf")) }
+func (x programs) mainConfigFile() string { return cmp.Or(x.configFile(), x.file("postgresql.conf")) }
 
 func resolve(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
@@ -84,7 +84,7 @@ func lookupEnv(list []string, name string) string {
 }
 
 // distributionEnv are the variables that the server gets from pg_ctlcluster or from its systemd unit.
-func (x postgreSQL) distributionEnv() []string {
+func (x programs) distributionEnv() []string {
 	list := slices.Concat(readAssignments("/etc/default/locale"), readAssignments("/etc/locale.conf"))
 	if file := x.configFile(); file != "" {
 		list = append(list, readAssignments(filepath.Dir(file)+"/environment")...)
@@ -96,7 +96,7 @@ func (x postgreSQL) distributionEnv() []string {
 }
 
 // serverEnv is the environment of the server, and of the commands that the agent runs on its behalf.
-func (x postgreSQL) serverEnv(bindir string) []string {
+func (x programs) serverEnv(bindir string) []string {
 	return slices.Concat([]string{"PATH=" + bindir + ":" + systemPath, "LC_ALL=", "PGDATA=" + x.data},
 		x.distributionEnv(), []string{"PGSERVICEFILE=" + x.serviceFile()})
 }
@@ -104,21 +104,21 @@ func (x postgreSQL) serverEnv(bindir string) []string {
 // environment gives a client program the agent's session settings, and the server's variables for authentication.
 func (x postgreSQL) environment(program string) []string {
 	if filepath.Base(program) == "postgres" {
-		return x.serverEnv(filepath.Dir(program))
+		return x.programs().serverEnv(filepath.Dir(program))
 	}
 	options := "PGOPTIONS="
-	for name, value := range x.clientSettings() {
+	for name, value := range x.programs().clientSettings() {
 		options += " -c " + name + "=" + strings.ReplaceAll(value, " ", `\ `)
 	}
 	prefixes := []string{"PGPASS", "PGSSL", "PGSERVICEFILE=", "PGSYSCONFDIR=", "PGGSS", "PGKRB", "KRB5",
 		"LD_LIBRARY_PATH="}
-	return append(slices.DeleteFunc(x.distributionEnv(), func(entry string) bool {
+	return append(slices.DeleteFunc(x.programs().distributionEnv(), func(entry string) bool {
 		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
 	}), options)
 }
 
 // home is the home directory of the server's user.
-func (x *instance) home() string {
+func (x programs) home() string {
 	if u, err := user.Lookup(x.call.Text("user")); err == nil {
 		return u.HomeDir
 	}
@@ -126,10 +126,10 @@ func (x *instance) home() string {
 }
 
 // createStatsDirectory creates stats_temp_directory, which Debian puts under /run for PostgreSQL 13 and 14.
-func (x postgreSQL) createStatsDirectory() error {
+func (x programs) createStatsDirectory() error {
 	dir := lookupEnv(readAssignments(x.mainConfigFile()), "stats_temp_directory")
-	if x.major() >= 15 || !filepath.IsAbs(dir) || exists(dir) {
+	if x.dir().major() >= 15 || !filepath.IsAbs(dir) || exists(dir) {
 		return nil
 	}
-	return x.createOwnedDirectory(dir)
+	return x.dir().createOwnedDirectory(dir)
 }

@@ -14,8 +14,8 @@ import (
 // Positions of different databases do not compare. If only one of them has ever been used, it is chosen.
 
 // isUnused reports whether the database has no objects besides those of initdb, which have OIDs below 16384.
-func (x postgreSQL) isUnused(ctx context.Context) bool {
-	out, err := x.sql(ctx, `select exists(select from pg_database where oid >= 16384)
+func (x inspector) isUnused(ctx context.Context) bool {
+	out, err := x.pg().sql(ctx, `select exists(select from pg_database where oid >= 16384)
  or exists(select from pg_class where oid >= 16384) or exists(select from pg_authid where oid >= 16384)`)
 	return err == nil && out == "f"
 }
@@ -49,22 +49,22 @@ func chooseSystem(all []arbitration.Member, reports map[string]arbitration.Healt
 }
 
 // checkFirstPrimary returns why this node must not be the first primary. It is nil after the first promotion.
-func (x *instance) checkFirstPrimary(c configuration, all []arbitration.Member) error {
+func (x peers) checkFirstPrimary(c configuration, all []arbitration.Member) error {
 	if c.record.Generation > 0 {
 		return nil
 	}
 	system, err := chooseSystem(all, x.reports)
-	if err == nil && system != "" && system != x.system() {
+	if err == nil && system != "" && system != x.dir().system() {
 		return fmt.Errorf("the database here is unused, and another node has a different database (%s)", system)
 	}
 	return err
 }
 
 // withoutOtherSystems makes the members with another database count as having no data.
-func (x *instance) withoutOtherSystems(all []arbitration.Member) []arbitration.Member {
+func (x peers) withoutOtherSystems(all []arbitration.Member) []arbitration.Member {
 	all = slices.Clone(all)
 	for i, m := range all {
-		if system := x.reports[m.Node].System; m.Node != x.node && system != "" && system != x.system() {
+		if system := x.reports[m.Node].System; m.Node != x.node && system != "" && system != x.dir().system() {
 			all[i].Term, all[i].Position = 0, 0
 		}
 	}

@@ -20,8 +20,8 @@ var floors = [][2]string{
 }
 
 // tooSmall returns the settings that are too small for the log that is here, as NAME=VALUE with what they have to be.
-func (x postgreSQL) tooSmall(ctx context.Context, setting func(name string) (string, error)) (list []string) {
-	described, err := x.run(ctx, "pg_controldata", "-D", x.data)
+func (x managedConfig) tooSmall(ctx context.Context, setting func(name string) (string, error)) (list []string) {
+	described, err := x.programs().run(ctx, "pg_controldata", "-D", x.data)
 	if err != nil {
 		return nil
 	}
@@ -42,9 +42,9 @@ func (x postgreSQL) tooSmall(ctx context.Context, setting func(name string) (str
 }
 
 // configuredFloor has the server that is about to start use larger settings than the configuration file has, where it needs them.
-func (x postgreSQL) configuredFloor(ctx context.Context, args []string) (more []string) {
+func (x managedConfig) configuredFloor(ctx context.Context, args []string) (more []string) {
 	list := x.tooSmall(ctx, func(name string) (string, error) {
-		return x.run(ctx, "postgres", slices.Concat(args, []string{"-C", name})...)
+		return x.programs().run(ctx, "postgres", slices.Concat(args, []string{"-C", name})...)
 	})
 	for _, setting := range list {
 		more = append(more, "-c", setting)
@@ -56,6 +56,6 @@ func (x postgreSQL) configuredFloor(ctx context.Context, args []string) (more []
 }
 
 // runningFloor are the settings that the running server needs larger to go on.
-func (x postgreSQL) runningFloor(ctx context.Context) []string {
-	return x.tooSmall(ctx, func(name string) (string, error) { return x.sql(ctx, "show "+name) })
+func (x managedConfig) runningFloor(ctx context.Context) []string {
+	return x.tooSmall(ctx, func(name string) (string, error) { return x.pg().sql(ctx, "show "+name) })
 }

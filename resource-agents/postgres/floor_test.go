@@ -25,7 +25,7 @@ func TestSQL_IsNotCutShort(t *testing.T) {
 		if _, err := x.sql(ctx, "select pg_sleep(0.1)"); err != nil {
 			return err
 		}
-		_, err := x.remote(ctx, p.sockets(), "dbname=postgres", "select pg_sleep(0.1)")
+		_, err := x.programs().remote(ctx, p.sockets(), "dbname=postgres", "select pg_sleep(0.1)")
 		return err
 	})
 }
@@ -65,7 +65,7 @@ func TestFloor_RisesWithThePrimary(t *testing.T) {
 		p.start(p.other, otherNode)
 		for {
 			f, err := x.facts(ctx)
-			if err != nil && x.major() > 13 {
+			if err != nil && x.dir().major() > 13 {
 				return err
 			}
 			if f.paused || err != nil { // that of PostgreSQL 13 ends
@@ -75,10 +75,11 @@ func TestFloor_RisesWithThePrimary(t *testing.T) {
 				return err
 			}
 		}
-		if got := x.runningFloor(ctx); x.major() > 13 && !slices.Equal(got, []string{"max_connections=200"}) {
+		if got := x.config().runningFloor(ctx); x.dir().major() > 13 &&
+			!slices.Equal(got, []string{"max_connections=200"}) {
 			t.Errorf("it needs %v", got)
 		}
-		if err := x.halt(ctx, time.Minute); err != nil {
+		if err := x.process().halt(ctx, time.Minute); err != nil {
 			return err
 		}
 		return x.serve(ctx, "", "")

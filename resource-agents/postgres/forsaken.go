@@ -13,23 +13,25 @@ func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool 
 	if f.receiver != 0 || f.position == 0 || !f.whole { // it asks for WAL only after it has replayed its own
 		return false
 	}
-	now, history, err := x.timelines(ctx, primary)
+	now, history, err := x.wal().timelines(ctx, primary)
 	if err != nil {
 		return false
 	}
-	out, err := x.remote(ctx, primary, "dbname=postgres", x.lackingSQL(parseForks(history), now, x.newestTerm(false), f.position))
-	if err != nil && strings.Contains(x.recentFatal(), "has already been removed") { // the role may not list WAL files
+	out, err := x.programs().remote(ctx, primary, "dbname=postgres",
+		x.wal().lackingSQL(parseForks(history), now, x.wal().newestTerm(false), f.position))
+	// the role may not list WAL files
+	if err != nil && strings.Contains(x.process().recentFatal(), "has already been removed") {
 		out, err = "t", nil
 	}
 	if err != nil || out != "t" {
 		return false
 	}
-	command := x.restoreCommand(ctx)
+	command := x.restorer().restoreCommand(ctx)
 	if command == "" {
 		return true
 	}
 	x.call.Logf("%s has removed WAL that this replica needs; restoring it from the archive", primary)
-	if err := x.openArchive(command, 0); err != nil { // history files come from the primary
+	if err := x.restorer().openArchive(command, 0); err != nil { // history files come from the primary
 		x.call.Logf("%v", err)
 	}
 	return false
@@ -37,7 +39,7 @@ func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool 
 
 // lackingSQL asks a server whether it lacks a file that a replica needs to come from a position of an old timeline to the present one. The replica goes
 // through all timelines in between. The segment in which one of them ends is sent from the file of the next one.
-func (x postgreSQL) lackingSQL(forks []fork, now, term, position uint64) string {
+func (x timelineFiles) lackingSQL(forks []fork, now, term, position uint64) string {
 	var lacks []string
 	at := func(p uint64) string { return fmt.Sprintf("'%X/%X'::pg_lsn", (p+1)>>32, uint32(p+1)) }
 	for i, f := range append(forks, fork{timeline: now}) {

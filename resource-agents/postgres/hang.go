@@ -30,28 +30,28 @@ type writing struct {
 	Since time.Duration // on the monotonic clock
 }
 
-func (x *instance) writingFile() string { return x.call.StateFile(".writing") }
+func (x diskWatch) writingFile() string { return x.call.StateFile(".writing") }
 
 // written is a file in each directory of a server that a base backup leaves out.
 const written = "holdfast.written"
 
 // hangs reports whether the server's disks have not answered for longer than disk_timeout.
-func (x *instance) hangs() bool {
+func (x diskWatch) hangs() bool {
 	limit := x.call.Duration("disk_timeout")
 	return limit > 0 && x.unanswered() >= limit
 }
 
 // unending reports whether there is no use in waiting for the server's end: its disks hang, and the node can be fenced instead.
-func (x *instance) unending(ctx context.Context) bool {
+func (x diskWatch) unending(ctx context.Context) bool {
 	if !x.hangs() {
 		return false
 	}
-	c, err := x.configured(ctx)
+	c, err := x.peers().configured(ctx)
 	return err == nil && c.fencing
 }
 
 // unanswered is how long a write has been waiting, 0 when none is.
-func (x *instance) unanswered() time.Duration {
+func (x diskWatch) unanswered() time.Duration {
 	var w writing
 	raw, err := os.ReadFile(x.writingFile())
 	if err != nil || json.Unmarshal(raw, &w) != nil || !proc.Alive(w.PID, w.Start) {
@@ -69,7 +69,7 @@ func monotonic() time.Duration {
 }
 
 // tryDisks is the result of a monitor whose server's disks hang. It begins to write when a process of the server waits for a disk and no write is under way.
-func (x *instance) tryDisks(c configuration, all []arbitration.Member) error {
+func (x diskWatch) tryDisks(c configuration, all []arbitration.Member) error {
 	if x.hangs() {
 		code := ocf.ErrGeneric
 		switch {
@@ -87,7 +87,7 @@ func (x *instance) tryDisks(c configuration, all []arbitration.Member) error {
 }
 
 // suspectDisks begins to write, unless a write is under way.
-func (x *instance) suspectDisks() {
+func (x diskWatch) suspectDisks() {
 	if x.call.Duration("disk_timeout") == 0 || x.unanswered() > 0 {
 		return
 	}
@@ -98,7 +98,7 @@ func (x *instance) suspectDisks() {
 
 // spared reports whether it would help nobody to end this server, which takes its node with it: no other one could take over, or commits go on without it.
 // The disk may still come back.
-func (x *instance) spared(c configuration, all []arbitration.Member) bool {
+func (x diskWatch) spared(c configuration, all []arbitration.Member) bool {
 	others := 0
 	for _, m := range all {
 		if m.Node != x.node && !m.Dead && m.Term != 0 && slices.Contains(c.record.Members, m.Node) {
@@ -112,8 +112,8 @@ func (x *instance) spared(c configuration, all []arbitration.Member) bool {
 }
 
 // waits reports whether a process or a thread of the server waits for a disk at this moment.
-func (x *instance) waits() bool {
-	first := x.postmaster()
+func (x diskWatch) waits() bool {
+	first := x.process().postmaster()
 	all := proc.Children(first)
 	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", first))
 	for _, t := range threads {
@@ -130,8 +130,8 @@ func (x *instance) waits() bool {
 }
 
 // tryWriting starts the process. Nobody waits for it, because nobody may be able to end it.
-func (x *instance) tryWriting() error {
-	who, err := x.account()
+func (x diskWatch) tryWriting() error {
+	who, err := x.dir().account()
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func (x *instance) stuck(t *testing.T, since time.Duration) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := leave(x.writingFile(), string(raw)); err != nil {
+	if err := leave(x.diskWatch().writingFile(), string(raw)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -42,10 +42,10 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 	p.start(p.own, "''")
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
 		// This disk works.
-		if err := x.tryWriting(); err != nil {
+		if err := x.diskWatch().tryWriting(); err != nil {
 			return err
 		}
-		for x.unanswered() > 0 && ctx.Err() == nil {
+		for x.diskWatch().unanswered() > 0 && ctx.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
 		for _, dir := range []string{"pg_wal", "pg_stat_tmp"} {
@@ -53,7 +53,8 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 				t.Errorf("%s is left in %s", written, dir)
 			}
 		}
-		alone := notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 1 n1 ` + x.system() + `"/>`}
+		alone := notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 1 n1 ` +
+			x.dir().system() + `"/>`}
 		pair := notes{"properties": strings.Replace(alone["properties"], " 1 n1 ", " 2 n1,n2 ", 1), "n2 replication-holdfast-test": "standby 0 1 9 n1 - 0"}
 		for _, c := range []struct {
 			what  string
@@ -75,7 +76,7 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 		if err := stop(ctx, x.instance); err != nil { // this one can be killed
 			return err
 		}
-		if x.postmaster() != 0 {
+		if x.process().postmaster() != 0 {
 			t.Error("the server still runs")
 		}
 		return os.Remove(x.file("postmaster.pid")) // a killed server leaves it
@@ -107,7 +108,7 @@ func TestSpared(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := i.spared(x.c, x.all); got != x.want {
+		if got := i.diskWatch().spared(x.c, x.all); got != x.want {
 			t.Errorf("%s: %v", x.what, got)
 		}
 	}

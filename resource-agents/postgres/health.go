@@ -20,7 +20,7 @@ func (x *instance) postgres() (postgreSQL, bool) {
 }
 
 // loadReports reads the health that the members have published.
-func (x *instance) loadReports(ctx context.Context) error {
+func (x peers) loadReports(ctx context.Context) error {
 	list, err := x.stack.attributes(ctx, arbitration.HealthAttribute(x.rsc))
 	x.reports = map[string]arbitration.Health{}
 	for _, a := range list {
@@ -31,7 +31,7 @@ func (x *instance) loadReports(ctx context.Context) error {
 	return err
 }
 
-func (x *instance) publishHealth(ctx context.Context, h arbitration.Health) {
+func (x peers) publishHealth(ctx context.Context, h arbitration.Health) {
 	if x.reports == nil {
 		x.reports = map[string]arbitration.Health{}
 	}
@@ -42,10 +42,10 @@ func (x *instance) publishHealth(ctx context.Context, h arbitration.Health) {
 }
 
 // baseHealth is the part of a report that needs no running server.
-func (x postgreSQL) baseHealth(position uint64) arbitration.Health {
-	h := arbitration.Health{System: x.system(), Kind: x.kind(x.node), Position: position}
-	h.Archive.Horizon = x.knownHorizon(position)
-	forks := x.listWAL().forks(x.newestTerm(false))
+func (x inspector) baseHealth(position uint64) arbitration.Health {
+	h := arbitration.Health{System: x.dir().system(), Kind: x.kind(x.node), Position: position}
+	h.Archive.Horizon = x.archive().knownHorizon(position)
+	forks := x.wal().listWAL().forks(x.wal().newestTerm(false))
 	for _, f := range forks[max(0, len(forks)-3):] {
 		h.Forks = append(h.Forks, arbitration.Horizon{Timeline: f.timeline, Position: f.at})
 	}
@@ -54,24 +54,23 @@ func (x postgreSQL) baseHealth(position uint64) arbitration.Health {
 
 // inspect asks the server for its health, and does the upkeep that no failover waits for. It is skipped in
 // notifications, which clients wait for, and while a disk may hang.
-func (x *instance) inspect(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (h arbitration.Health, ok bool) {
-	pg, ok := x.postgres()
-	if !ok || x.call.Action == "notify" || x.unanswered() > time.Second {
+	if !x.isPostgres() || x.call.Action == "notify" || x.diskWatch().unanswered() > time.Second {
 		return h, false
 	}
-	h = pg.baseHealth(f.position)
+	h = x.inspector().baseHealth(f.position)
 	h.Primary, h.Replayed = f.primary, f.replayed
-	h.Unused = c.record.Generation == 0 && pg.isUnused(ctx)
+	h.Unused = c.record.Generation == 0 && x.inspector().isUnused(ctx)
 	probes := make(chan []arbitration.Probe, 1)
-	go func() { probes <- pg.probePeers(ctx, c.record, all, f.primary) }()
-	errs := []error{pg.trackConfig(ctx, chooseCanary(all, x.reports), &h)}
-	if err := pg.checkSession(ctx); err != nil {
+	go func() { probes <- x.prober().probePeers(ctx, c.record, all, f.primary) }()
+	errs := []error{x.config().trackConfig(ctx, chooseCanary(all, x.reports), &h)}
+	if err := x.config().checkSession(ctx); err != nil {
 		h.Refusal = err.Error()
 	}
 	x.keep() // not before: only a new connection is certain to see a reload
 	defer x.part()
-	if err := errors.Join(pg.trackArchive(ctx, f, &h), pg.trackSlots(ctx, f, &h)); err != nil {
+	if err := errors.Join(x.archive().trackArchive(ctx, f, &h), x.slots().trackSlots(ctx, f, &h)); err != nil {
 		errs = append(errs, err)
 		if before := x.reports[x.node]; f.primary && !h.Archive.Enabled { // or the replicas would release their WAL
 			h.Archive = before.Archive
@@ -80,13 +79,14 @@ func (x *instance) inspect(ctx context.Context, c configuration, f facts, all []
 			h.Slots = x.reports[x.node].Slots
 		}
 	}
-	errs = append(errs, pg.writeServiceFile())
+	errs = append(errs, x.programs().writeServiceFile())
 	if f.primary {
-		h.Alarms = append(h.Alarms, x.checkKinds(ctx)...)
-		errs = append(errs, pg.inspectCommits(ctx, f, &h), pg.holdBackLogicalSlots(ctx, c.record.Rule, h.Slots))
+		h.Alarms = append(h.Alarms, x.quorum().checkKinds(ctx)...)
+		errs = append(errs, x.inspector().inspectCommits(ctx, f, &h),
+			x.slots().holdBackLogicalSlots(ctx, c.record.Rule, h.Slots))
 	} else {
-		pg.inspectReplay(f, &h)
-		errs = append(errs, pg.inspectStream(ctx, f, &h))
+		x.inspector().inspectReplay(f, &h)
+		errs = append(errs, x.inspector().inspectStream(ctx, f, &h))
 	}
 	if err := errors.Join(errs...); err != nil {
 		x.call.Logf("%v", err)
@@ -97,8 +97,8 @@ func (x *instance) inspect(ctx context.Context, c configuration, f facts, all []
 }
 
 // inspectCommits looks for settings under which commits do not wait for replicas.
-func (x postgreSQL) inspectCommits(ctx context.Context, f facts, h *arbitration.Health) error {
-	out, err := x.sql(ctx, `select current_setting('synchronous_commit') in ('off', 'local'),
+func (x inspector) inspectCommits(ctx context.Context, f facts, h *arbitration.Health) error {
+	out, err := x.pg().sql(ctx, `select current_setting('synchronous_commit') in ('off', 'local'),
  current_setting('default_transaction_read_only'),
  string_agg(datname, ', ' order by datname) filter (where setrole = 0),
  string_agg(distinct pg_get_userbyid(setrole), ', ') filter (where setrole <> 0)
@@ -123,15 +123,15 @@ func (x postgreSQL) inspectCommits(ctx context.Context, f facts, h *arbitration.
 }
 
 // inspectReplay compares the server with its last report, because a short wait for a query or for WAL is normal.
-func (x postgreSQL) inspectReplay(f facts, h *arbitration.Health) {
+func (x inspector) inspectReplay(f facts, h *arbitration.Health) {
 	before := x.reports[x.node]
 	stands := before.Replayed == f.replayed && before.Position > before.Replayed
 	switch state := f.replayState(); {
-	case f.awaitsWAL() && (stands || x.confirmedPosition() != 0) && !x.isReplayed(f):
+	case f.awaitsWAL() && (stands || x.replayer().confirmedPosition() != 0) && !x.replayer().isReplayed(f):
 		h.Replay = arbitration.ReplayStuck
 		advice := fmt.Sprintf("run hcs database reinit %s %s", x.rsc, x.node)
-		if x.confirmedPosition() != 0 {
-			advice = "to accept the loss of the rest, delete " + x.confirmedFile()
+		if x.replayer().confirmedPosition() != 0 {
+			advice = "to accept the loss of the rest, delete " + x.replayer().confirmedFile()
 		}
 		h.Alarms = append(h.Alarms, "cannot replay the WAL after "+formatLSN(f.replayed)+": "+advice)
 	case state != arbitration.ReplayConflict || stands:
@@ -141,7 +141,7 @@ func (x postgreSQL) inspectReplay(f facts, h *arbitration.Health) {
 
 // awaitStream returns the facts of a replica that has just been told whom to follow, when it has had a moment to
 // connect.
-func (x *instance) awaitStream(ctx context.Context) (facts, error) {
+func (x inspector) awaitStream(ctx context.Context) (facts, error) {
 	for end := time.Now().Add(300 * time.Millisecond); ; {
 		f, err := x.engine.facts(ctx)
 		if err != nil || f.streaming || time.Now().After(end) || pause(ctx, 30*time.Millisecond) != nil {
@@ -152,19 +152,20 @@ func (x *instance) awaitStream(ctx context.Context) (facts, error) {
 
 // inspectStream asks the primary nothing at the first sign of trouble: it may have failed, and a failover waits for
 // this monitor.
-func (x postgreSQL) inspectStream(ctx context.Context, f facts, h *arbitration.Health) (err error) {
+func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.Health) (err error) {
 	if h.Source = f.source; f.source == "" || !x.followsPrimary {
 		return nil
 	}
-	if f.conninfo != x.primaryConninfo(f.source) { // a parameter has changed, or the server was restarted by hand
-		err = x.receive(ctx, f.source)
+	// a parameter has changed, or the server was restarted by hand
+	if f.conninfo != x.programs().primaryConninfo(f.source) {
+		err = x.pg().receive(ctx, f.source)
 	}
 	before := x.reports[x.node]
 	switch {
 	case f.streaming:
 		h.Stream = arbitration.Streaming
-		x.closeArchive()
-	case exists(x.restoreScript()):
+		x.restorer().closeArchive()
+	case exists(x.restorer().restoreScript()):
 		h.Stream = arbitration.FromArchive
 		if f.replayed == before.Replayed && before.Stream == h.Stream && f.replayState() == "" {
 			h.Alarms = append(h.Alarms, fmt.Sprintf("cannot get the WAL after %s from %s or from the archive: "+
@@ -176,10 +177,10 @@ func (x postgreSQL) inspectStream(ctx context.Context, f facts, h *arbitration.H
 		h.Stream = arbitration.Connecting
 	default:
 		h.Stream = arbitration.Disconnected
-		if _, _, refused := x.timelines(ctx, f.source); refused != nil {
+		if _, _, refused := x.wal().timelines(ctx, f.source); refused != nil {
 			h.StreamError = connectionCause(refused)
 		} else {
-			h.StreamError = cmp.Or(x.recentFatal(), "see the server's log")
+			h.StreamError = cmp.Or(x.process().recentFatal(), "see the server's log")
 		}
 		h.Alarms = append(h.Alarms, "does not stream from "+f.source+": "+h.StreamError)
 	}
@@ -196,7 +197,7 @@ func connectionCause(err error) string {
 }
 
 // reportPrimary completes and publishes the report of a primary, and returns its alarms.
-func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitration.Health, all []arbitration.Member,
+func (x inspector) reportPrimary(ctx context.Context, c configuration, h arbitration.Health, all []arbitration.Member,
 ) []string {
 	own, list, err := x.engine.receivers(ctx)
 	if err == nil {
@@ -204,7 +205,7 @@ func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitra
 	}
 	now := monotonic()
 	for _, r := range list {
-		if at(all, r.node) >= 0 && !x.isImpostor(r, r.node) {
+		if at(all, r.node) >= 0 && !x.quorum().isImpostor(r, r.node) {
 			s := arbitration.Sender{Node: r.node, Flushed: r.flushed, Replayed: r.replayed}
 			h.Senders = append(h.Senders, s.Track(now, own, x.reports[x.node].Senders))
 		}
@@ -217,10 +218,10 @@ func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitra
 			h.Alarms = append(h.Alarms, m.Node+" "+why)
 		}
 	}
-	if impostors := x.evictImpostors(ctx, c.record.Rule, all, list); impostors != nil {
+	if impostors := x.quorum().evictImpostors(ctx, c.record.Rule, all, list); impostors != nil {
 		h.Alarms = append(h.Alarms, impostors...)
 		if slices.ContainsFunc(c.record.Members, func(node string) bool {
-			return slices.ContainsFunc(list, func(r receiver) bool { return x.isImpostor(r, node) })
+			return slices.ContainsFunc(list, func(r receiver) bool { return x.quorum().isImpostor(r, node) })
 		}) {
 			h.Unsafe = cmp.Or(h.Unsafe, "a standby outside the cluster confirms commits")
 		}
@@ -228,7 +229,7 @@ func (x *instance) reportPrimary(ctx context.Context, c configuration, h arbitra
 	if d, ok := x.stack.(daemon); ok {
 		h.HoldsQuorum = d.isNeededForQuorum(ctx, x.node)
 	}
-	x.publishHealth(ctx, h)
+	x.peers().publishHealth(ctx, h)
 	_, why := readiness.Candidates()
 	if why == "" || x.call.Meta("clone_max") == "1" {
 		return h.Alarms

@@ -18,17 +18,17 @@ const ProbeAction = api.DatabaseProbeAction
 func Probe(ctx context.Context, p ocf.Process) int {
 	a := Agent()
 	a.Actions = []ocf.Action{{Name: ProbeAction, Run: func(ctx context.Context, c *ocf.Call) error {
-		return json.NewEncoder(p.Stdout).Encode(open(c).probeServer(ctx))
+		return json.NewEncoder(p.Stdout).Encode(open(c).prober().probeServer(ctx))
 	}}}
 	return ocf.Main(ctx, a, p)
 }
 
 // probeServer only reads, since it runs concurrently with the cluster's operations.
-func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
-	if x.postmaster() == 0 {
+func (x prober) probeServer(ctx context.Context) api.DatabaseProbe {
+	if x.process().postmaster() == 0 {
 		return api.DatabaseProbe{State: api.DatabaseStopped}
 	}
-	if x.empty() || x.mending() != nil {
+	if x.dir().empty() || x.resyncer().mending() != nil {
 		return api.DatabaseProbe{State: api.DatabaseCopying}
 	}
 	if why := x.findUnreachable(ctx); why != "" {
@@ -47,15 +47,15 @@ func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
 }
 
 // findUnreachable says why the other nodes cannot connect to this server. It is "" if they can, or if that is unknown.
-func (x *instance) findUnreachable(ctx context.Context) string {
-	if x.loadReports(ctx) != nil {
+func (x prober) findUnreachable(ctx context.Context) string {
+	if x.peers().loadReports(ctx) != nil {
 		return ""
 	}
 	hasFailed := func(p arbitration.Probe) bool { return p.Node == x.node && p.Error != "" }
 	for _, h := range x.reports {
 		if h.Refusal != "" || slices.ContainsFunc(h.Probes, hasFailed) { // else the other queries can be saved
-			c, err := x.configured(ctx)
-			all, unknown := x.members(ctx)
+			c, err := x.peers().configured(ctx)
+			all, unknown := x.peers().members(ctx)
 			if err != nil || unknown != nil {
 				return ""
 			}

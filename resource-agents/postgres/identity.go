@@ -26,24 +26,25 @@ import (
 
 const serviceName = "holdfast_cluster_member"
 
-func (x *instance) serviceFile() string { return x.call.StateFile(".pg_service.conf") }
+func (x programs) serviceFile() string { return x.call.StateFile(".pg_service.conf") }
 
 // writeServiceFile defines the service. The file replaces the user's own service file, so it contains that too.
-func (x postgreSQL) writeServiceFile() error {
-	own, _ := x.readUserFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"), x.home()+"/.pg_service.conf"))
-	return x.writeState(x.serviceFile(), "["+serviceName+"]\n\n"+string(own))
+func (x programs) writeServiceFile() error {
+	own, _ := x.dir().readUserFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"),
+		x.home()+"/.pg_service.conf"))
+	return x.dir().writeState(x.serviceFile(), "["+serviceName+"]\n\n"+string(own))
 }
 
 // hasServiceFile reports whether the running server knows the service. One that was started by hand does not.
-func (x postgreSQL) hasServiceFile() bool {
-	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.postmaster()))
+func (x programs) hasServiceFile() bool {
+	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.process().postmaster()))
 	return err == nil && bytes.Contains(raw, []byte("PGSERVICEFILE="+x.serviceFile()+"\x00")) &&
 		exists(x.serviceFile()) && x.mayEnter(filepath.Dir(x.serviceFile()))
 }
 
 // mayEnter reports whether the server's user owns each directory of a path, or everybody may enter it.
-func (x *instance) mayEnter(dir string) bool {
-	who, err := x.account()
+func (x programs) mayEnter(dir string) bool {
+	who, err := x.dir().account()
 	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		var s syscall.Stat_t
 		if err = syscall.Stat(dir, &s); s.Uid != who.Uid && s.Mode&0o001 == 0 {
@@ -54,9 +55,9 @@ func (x *instance) mayEnter(dir string) bool {
 }
 
 // primaryConninfo is the setting with which this replica receives from a node.
-func (x postgreSQL) primaryConninfo(node string) string {
+func (x programs) primaryConninfo(node string) string {
 	text := x.conninfo(node)
-	if x.major() >= 17 && !strings.Contains(text, "dbname=") { // for sync_replication_slots
+	if x.dir().major() >= 17 && !strings.Contains(text, "dbname=") { // for sync_replication_slots
 		text += " dbname=postgres"
 	}
 	if x.hasServiceFile() && !strings.Contains(text, "service=") {
@@ -70,7 +71,7 @@ const reportAge = 15 * time.Second
 
 // contradicts reports whether a connection claims WAL that the node of its name says it is not receiving. A node that
 // counts already is allowed to reconnect.
-func (x *instance) contradicts(r receiver, counted bool) bool {
+func (x quorum) contradicts(r receiver, counted bool) bool {
 	h := x.reports[r.node]
 	if h.Source != x.node || h.Stream == "" || h.Stream == arbitration.Streaming {
 		return false
@@ -80,14 +81,14 @@ func (x *instance) contradicts(r receiver, counted bool) bool {
 
 // isImpostor reports whether a connection under the name of a node is certainly not from the cluster's server there.
 // Only PostgreSQL tells the pid.
-func (x *instance) isImpostor(r receiver, node string) bool {
+func (x quorum) isImpostor(r receiver, node string) bool {
 	return r.pid != 0 && strings.EqualFold(r.node, node) &&
 		(r.slot != slot(node) || r.age > reportAge && x.contradicts(r, true))
 }
 
 // evictImpostors returns an alarm for each connection that uses the name of a member. It terminates those that hold the
 // member's slot, or that still confirm commits because min_standbys keeps the name in the rule.
-func (x *instance) evictImpostors(ctx context.Context, rule arbitration.Rule, all []arbitration.Member, list []receiver,
+func (x quorum) evictImpostors(ctx context.Context, rule arbitration.Rule, all []arbitration.Member, list []receiver,
 ) (alarms []string) {
 	for _, m := range all {
 		for _, r := range list {
@@ -124,7 +125,7 @@ func readKinds(c *ocf.Call) map[string]arbitration.Kind {
 func (x *instance) kind(node string) arbitration.Kind { return x.kinds[strings.ToLower(node)] }
 
 // checkKinds returns an alarm for each name in those parameters that is not a node, such as a misspelt one.
-func (x *instance) checkKinds(ctx context.Context) (alarms []string) {
+func (x quorum) checkKinds(ctx context.Context) (alarms []string) {
 	if len(x.kinds) == 0 {
 		return nil
 	}
@@ -145,7 +146,7 @@ func (x *instance) checkKinds(ctx context.Context) (alarms []string) {
 }
 
 // maySync reports whether a node may confirm commits, going by the parameters and its own report.
-func (x *instance) maySync(node string) bool {
+func (x quorum) maySync(node string) bool {
 	kind := x.kind(node)
 	return (kind == "" || kind == arbitration.NeverPromoted) && x.reports[node].Replay != arbitration.ReplayStuck
 }

@@ -36,13 +36,14 @@ func TestIdentity_AConnectionThatTheReplicaDenies(t *testing.T) {
 	x := &instance{node: "n1", reports: map[string]arbitration.Health{
 		"n2": {Source: "n1", Stream: arbitration.Disconnected, Position: 100}}}
 	sender := receiver{node: "n2", pid: 7, slot: slot("n2"), flushed: 200}
-	if !x.contradicts(sender, true) || x.isImpostor(sender, "n2") {
+	if !x.quorum().contradicts(sender, true) || x.quorum().isImpostor(sender, "n2") {
 		t.Error("a new connection must not count yet, but may be the replica's own")
 	}
-	if sender.age = 2 * reportAge; !x.isImpostor(sender, "n2") {
+	if sender.age = 2 * reportAge; !x.quorum().isImpostor(sender, "n2") {
 		t.Error("a connection that is older than the report is taken for the replica")
 	}
-	if x.reports = nil; x.isImpostor(sender, "n2") || !x.isImpostor(receiver{node: "N2", pid: 8}, "n2") {
+	if x.reports = nil; x.quorum().isImpostor(sender, "n2") ||
+		!x.quorum().isImpostor(receiver{node: "N2", pid: 8}, "n2") {
 		t.Error("without a report, the slot has to decide")
 	}
 }

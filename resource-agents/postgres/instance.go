@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// instance is the server of this node.
+// instance is the context of one action on this node. parts.go lists the parts that work with it.
 type instance struct {
 	call   *ocf.Call
 	stack  stack
@@ -49,7 +49,7 @@ func open(c *ocf.Call) *instance {
 	}
 	x.varDir = paths.FromEnv().Var
 	x.mayEvict = slices.Contains([]string{"start", "promote", "notify"}, c.Action)
-	x.engine, x.kinds, x.background = engineOf(x), readKinds(c), x.spawn
+	x.engine, x.kinds, x.background = engineOf(x), readKinds(c), x.resyncer().spawn
 	return x
 }
 
@@ -69,13 +69,13 @@ func leave(path, text string) error {
 }
 
 // empty reports whether there is no database in the data directory.
-func (x *instance) empty() bool { return !exists(x.file("PG_VERSION")) || exists(x.copying()) }
+func (x dataDir) empty() bool { return !exists(x.file("PG_VERSION")) || exists(x.copying()) }
 
 // copying is a file that exists while the data directory has a part of a copy.
-func (x *instance) copying() string { return x.data + ".copying" }
+func (x dataDir) copying() string { return x.data + ".copying" }
 
 // account is the user as whom the server runs.
-func (x *instance) account() (*syscall.Credential, error) {
+func (x dataDir) account() (*syscall.Credential, error) {
 	u, err := user.Lookup(x.call.Text("user"))
 	if err != nil {
 		return nil, fmt.Errorf("the server's user: %w", err)
@@ -96,22 +96,22 @@ func (x *instance) account() (*syscall.Credential, error) {
 }
 
 // version is the major version of the database, "" without one.
-func (x *instance) version() string {
+func (x dataDir) version() string {
 	raw, _ := os.ReadFile(x.file("PG_VERSION"))
 	return strings.TrimSpace(string(raw))
 }
 
 // major is the same as a number, 0 without a database.
-func (x *instance) major() int {
+func (x dataDir) major() int {
 	n, _ := strconv.Atoi(x.version())
 	return n
 }
 
 // program finds a program of the server. Without a database it is that of the newest version.
-func (x *instance) program(name string) (string, error) {
+func (x programs) program(name string) (string, error) {
 	dirs := []string{x.call.Text("bindir")}
 	if dirs[0] == "" {
-		version := x.version()
+		version := x.dir().version()
 		if version == "" {
 			version = "[1-9][0-9]"
 		}
@@ -132,12 +132,12 @@ func (x *instance) program(name string) (string, error) {
 }
 
 // command prepares a program of the server, which runs as the server's user.
-func (x *instance) command(ctx context.Context, name string, args ...string) (*exec.Cmd, error) {
+func (x programs) command(ctx context.Context, name string, args ...string) (*exec.Cmd, error) {
 	path, err := x.program(name)
 	if err != nil {
 		return nil, err
 	}
-	who, err := x.account()
+	who, err := x.dir().account()
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (x *instance) command(ctx context.Context, name string, args ...string) (*e
 }
 
 // run runs a program of the server and returns its output. What it complains of is the error.
-func (x *instance) run(ctx context.Context, name string, args ...string) (string, error) {
+func (x programs) run(ctx context.Context, name string, args ...string) (string, error) {
 	cmd, err := x.command(ctx, name, args...)
 	if err != nil {
 		return "", err
@@ -176,7 +176,7 @@ func output(cmd *exec.Cmd) (string, error) {
 }
 
 // system identifies the database: all copies of it have the same number. It is the first one in the control file.
-func (x *instance) system() string {
+func (x dataDir) system() string {
 	raw, err := os.ReadFile(x.file("global/pg_control"))
 	if err != nil || len(raw) < 8 {
 		return "none"

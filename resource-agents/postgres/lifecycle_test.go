@@ -125,12 +125,12 @@ func TestCopy_DeletesNothingUnlessItCanSucceed(t *testing.T) {
 			if err := os.WriteFile(file, nil, 0o600); err != nil {
 				return err
 			}
-			if err := replica.copy(ctx, p.sockets()); err == nil || replica.empty() {
+			if err := replica.backup().copy(ctx, p.sockets()); err == nil || replica.dir().empty() {
 				t.Errorf("with %s the database is deleted (%v)", file, err)
 			}
 			_ = os.Remove(file)
 		}
-		return replica.copy(ctx, p.sockets())
+		return replica.backup().copy(ctx, p.sockets())
 	})
 }
 
@@ -147,7 +147,7 @@ func TestStart_WithDebiansFiles(t *testing.T) {
 		if err := x.start(ctx); err != nil {
 			return err
 		}
-		raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.postmaster()))
+		raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.process().postmaster()))
 		wantText(t, "the environment", string(raw), "TARGET=a #1\x00")
 		wantText(t, "the environment", string(raw), ":/usr/local/bin:")
 		return err

@@ -55,7 +55,7 @@ var clientTitle = regexp.MustCompile(` (?:(\S+\(\d+\))|\[local\])( |$)`)
 
 // evictClients terminates some client sessions without a login: those over TCP first, and of those the newest. Their
 // open transactions are rolled back, and a commit that waits for a replica is not acknowledged.
-func (x *instance) evictClients(count int) {
+func (x process) evictClients(count int) {
 	var remote, local []proc.Process
 	for _, p := range childrenOf(x.postmaster()) {
 		title := strings.Join(proc.Cmdline(p.PID), " ")

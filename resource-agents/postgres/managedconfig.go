@@ -22,18 +22,18 @@ const (
 	managedInclude = "include_if_exists = '" + managedName + "'"
 )
 
-func (x postgreSQL) managedFile() string {
-	return filepath.Join(filepath.Dir(x.mainConfigFile()), managedName)
+func (x managedConfig) managedFile() string {
+	return filepath.Join(filepath.Dir(x.programs().mainConfigFile()), managedName)
 }
 
 // startedFile is a copy of the managed file with which the server last started.
-func (x postgreSQL) startedFile() string { return x.managedFile() + ".started" }
+func (x managedConfig) startedFile() string { return x.managedFile() + ".started" }
 
 // rejectedFile holds the digest of settings with which the server did not start, and the error.
-func (x *instance) rejectedFile() string { return x.call.StateFile(".rejected") }
+func (x managedConfig) rejectedFile() string { return x.call.StateFile(".rejected") }
 
 // clusterSettings returns the settings for this node, and the digest of the parameter.
-func (x *instance) clusterSettings() (s pgsettings.Settings, digest string) {
+func (x managedConfig) clusterSettings() (s pgsettings.Settings, digest string) {
 	s, _ = pgsettings.Parse(x.call.Text("settings")) // Text has checked it
 	digest = s.Digest()
 	if x.kind(x.node) == arbitration.Delayed {
@@ -55,7 +55,7 @@ func formatManaged(s pgsettings.Settings) string {
 
 // pendingSettings returns the text that the managed file should get, and whether that is a change. The server's own
 // parser has to accept all of it.
-func (x postgreSQL) pendingSettings(ctx context.Context) (text string, changed bool, err error) {
+func (x managedConfig) pendingSettings(ctx context.Context) (text string, changed bool, err error) {
 	s, digest := x.clusterSettings()
 	if raw, _ := os.ReadFile(x.rejectedFile()); strings.HasPrefix(string(raw), digest) {
 		return "", false, errors.New(string(raw[len(digest):]))
@@ -76,19 +76,19 @@ func (x postgreSQL) pendingSettings(ctx context.Context) (text string, changed b
 }
 
 // installSettings writes the managed file, and has postgresql.conf include it.
-func (x postgreSQL) installSettings(ctx context.Context) (changed bool, err error) {
+func (x managedConfig) installSettings(ctx context.Context) (changed bool, err error) {
 	text, changed, err := x.pendingSettings(ctx)
 	if changed {
-		err = x.writeOwned(x.managedFile(), text)
+		err = x.dir().writeOwned(x.managedFile(), text)
 	}
 	if err != nil {
 		return false, err
 	}
-	main, err := os.ReadFile(x.mainConfigFile())
+	main, err := os.ReadFile(x.programs().mainConfigFile())
 	if text == "" || err != nil || strings.Contains("\n"+string(main), "\n"+managedInclude) {
 		return changed, nil
 	}
-	f, err := x.openUserFile(x.mainConfigFile(), os.O_WRONLY|os.O_APPEND, 0)
+	f, err := x.dir().openUserFile(x.programs().mainConfigFile(), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return changed, err
 	}
@@ -97,8 +97,9 @@ func (x postgreSQL) installSettings(ctx context.Context) (changed bool, err erro
 }
 
 // checkConfig returns the error with which the server would refuse its configuration files and these arguments.
-func (x postgreSQL) checkConfig(ctx context.Context, args ...string) error {
-	cmd, err := x.command(ctx, "postgres", slices.Concat([]string{"-C", "port"}, x.serverArgs(), args)...)
+func (x managedConfig) checkConfig(ctx context.Context, args ...string) error {
+	cmd, err := x.programs().command(ctx, "postgres",
+		slices.Concat([]string{"-C", "port"}, x.programs().serverArgs(), args)...)
 	if err != nil {
 		return err
 	}
@@ -113,12 +114,12 @@ func (x postgreSQL) checkConfig(ctx context.Context, args ...string) error {
 
 // launchWithSettings starts the server with the cluster-wide settings. A value can be valid and still fail the start,
 // such as a library that is not installed. Since it would stop every server, the previous settings are used then.
-func (x postgreSQL) launchWithSettings(ctx context.Context, launch func() error) error {
+func (x managedConfig) launchWithSettings(ctx context.Context, launch func() error) error {
 	if _, err := x.installSettings(ctx); err != nil {
 		x.call.Logf("cannot apply the cluster-wide settings: %v", err)
 	}
-	current, _ := x.readUserFile(x.managedFile())
-	previous, _ := x.readUserFile(x.startedFile())
+	current, _ := x.dir().readUserFile(x.managedFile())
+	previous, _ := x.dir().readUserFile(x.startedFile())
 	err := launch()
 	switch {
 	case string(current) == string(previous):
@@ -128,19 +129,19 @@ func (x postgreSQL) launchWithSettings(ctx context.Context, launch func() error)
 			x.call.Logf("%v", x.rollBackSettings(ctx, string(previous), refused))
 			return nil
 		}
-		return x.writeOwned(x.startedFile(), string(current))
-	case ctx.Err() != nil || x.postmaster() != 0:
+		return x.dir().writeOwned(x.startedFile(), string(current))
+	case ctx.Err() != nil || x.process().postmaster() != 0:
 		return err
 	}
-	if x.writeOwned(x.managedFile(), x.withDelay(string(previous))) != nil || launch() != nil {
-		return errors.Join(err, x.writeOwned(x.managedFile(), string(current)))
+	if x.dir().writeOwned(x.managedFile(), x.withDelay(string(previous))) != nil || launch() != nil {
+		return errors.Join(err, x.dir().writeOwned(x.managedFile(), string(current)))
 	}
 	_, digest := x.clusterSettings()
-	return x.writeState(x.rejectedFile(), digest+"the server runs with the previous ones: "+err.Error())
+	return x.dir().writeState(x.rejectedFile(), digest+"the server runs with the previous ones: "+err.Error())
 }
 
 // trackConfig applies the cluster-wide settings, and adds the state of the configuration to a report.
-func (x postgreSQL) trackConfig(ctx context.Context, canary string, h *arbitration.Health) error {
+func (x managedConfig) trackConfig(ctx context.Context, canary string, h *arbitration.Health) error {
 	s, digest := x.clusterSettings()
 	h.Config.Digest = digest
 	if err := x.rollOutSettings(ctx, canary); errors.Is(err, errAwaitsCanary) {
@@ -153,7 +154,7 @@ func (x postgreSQL) trackConfig(ctx context.Context, canary string, h *arbitrati
 	for _, f := range floors {
 		floorNames = append(floorNames, quote(f[0]))
 	}
-	out, err := x.sql(ctx, `with f as (select * from pg_file_settings) select
+	out, err := x.pg().sql(ctx, `with f as (select * from pg_file_settings) select
  exists(select from f where error is not null), not exists(select from f where applied),
  (select string_agg(lower(name), ' ' order by name) from pg_settings where pending_restart
   and (source <> 'command line' or name in (`+strings.Join(floorNames, ",")+`))),
@@ -186,8 +187,8 @@ func (x postgreSQL) trackConfig(ctx context.Context, canary string, h *arbitrati
 
 // checkAuthentication returns the first error in pg_hba.conf. A running server keeps its old rules, and a new one does
 // not start.
-func (x postgreSQL) checkAuthentication(ctx context.Context) error {
-	out, _ := x.sql(ctx, `select current_setting('hba_file') || ':' || line_number || ' (' || error || ')'
+func (x managedConfig) checkAuthentication(ctx context.Context) error {
+	out, _ := x.pg().sql(ctx, `select current_setting('hba_file') || ':' || line_number || ' (' || error || ')'
  from pg_hba_file_rules where error is not null and error not like 'hostssl record cannot match%' limit 1`)
 	if out != "" {
 		return errors.New(out)

@@ -78,8 +78,8 @@ func TestReadOnly_OnlyTheAgentsOwnIsReset(t *testing.T) {
 			if got := p.run("postgres", "-D", p.own, "-C", readOnlySetting); got != "on" {
 				t.Errorf("%q: a full disk makes it %s", own, got)
 			}
-			if x.retire(ctx); x.readOnlyValue() != own {
-				t.Errorf("%q has become %q", own, x.readOnlyValue())
+			if x.retire(ctx); x.dir().readOnlyValue() != own {
+				t.Errorf("%q has become %q", own, x.dir().readOnlyValue())
 			}
 		}
 		return nil

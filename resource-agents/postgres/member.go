@@ -43,7 +43,7 @@ type facts struct {
 
 // awake waits for the facts of a server that recovers from the crash of one of its processes. Most often that is done at once. One that does not answer is
 // asked a second time, since a disk may be busy for a moment.
-func (x *instance) awake(ctx context.Context) (facts, error) {
+func (x supervisor) awake(ctx context.Context) (facts, error) {
 	end := time.Now().Add(x.call.Timeout() / 2)
 	for first := true; ; first = false {
 		f, err := x.engine.facts(ctx)
@@ -67,15 +67,16 @@ func lsn(text string) uint64 {
 
 // self describes this node as a member. What it was locked against, it has published itself, and it publishes the end of that before it receives from
 // that primary again. Until then it may only receive from another locked member.
-func (x *instance) self(ctx context.Context, f facts, all []arbitration.Member) arbitration.Member {
-	m := arbitration.Member{Node: x.node, Primary: f.primary, Position: f.position, Source: f.source, Term: x.engine.term(f), Claim: x.claimed()}
+func (x supervisor) self(ctx context.Context, f facts, all []arbitration.Member) arbitration.Member {
+	m := arbitration.Member{Node: x.node, Primary: f.primary, Position: f.position, Source: f.source,
+		Term: x.engine.term(f), Claim: x.dir().claimed()}
 	if i := at(all, x.node); i >= 0 {
 		m.Site, m.Priority = all[i].Site, all[i].Priority
 		if !f.primary && !all[i].Dead && all[i].Locked != 0 {
 			m.Locked, m.Source = all[i].Locked, ""
 		}
 	} else {
-		m.Site, m.Priority = x.site(ctx)
+		m.Site, m.Priority = x.scores().site(ctx)
 	}
 	return m
 }
@@ -104,7 +105,7 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // lock cuts this replica off from the primary of a generation, and says so.
-func (x *instance) lock(ctx context.Context, r arbitration.Record, all []arbitration.Member) (arbitration.Member,
+func (x election) lock(ctx context.Context, r arbitration.Record, all []arbitration.Member) (arbitration.Member,
 	error) {
 	f, err := x.engine.detach(ctx)
 	if err != nil {
@@ -113,17 +114,17 @@ func (x *instance) lock(ctx context.Context, r arbitration.Record, all []arbitra
 	return x.locked(ctx, f, r, all)
 }
 
-func (x *instance) locked(ctx context.Context, f facts, r arbitration.Record,
+func (x election) locked(ctx context.Context, f facts, r arbitration.Record,
 	all []arbitration.Member) (arbitration.Member, error) {
-	m := x.self(ctx, f, all)
+	m := x.supervisor().self(ctx, f, all)
 	m.Locked = r.Generation
-	m = x.verified(r, f, m, all)
-	return m, x.publish(ctx, m)
+	m = x.watermarks().verified(r, f, m, all)
+	return m, x.peers().publish(ctx, m)
 }
 
 // lockNow does the same for the present generation. Then it receives from the one that is promoted next, so that the first commits there need not
 // wait until this one is told to follow. The old primary gains nothing by that: it counts only who receives from itself.
-func (x *instance) lockNow(ctx context.Context, next string) error {
+func (x election) lockNow(ctx context.Context, next string) error {
 	x.keep()
 	defer x.part()
 	var f facts
@@ -131,8 +132,8 @@ func (x *instance) lockNow(ctx context.Context, next string) error {
 	var all []arbitration.Member
 	err := together(
 		func() (err error) { f, err = x.engine.detach(ctx); return err },
-		func() (err error) { c, err = x.configured(ctx); return err },
-		func() (err error) { all, err = x.members(ctx); return err })
+		func() (err error) { c, err = x.peers().configured(ctx); return err },
+		func() (err error) { all, err = x.peers().members(ctx); return err })
 	if err != nil {
 		return err
 	}
@@ -146,7 +147,7 @@ func (x *instance) lockNow(ctx context.Context, next string) error {
 }
 
 // follow makes this replica receive from a primary. Before that nobody may count its lock any more.
-func (x *instance) follow(ctx context.Context, c configuration, f facts, m arbitration.Member, primary string) error {
+func (x resyncer) follow(ctx context.Context, c configuration, f facts, m arbitration.Member, primary string) error {
 	apart, err := x.engine.apart(ctx, f, m.Actual().Term, primary)
 	if err != nil {
 		return err
@@ -155,13 +156,13 @@ func (x *instance) follow(ctx context.Context, c configuration, f facts, m arbit
 	if apart {
 		return x.resync(ctx, c, m, primary, diverged)
 	}
-	if err := x.publish(ctx, m); err != nil {
+	if err := x.peers().publish(ctx, m); err != nil {
 		return err
 	}
-	x.begun()
-	removeIfExists(x.confirmedFile()) // the primary has every acknowledged commit
-	if pg, ok := x.postgres(); ok {
-		if err := pg.disownHorizon(f.position); err != nil {
+	x.dir().begun()
+	removeIfExists(x.replayer().confirmedFile()) // the primary has every acknowledged commit
+	if x.isPostgres() {
+		if err := x.archive().disownHorizon(f.position); err != nil {
 			return err
 		}
 	}
@@ -195,7 +196,7 @@ func checkOverwrite(c configuration, m arbitration.Member, kind arbitration.Kind
 }
 
 // resync replaces this replica's data with the primary's, by a rewind if it has only diverged.
-func (x *instance) resync(ctx context.Context, c configuration, m arbitration.Member, primary string,
+func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Member, primary string,
 	cause resyncCause,
 ) error {
 	if err := checkOverwrite(c, m, x.kind(x.node), cause); err != nil {
@@ -203,7 +204,7 @@ func (x *instance) resync(ctx context.Context, c configuration, m arbitration.Me
 	}
 	x.call.Logf("replacing the data with that of %s: %s", primary, cause)
 	m.Source = primary
-	if err := x.hollow(ctx, m); err != nil {
+	if err := x.peers().hollow(ctx, m); err != nil {
 		return err
 	}
 	if cause == diverged {

@@ -31,10 +31,10 @@ type mending struct {
 	Busy    time.Duration
 }
 
-func (x *instance) mendingFile() string { return x.call.StateFile(".mending") }
+func (x resyncer) mendingFile() string { return x.call.StateFile(".mending") }
 
 // mending returns nil when nothing is mended.
-func (x *instance) mending() *mending {
+func (x resyncer) mending() *mending {
 	raw, err := os.ReadFile(x.mendingFile())
 	if err != nil {
 		return nil
@@ -46,7 +46,7 @@ func (x *instance) mending() *mending {
 	return m
 }
 
-func (x *instance) write(m mending) error {
+func (x resyncer) write(m mending) error {
 	raw, err := json.Marshal(m)
 	if err != nil {
 		return err
@@ -58,44 +58,45 @@ func (x *instance) write(m mending) error {
 }
 
 // await remembers that the database has to be copied when there is a primary.
-func (x *instance) await() error { return x.write(mending{}) }
+func (x resyncer) await() error { return x.write(mending{}) }
 
 // state is the result of a monitor while a database is mended.
 func (m *mending) state(ctx context.Context, x *instance) error {
 	switch {
 	case m.Failure != "":
-		_ = os.Remove(x.mendingFile())
+		_ = os.Remove(x.resyncer().mendingFile())
 		return ocf.Errorf(ocf.ErrGeneric, "%s", m.Failure)
 	case m.Replays:
 		return m.replayed(ctx, x)
 	case m.PID == 0:
-		if err := x.supply(ctx); err != nil {
+		if err := x.resyncer().supply(ctx); err != nil {
 			x.call.Logf("%v", err)
 		}
 		return nil
 	case !proc.Alive(m.PID, m.Start):
-		_ = os.Remove(x.mendingFile())
+		_ = os.Remove(x.resyncer().mendingFile())
 		return ocf.Errorf(ocf.ErrGeneric, "the base backup from the primary was interrupted")
 	}
-	x.disks(ctx)
-	if c, err := x.configured(ctx); err == nil && m.From != "" && c.record.Generation > 0 && c.record.Primary != m.From {
+	x.diskWatch().disks(ctx)
+	if c, err := x.peers().configured(ctx); err == nil && m.From != "" && c.record.Generation > 0 &&
+		c.record.Primary != m.From {
 		x.call.Logf("%s is now the primary instead of %s; resyncing from the new primary", c.record.Primary, m.From)
-		x.stopMending()
-		if err := x.halt(ctx, x.call.Timeout()/2); err != nil {
+		x.resyncer().stopMending()
+		if err := x.process().halt(ctx, x.call.Timeout()/2); err != nil {
 			return err
 		}
-		return x.await()
+		return x.resyncer().await()
 	}
 	return nil
 }
 
 // supply begins to copy the database if there is a primary.
-func (x *instance) supply(ctx context.Context) error {
-	all, err := x.members(ctx)
+func (x resyncer) supply(ctx context.Context) error {
+	all, err := x.peers().members(ctx)
 	if err != nil {
 		return err
 	}
-	c, err := x.configured(ctx)
+	c, err := x.peers().configured(ctx)
 	if err != nil {
 		return err
 	}
@@ -116,18 +117,18 @@ const copyAll = "copy"
 const uncountedName = "holdfast_copy"
 
 // mend starts the process that makes this node's database a copy of another node's.
-func (x *instance) mend(from, how string) error {
-	x.call.Logf("resyncing from %s; the output is in %s", from, x.logFile())
+func (x resyncer) mend(from, how string) error {
+	x.call.Logf("resyncing from %s; the output is in %s", from, x.process().logFile())
 	return x.background(from, how, func(pid int) bool { m := x.mending(); return m != nil && m.PID == pid })
 }
 
 // spawn starts this program with MendFlag in the background, and waits until it has recorded its pid.
-func (x *instance) spawn(from, how string, isRecorded func(pid int) bool) error {
+func (x resyncer) spawn(from, how string, isRecorded func(pid int) bool) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	log, err := x.log()
+	log, err := x.process().log()
 	if err != nil {
 		return err
 	}
@@ -153,7 +154,7 @@ func running(pid int) bool {
 }
 
 // stopMending ends that process, and those that it has started.
-func (x *instance) stopMending() {
+func (x resyncer) stopMending() {
 	m := x.mending()
 	if m == nil {
 		return
@@ -178,29 +179,29 @@ func Mend(ctx context.Context, p ocf.Process) int {
 	a := Agent()
 	a.Actions = []ocf.Action{{Name: "mend", Run: with(func(ctx context.Context, x *instance) error {
 		if how == archiveBacklog {
-			return postgreSQL{x}.runBackfill(ctx)
+			return postgreSQL{x}.archive().runBackfill(ctx)
 		}
 		p, err := proc.Read(os.Getpid())
 		if err == nil {
-			err = x.write(mending{PID: p.PID, Start: p.Start, From: from})
+			err = x.resyncer().write(mending{PID: p.PID, Start: p.Start, From: from})
 		}
 		if err == nil {
-			x.release(ctx)
+			x.resyncer().release(ctx)
 			err = x.engine.repair(ctx, from, how)
 		}
 		if err != nil {
-			return errors.Join(err, x.write(mending{Failure: err.Error()}))
+			return errors.Join(err, x.resyncer().write(mending{Failure: err.Error()}))
 		}
-		return os.Remove(x.mendingFile())
+		return os.Remove(x.resyncer().mendingFile())
 	})}}
 	p.Args = []string{"mend"}
 	return ocf.Main(ctx, a, p)
 }
 
 // release waits until no acknowledged commit relies on what is here. The primary sees to that with its next monitor, unless it has to have this replica.
-func (x *instance) release(ctx context.Context) {
-	for end := time.Now().Add(30 * time.Second); !x.empty() && time.Now().Before(end); {
-		c, err := x.configured(ctx)
+func (x resyncer) release(ctx context.Context) {
+	for end := time.Now().Add(30 * time.Second); !x.dir().empty() && time.Now().Before(end); {
+		c, err := x.peers().configured(ctx)
 		if err != nil || !slices.Contains(c.record.Members, x.node) || len(c.record.Members) <= x.call.Int("min_standbys")+1 {
 			return
 		}
@@ -210,6 +211,7 @@ func (x *instance) release(ctx context.Context) {
 	}
 }
 
-func (x *instance) anotherDatabase(node, other string) error {
-	return fmt.Errorf("%s has another database (%s) than this node (%s); %s to have it copied", node, other, x.system(), x.engine.anew())
+func (x peers) anotherDatabase(node, other string) error {
+	return fmt.Errorf("%s has another database (%s) than this node (%s); %s to have it copied", node, other,
+		x.dir().system(), x.engine.anew())
 }

@@ -111,7 +111,7 @@ func TestMonitor_AsksASecondTime(t *testing.T) {
 		}
 	}()
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
-		if _, err := x.awake(ctx); refusal(err) != tooManyClients {
+		if _, err := x.supervisor().awake(ctx); refusal(err) != tooManyClients {
 			t.Errorf("it was asked once: %v", err)
 		}
 		return nil
@@ -131,13 +131,13 @@ func TestHalt_OfWhatACrashedServerLeaves(t *testing.T) {
 			return err
 		}
 		defer p.freeze(ctx, x)()
-		first := x.postmaster()
+		first := x.process().postmaster()
 		if err := syscall.Kill(first, syscall.SIGKILL); err != nil {
 			return err
 		}
 		for syscall.Kill(first, 0) == nil && ctx.Err() == nil {
 			ended(first, 20*time.Millisecond)
 		}
-		return errors.Join(x.halt(ctx, 0), os.Remove(x.file("postmaster.pid")))
+		return errors.Join(x.process().halt(ctx, 0), os.Remove(x.file("postmaster.pid")))
 	})
 }

@@ -22,13 +22,16 @@ type observation struct {
 }
 
 // observe collects the parts concurrently.
-func (x *instance) observe(ctx context.Context) (o observation) {
+func (x supervisor) observe(ctx context.Context) (o observation) {
 	o.clusterErr = together(
-		func() error { o.fullestDisk, o.volumeErr = x.disks(ctx), x.checkVolumes(); return nil },
+		func() error {
+			o.fullestDisk, o.volumeErr = x.diskWatch().disks(ctx), x.dir().checkVolumes()
+			return nil
+		},
 		func() error { o.facts, o.serverErr = x.awake(ctx); return nil },
-		func() (err error) { o.config, err = x.configured(ctx); return err },
-		func() error { return x.loadReports(ctx) },
-		func() (err error) { o.members, err = x.members(ctx); return err })
+		func() (err error) { o.config, err = x.peers().configured(ctx); return err },
+		func() error { return x.peers().loadReports(ctx) },
+		func() (err error) { o.members, err = x.peers().members(ctx); return err })
 	return o
 }
 
@@ -39,7 +42,7 @@ func (x *instance) snapshot(c configuration, all []arbitration.Member) arbitrati
 }
 
 // scoringSnapshot adds the failed promotions and, while there is no primary, the cluster's membership.
-func (x *instance) scoringSnapshot(ctx context.Context, c configuration, all []arbitration.Member,
+func (x scores) scoringSnapshot(ctx context.Context, c configuration, all []arbitration.Member,
 ) arbitration.Snapshot {
 	s := x.snapshot(c, all)
 	s.FailedPromotions = x.failures(ctx, c)

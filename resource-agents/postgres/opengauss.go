@@ -39,13 +39,14 @@ func (x openGauss) anew() string { return "run gs_ctl build -b full -D " + x.dat
 
 // sql connects for maintenance, since a pending server lets nobody else in.
 func (x openGauss) sql(ctx context.Context, statements ...string) (string, error) {
-	dir, port, err := x.socket()
+	dir, port, err := x.process().socket()
 	if err != nil {
 		return "", err
 	}
 	var lines []string
 	for _, s := range statements {
-		out, err := x.run(ctx, "gsql", "-m", "-X", "-A", "-t", "-q", "-d", "postgres", "-h", dir, "-p", port, "-c", s)
+		out, err := x.programs().run(ctx, "gsql", "-m", "-X", "-A", "-t", "-q", "-d", "postgres", "-h", dir, "-p", port,
+			"-c", s)
 		if err != nil {
 			return "", err
 		}
@@ -56,7 +57,7 @@ func (x openGauss) sql(ctx context.Context, statements ...string) (string, error
 
 // control runs gs_ctl.
 func (x openGauss) control(ctx context.Context, verb string, args ...string) error {
-	cmd, err := x.command(ctx, "gs_ctl", append([]string{verb, "-D", x.data}, args...)...)
+	cmd, err := x.programs().command(ctx, "gs_ctl", append([]string{verb, "-D", x.data}, args...)...)
 	if err != nil {
 		return err
 	}
@@ -90,7 +91,7 @@ func (x openGauss) set(ctx context.Context, pairs ...string) error {
 // reload has the server read its configuration, until a setting has its value. It drops the signal while it is busy with the file.
 func (x openGauss) reload(ctx context.Context, name, value string) error {
 	for range 50 {
-		if pid := x.postmaster(); pid != 0 {
+		if pid := x.process().postmaster(); pid != 0 {
 			_ = syscall.Kill(pid, syscall.SIGHUP)
 		}
 		if now, err := x.sql(ctx, "show "+name); err != nil || now == value {
@@ -116,7 +117,7 @@ func (x openGauss) start(ctx context.Context) error {
 		return err
 	}
 	// In the file, the slot's name would be overwritten with the primary's.
-	return x.launch(ctx, []string{"-D", x.data, "-p", x.call.Text("port"), "-M", "pending",
+	return x.process().launch(ctx, []string{"-D", x.data, "-p", x.call.Text("port"), "-M", "pending",
 		"-c", "primary_slotname=" + slot(x.node)})
 }
 
@@ -143,7 +144,9 @@ func (x openGauss) standby() bool {
 	return mode != gaussModeSingle && mode != gaussModePrimary
 }
 
-func (x openGauss) replaying() (uint64, bool) { return bytesRead(x.postmaster()), x.waits() }
+func (x openGauss) replaying() (uint64, bool) {
+	return bytesRead(x.process().postmaster()), x.diskWatch().waits()
+}
 
 // accepts cannot tell, and no database is replaced on a guess.
 func (openGauss) accepts(context.Context) bool { return true }
@@ -163,16 +166,16 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 		return err
 	}
 	args := []string{"-M", "standby"} // without -b, the build is incremental where possible
-	if x.empty() || how == copyAll {
+	if x.dir().empty() || how == copyAll {
 		args = append(args, "-b", "full")
 	}
 	if err := x.saveFormerSlots(); err != nil {
 		return err
 	}
-	if err := x.halt(ctx, time.Minute); err != nil {
+	if err := x.process().halt(ctx, time.Minute); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(x.copying(), nil, 0o600); err != nil {
+	if err := atomicfile.Write(x.dir().copying(), nil, 0o600); err != nil {
 		return err
 	}
 	// The build starts the server as a standby, which gets the writes that were made meanwhile. Until it is whole, no commit may count on it.
@@ -186,12 +189,12 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 	if err := x.restart(ctx); err != nil { // under its own name, and whom it follows is for the next monitor to say
 		return err
 	}
-	return os.Remove(x.copying())
+	return os.Remove(x.dir().copying())
 }
 
 // restart makes the server pending.
 func (x openGauss) restart(ctx context.Context) error {
-	if err := x.halt(ctx, time.Minute); err != nil {
+	if err := x.process().halt(ctx, time.Minute); err != nil {
 		return err
 	}
 	return x.start(ctx)

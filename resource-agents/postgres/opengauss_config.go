@@ -27,7 +27,7 @@ const (
 
 // editConfig changes postgresql.conf under the server's lock, so that neither side undoes a change of the other.
 func (x openGauss) editConfig(ctx context.Context, change func(text string) string) error {
-	who, err := x.account()
+	who, err := x.dir().account()
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (x openGauss) editConfig(ctx context.Context, change func(text string) stri
 	for {
 		err := unix.FcntlFlock(lock.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 		if err == nil {
-			return x.rewrite(gaussConfig, change)
+			return x.dir().rewrite(gaussConfig, change)
 		}
 		if !errors.Is(err, unix.EAGAIN) || pause(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("cannot lock %s, which another process may hold: %w", lock.Name(), err)

@@ -113,10 +113,10 @@ func (x openGauss) receive(ctx context.Context, from string) error {
 
 // fetch cannot, since only a primary sends. So the cluster has to choose again, and none that lacks something.
 func (x openGauss) fetch(ctx context.Context, best arbitration.Member) error {
-	all, err := x.members(ctx)
+	all, err := x.peers().members(ctx)
 	for _, m := range all {
 		if err == nil && !m.Dead && arbitration.Newest(best, m) < 0 {
-			err = x.prefer(ctx, m.Node, 0)
+			err = x.scores().prefer(ctx, m.Node, 0)
 		}
 	}
 	if err != nil {

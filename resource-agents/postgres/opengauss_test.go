@@ -45,7 +45,7 @@ func TestGauss_NoScoreBesideABetterStandby(t *testing.T) {
 		"it has spoken later":   {arbitration.Member{Node: "n2", Term: 7, Position: 60}, false},
 		"it is not synchronous": {arbitration.Member{Node: "n4", Locked: 4, Term: 7, Position: 60}, false},
 	} {
-		if got := x.outdated(t.Context(), r, own, []arbitration.Member{own, c.other}); got != c.want {
+		if got := x.scores().outdated(t.Context(), r, own, []arbitration.Member{own, c.other}); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

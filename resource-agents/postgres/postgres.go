@@ -136,17 +136,17 @@ func checkWord(s string) error {
 func with(run func(context.Context, *instance) error) func(context.Context, *ocf.Call) error {
 	return func(ctx context.Context, c *ocf.Call) error {
 		x := open(c)
-		defer x.reportPostmaster()
+		defer x.process().reportPostmaster()
 		return run(ctx, x)
 	}
 }
 
 func validate(c *ocf.Call) error {
 	x := open(c)
-	if _, err := x.account(); err != nil {
+	if _, err := x.dir().account(); err != nil {
 		return ocf.Errorf(ocf.ErrInstalled, "%v", err)
 	}
-	if _, err := x.program(x.engine.traits().server); err != nil {
+	if _, err := x.programs().program(x.engine.traits().server); err != nil {
 		return err
 	}
 	if c.Action == "validate-all" {

@@ -26,7 +26,7 @@ func (x postgreSQL) anew() string { return "empty " + x.data }
 func (x postgreSQL) standby() bool { return exists(x.file("standby.signal")) }
 
 // signalStandby makes the server a replica from its next start on.
-func (x postgreSQL) signalStandby() error {
+func (x dataDir) signalStandby() error {
 	who, err := x.account()
 	if err != nil {
 		return ocf.Errorf(ocf.ErrInstalled, "%v", err)
@@ -39,19 +39,19 @@ func (x postgreSQL) signalStandby() error {
 }
 
 func (x postgreSQL) start(ctx context.Context) error {
-	c, err := x.configured(ctx)
-	if err != nil && x.isBackup() {
+	c, err := x.peers().configured(ctx)
+	if err != nil && x.restorer().isBackup() {
 		return fmt.Errorf("cannot start from a backup: %w", err)
 	}
-	if err := x.checkRestore(ctx, c.record); err != nil {
+	if err := x.restorer().checkRestore(ctx, c.record); err != nil {
 		return err
 	}
 	if c.other == "" {
-		if err := x.prepareWatermark(c.record); err != nil {
+		if err := x.watermarks().prepareWatermark(c.record); err != nil {
 			return err
 		}
 	}
-	if err := x.resumeRestore(ctx, c.record); err != nil {
+	if err := x.restorer().resumeRestore(ctx, c.record); err != nil {
 		return err
 	}
 	removeIfExists(x.file("recovery.signal"))
@@ -60,13 +60,13 @@ func (x postgreSQL) start(ctx context.Context) error {
 
 // checkRestore refuses a point-in-time restore that has been prepared but not run, unless this server is to become a
 // replica. The agent would ignore the target, and replay the mistake that the restore is meant to undo.
-func (x postgreSQL) checkRestore(ctx context.Context, r arbitration.Record) error {
+func (x restorer) checkRestore(ctx context.Context, r arbitration.Record) error {
 	if !exists(x.file("recovery.signal")) {
 		return nil
 	}
 	if r.Generation == 0 || r.Primary == x.node {
 		for _, suffix := range []string{"", "_name", "_time", "_xid", "_lsn"} {
-			if value, _ := x.fileSetting(ctx, "recovery_target"+suffix); value != "" {
+			if value, _ := x.programs().fileSetting(ctx, "recovery_target"+suffix); value != "" {
 				return ocf.Errorf(ocf.ErrGeneric, "%s is prepared for a restore to recovery_target%s = %s: finish it "+
 					"by hand, or delete recovery.signal to replay all WAL", x.data, suffix, quote(value))
 			}
@@ -84,7 +84,7 @@ var noRecoveryTarget = []string{
 }
 
 // locationArgs tell the server where its files are.
-func (x postgreSQL) locationArgs() []string {
+func (x programs) locationArgs() []string {
 	if file := x.configFile(); file != "" {
 		return []string{"-D", x.data, "-c", "config_file=" + file}
 	}
@@ -92,44 +92,44 @@ func (x postgreSQL) locationArgs() []string {
 }
 
 // serverArgs also override the settings that a primary ignores and a standby obeys.
-func (x postgreSQL) serverArgs() []string {
+func (x programs) serverArgs() []string {
 	args := slices.Concat(x.locationArgs(), noRecoveryTarget, []string{"-p", x.call.Text("port"), "-c", "hot_standby=on",
-		"-c", "restore_command=" + x.restoreGate(), "-c", "archive_cleanup_command="})
-	if x.major() <= 15 {
+		"-c", "restore_command=" + x.restorer().restoreGate(), "-c", "archive_cleanup_command="})
+	if x.dir().major() <= 15 {
 		args = append(args, "-c", "promote_trigger_file=")
 	}
-	if x.major() >= 17 { // that is how the agent says from whom to receive, and for whom commits wait
+	if x.dir().major() >= 17 { // that is how the agent says from whom to receive, and for whom commits wait
 		args = append(args, "-c", "allow_alter_system=on")
 	}
 	return args
 }
 
 // fileSetting is the value that the configuration files give a setting.
-func (x postgreSQL) fileSetting(ctx context.Context, name string) (string, error) {
+func (x programs) fileSetting(ctx context.Context, name string) (string, error) {
 	return x.run(ctx, "postgres", append(x.locationArgs(), "-C", name)...)
 }
 
 // serve starts the server as a replica that receives from a source, or from nobody, and waits until it answers.
 func (x postgreSQL) serve(ctx context.Context, source, slot string, more ...string) error {
-	if err := x.signalStandby(); err != nil {
+	if err := x.dir().signalStandby(); err != nil {
 		return err
 	}
-	err := x.rewrite("postgresql.auto.conf", func(text string) string {
+	err := x.dir().rewrite("postgresql.auto.conf", func(text string) string {
 		return withSettings(ownStandbySlots.ReplaceAllString(text, ""),
 			map[string]string{"primary_conninfo": source, "primary_slot_name": slot, "synchronous_standby_names": unready})
 	})
-	if err == nil && x.postmaster() == 0 {
-		err = errors.Join(x.mendSegments(), x.removeUnusableHistories(), x.noteSlotsOfPrimary())
+	if err == nil && x.process().postmaster() == 0 {
+		err = errors.Join(x.wal().mendSegments(), x.wal().removeUnusableHistories(), x.slots().noteSlotsOfPrimary())
 	}
-	if err = errors.Join(err, x.writeServiceFile(), x.createStatsDirectory()); err != nil {
+	if err = errors.Join(err, x.programs().writeServiceFile(), x.programs().createStatsDirectory()); err != nil {
 		return err
 	}
-	args := append(x.serverArgs(), more...)
-	return x.launchWithSettings(ctx, func() error {
-		err := x.launch(ctx, args)
-		if err != nil && ctx.Err() == nil && x.postmaster() == 0 {
-			if floor := x.configuredFloor(ctx, args); floor != nil {
-				return x.launch(ctx, slices.Concat(args, floor))
+	args := append(x.programs().serverArgs(), more...)
+	return x.config().launchWithSettings(ctx, func() error {
+		err := x.process().launch(ctx, args)
+		if err != nil && ctx.Err() == nil && x.process().postmaster() == 0 {
+			if floor := x.config().configuredFloor(ctx, args); floor != nil {
+				return x.process().launch(ctx, slices.Concat(args, floor))
 			}
 		}
 		return err
@@ -140,16 +140,19 @@ func (x postgreSQL) serve(ctx context.Context, source, slot string, more ...stri
 func (x postgreSQL) startAsPrimary(ctx context.Context) error {
 	removeIfExists(x.file("standby.signal"))
 	removeIfExists(x.file("recovery.signal"))
-	if err := errors.Join(x.writeServiceFile(), x.createStatsDirectory()); err != nil {
+	if err := errors.Join(x.programs().writeServiceFile(), x.programs().createStatsDirectory()); err != nil {
 		return err
 	}
-	return x.launchWithSettings(ctx, func() error { return x.launch(ctx, x.serverArgs()) })
+	return x.config().launchWithSettings(ctx, func() error {
+		return x.process().launch(ctx,
+			x.programs().serverArgs())
+	})
 }
 
 // replaying says how much the process that replays the log has read, and whether it waits for a disk or for a program such as
 // restore_command.
 func (x postgreSQL) replaying() (read uint64, busy bool) {
-	for _, p := range childrenOf(x.postmaster()) {
+	for _, p := range childrenOf(x.process().postmaster()) {
 		if !slices.ContainsFunc(proc.Cmdline(p.PID), func(s string) bool { return strings.Contains(s, "startup") }) {
 			continue
 		}
@@ -165,18 +168,18 @@ func childrenOf(pid int) []proc.Process {
 
 // accepts reports whether the server lets anybody in, whoever that is.
 func (x postgreSQL) accepts(ctx context.Context) bool {
-	dir, port, err := x.socket()
+	dir, port, err := x.process().socket()
 	if err == nil {
-		_, err = x.run(ctx, "pg_isready", "-h", dir, "-p", port)
+		_, err = x.programs().run(ctx, "pg_isready", "-h", dir, "-p", port)
 	}
 	return err == nil
 }
 
 // park has the server start as a replica the next time.
 func (x postgreSQL) park() (uint64, error) {
-	position, err := x.end()
+	position, err := x.dir().end()
 	if err != nil {
 		return 0, err
 	}
-	return position, x.signalStandby()
+	return position, x.dir().signalStandby()
 }

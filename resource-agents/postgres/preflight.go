@@ -38,11 +38,12 @@ func checkTarget(dir string, isOurs func(name string) bool) error {
 var majorVersion = regexp.MustCompile(`\(PostgreSQL\) (\d+)`)
 
 // checkCopy finds out, before anything is deleted, whether a base backup from a node can succeed here.
-func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) error {
-	if _, err := x.remote(ctx, from, "replication=true", "IDENTIFY_SYSTEM"); err != nil {
+func (x baseBackup) checkCopy(ctx context.Context, from string, away []string) error {
+	if _, err := x.programs().remote(ctx, from, "replication=true", "IDENTIFY_SYSTEM"); err != nil {
 		return err
 	}
-	out, err := x.remote(ctx, from, "dbname=postgres", `select current_setting('server_version_num')::int / 10000,
+	out, err := x.programs().remote(ctx, from, "dbname=postgres",
+		`select current_setting('server_version_num')::int / 10000,
  current_setting('max_wal_senders')::int - (select count(*) from pg_stat_replication
   where application_name <> `+quote(x.node)+`)`,
 		"select pg_tablespace_location(oid) from pg_tablespace where pg_tablespace_location(oid) like '/%'")
@@ -58,10 +59,10 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 	if senders < 2 {
 		return fmt.Errorf("a base backup needs two free WAL senders; raise max_wal_senders on %s", from)
 	}
-	if _, err := x.program("pg_basebackup"); err != nil {
+	if _, err := x.programs().program("pg_basebackup"); err != nil {
 		return err
 	}
-	own, err := x.run(ctx, "postgres", "--version")
+	own, err := x.programs().run(ctx, "postgres", "--version")
 	if err != nil {
 		return err
 	}
@@ -69,7 +70,7 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 		return fmt.Errorf("%s runs PostgreSQL %s, and this node would use %s; set bindir", from, major, found[1])
 	}
 	// A file that root has left in the data directory fails every base backup. Not every role may look for one.
-	_, err = x.remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
+	_, err = x.programs().remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
  from pg_ls_dir('.') f where not (pg_stat_file(f, true)).isdir`)
 	if err != nil && strings.Contains(err.Error(), "could not open") {
 		return err
@@ -91,19 +92,19 @@ func (x postgreSQL) checkCopy(ctx context.Context, from string, away []string) e
 }
 
 // checkWritable returns an error if the server's user can neither write to a directory nor create it.
-func (x postgreSQL) checkWritable(ctx context.Context, dir string) error {
+func (x baseBackup) checkWritable(ctx context.Context, dir string) error {
 	existing := dir
 	for !exists(existing) {
 		existing = filepath.Dir(existing)
 	}
-	if x.runShell(ctx, "test -w "+shellQuote(existing)) != nil {
+	if x.programs().runShell(ctx, "test -w "+shellQuote(existing)) != nil {
 		return fmt.Errorf("the user %s cannot write to %s; create it for that user", x.call.Text("user"), dir)
 	}
 	return nil
 }
 
 // walLocation is the directory outside the data directory to which a copy puts the WAL, "" if there is none.
-func (x postgreSQL) walLocation(away []string) string {
+func (x baseBackup) walLocation(away []string) string {
 	if dir := x.call.Text("wal_directory"); dir != "" {
 		return filepath.Clean(dir)
 	}
@@ -120,11 +121,11 @@ func (x postgreSQL) walLocation(away []string) string {
 var localConfig = []string{"*.conf", "*.crt", "*.key", "*.pem"}
 
 // savedConfig is the directory that holds those files until a rewind or a copy is complete.
-func (x *instance) savedConfig() string { return x.data + ".config" }
+func (x baseBackup) savedConfig() string { return x.data + ".config" }
 
-func (x postgreSQL) saveLocalConfig() error {
-	if x.empty() { // an interrupted attempt may have saved them
-		if !exists(x.copying()) {
+func (x baseBackup) saveLocalConfig() error {
+	if x.dir().empty() { // an interrupted attempt may have saved them
+		if !exists(x.dir().copying()) {
 			return os.RemoveAll(x.savedConfig())
 		}
 		return nil
@@ -135,7 +136,7 @@ func (x postgreSQL) saveLocalConfig() error {
 	return x.copyLocalConfig(x.data, x.savedConfig())
 }
 
-func (x postgreSQL) copyLocalConfig(from, to string) error {
+func (x baseBackup) copyLocalConfig(from, to string) error {
 	entries, err := os.ReadDir(from)
 	if os.IsNotExist(err) {
 		return nil
@@ -149,7 +150,7 @@ func (x postgreSQL) copyLocalConfig(from, to string) error {
 			err = errors.Join(err, os.RemoveAll(target), os.Symlink(link, target))
 		} else if raw, failed := os.ReadFile(source); e.Type().IsRegular() {
 			if err = errors.Join(err, failed); failed == nil {
-				err = errors.Join(err, x.writeOwned(target, string(raw)))
+				err = errors.Join(err, x.dir().writeOwned(target, string(raw)))
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func (x postgreSQL) heeded(ctx context.Context) (bool, error) {
 // crowded is how full a disk may be without a disk_limit, in percent, before it keeps nothing more for replicas that are gone.
 const crowded = 90
 
-func (x *instance) isCrowded() bool { return x.full() >= cmp.Or(x.call.Int("disk_limit"), crowded) }
+func (x diskWatch) isCrowded() bool { return x.full() >= cmp.Or(x.call.Int("disk_limit"), crowded) }
 
 // prune gives up what is kept for nodes that the cluster does not have any more. Where the disk is nearly full, the same goes for a node that is
 // gone: it is copied anew when it is back, while a server with a full disk ends.
@@ -68,7 +68,7 @@ func (x postgreSQL) prune(ctx context.Context, here []string) error {
 	known = append(known, here...)
 	out, err := x.sql(ctx, fmt.Sprintf(`select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name like 'holdfast\_%%' and not active
  and (slot_name <> %s or %t and slot_name <> %s and pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > pg_size_bytes(current_setting('max_wal_size')))`,
-		names(known), x.isCrowded(), names(here)))
+		names(known), x.diskWatch().isCrowded(), names(here)))
 	if err != nil || out == "" {
 		return err
 	}

@@ -19,7 +19,7 @@ const (
 )
 
 // dialServer opens and closes a TCP connection to the server of a node.
-func (x postgreSQL) dialServer(ctx context.Context, node string) error {
+func (x prober) dialServer(ctx context.Context, node string) error {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp",
 		net.JoinHostPort(node, x.call.Text("port")))
 	if err != nil {
@@ -29,7 +29,7 @@ func (x postgreSQL) dialServer(ctx context.Context, node string) error {
 }
 
 // probePeer connects to a node as a client does and, with login, as a replica does.
-func (x postgreSQL) probePeer(ctx context.Context, node string, login bool) (arbitration.ProbeResult, string) {
+func (x prober) probePeer(ctx context.Context, node string, login bool) (arbitration.ProbeResult, string) {
 	switch err := x.dialServer(ctx, node); {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return arbitration.ProbeRefused, "connection refused: check listen_addresses"
@@ -40,7 +40,7 @@ func (x postgreSQL) probePeer(ctx context.Context, node string, login bool) (arb
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
-	if _, err := x.remote(ctx, node, "replication=true", "IDENTIFY_SYSTEM"); err != nil && ctx.Err() == nil {
+	if _, err := x.programs().remote(ctx, node, "replication=true", "IDENTIFY_SYSTEM"); err != nil && ctx.Err() == nil {
 		return arbitration.ProbeRejected, connectionCause(err)
 	}
 	return arbitration.ProbeOK, "" // a slow login is no rejection
@@ -48,7 +48,7 @@ func (x postgreSQL) probePeer(ctx context.Context, node string, login bool) (arb
 
 // probePeers tests the other servers. The primary does so at each monitor. A replica only gives a second opinion after
 // a sign of trouble, because a failover would wait for a monitor that is probing a lost primary.
-func (x postgreSQL) probePeers(ctx context.Context, r arbitration.Record, all []arbitration.Member, isPrimary bool,
+func (x prober) probePeers(ctx context.Context, r arbitration.Record, all []arbitration.Member, isPrimary bool,
 ) (probes []arbitration.Probe) {
 	previous := x.reports[x.node]
 	hasFailed := func(p arbitration.Probe) bool { return p.Result != arbitration.ProbeOK }
@@ -79,6 +79,6 @@ func (x postgreSQL) probePeers(ctx context.Context, r arbitration.Record, all []
 }
 
 // isStreaming reports whether a node says that it streams from this one, so its server is not just starting.
-func (x *instance) isStreaming(node string) bool {
+func (x prober) isStreaming(node string) bool {
 	return x.reports[node].Source == x.node && x.reports[node].Stream == arbitration.Streaming
 }

@@ -19,30 +19,30 @@ const patience = 10 * time.Second
 
 // promote makes this replica the primary, or has the cluster choose again.
 func promote(ctx context.Context, x *instance) error {
-	err := x.elect(ctx)
+	err := x.election().elect(ctx)
 	if err != nil && x.engine.standby() {
-		x.withdraw(ctx)
+		x.scores().withdraw(ctx)
 	}
 	return err
 }
 
 // elect runs the election for the replica that the cluster has chosen. The others were locked before. It waits until it
 // is certain that no acknowledged commit gets lost.
-func (x *instance) elect(ctx context.Context) error {
-	if pg, ok := x.postgres(); ok && x.isParked() {
+func (x election) elect(ctx context.Context) error {
+	if pg, ok := x.postgres(); ok && x.lifecycle().isParked() {
 		x.engine = parkedServer{pg}
-	} else if x.resting() {
-		if err := x.wake(ctx); err != nil {
+	} else if x.lifecycle().resting() {
+		if err := x.lifecycle().wake(ctx); err != nil {
 			return err
 		}
 	}
-	if x.postmaster() != 0 && !x.engine.standby() {
+	if x.process().postmaster() != 0 && !x.engine.standby() {
 		return nil
 	}
-	if x.mending() != nil {
+	if x.resyncer().mending() != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "not promoted: this node has no database yet")
 	}
-	if err := x.checkVolumes(); err != nil {
+	if err := x.dir().checkVolumes(); err != nil {
 		return err
 	}
 	x.keep()
@@ -54,10 +54,11 @@ func (x *instance) elect(ctx context.Context) error {
 		c, in, err := x.seen(ctx)
 		acted := false
 		if err == nil {
-			if err := errors.Join(x.usurps(c, in.Members), x.checkFirstPrimary(c, in.Members)); err != nil {
+			if err := errors.Join(x.peers().usurps(c, in.Members),
+				x.peers().checkFirstPrimary(c, in.Members)); err != nil {
 				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 			}
-			in.Members = arbitration.WithoutForeignTerms(c.record, x.withoutOtherSystems(in.Members), x.reports)
+			in.Members = arbitration.WithoutForeignTerms(c.record, x.peers().withoutOtherSystems(in.Members), x.reports)
 		}
 		if err == nil && c.record.Generation > 0 && !slices.Contains(c.record.Members, x.node) {
 			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is not a synchronous replica, so it may lack commits",
@@ -65,7 +66,7 @@ func (x *instance) elect(ctx context.Context) error {
 		}
 		if i := at(in.Members, x.node); err == nil && in.Members[i].IsRestored() {
 			return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: its data is restored, and may lack commits"),
-				x.publish(ctx, in.Members[i]))
+				x.peers().publish(ctx, in.Members[i]))
 		}
 		if err == nil {
 			in.Unreachable = unreachable
@@ -79,7 +80,7 @@ func (x *instance) elect(ctx context.Context) error {
 				parked, isParked := x.engine.(parkedServer)
 				if isParked && (o.Do != arbitration.Promote || !mayContinueTimeline(c.record, in.Members)) {
 					x.engine = parked.postgreSQL
-					if err := x.wake(ctx); err != nil {
+					if err := x.lifecycle().wake(ctx); err != nil {
 						return err
 					}
 					acted = true
@@ -101,8 +102,8 @@ func (x *instance) elect(ctx context.Context) error {
 				case arbitration.Yield:
 					return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s", o.Why)
 				case arbitration.Promote:
-					if pg, ok := x.postgres(); ok {
-						if err := pg.finishReplay(ctx); err != nil {
+					if x.isPostgres() {
+						if err := x.replayer().finishReplay(ctx); err != nil {
 							return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 						}
 					}
@@ -137,16 +138,16 @@ func (x *instance) time(ctx context.Context) bool { return x.remaining(ctx) > 0 
 var began = time.Now()
 
 // seen is what this node knows of the set.
-func (x *instance) seen(ctx context.Context) (c configuration, in arbitration.Input, err error) {
+func (x election) seen(ctx context.Context) (c configuration, in arbitration.Input, err error) {
 	var all []arbitration.Member
 	var f facts
 	var here []string
 	var quorate bool
 	err = together(
-		func() (err error) { c, err = x.configured(ctx); return err },
-		func() (err error) { all, err = x.members(ctx); return err },
+		func() (err error) { c, err = x.peers().configured(ctx); return err },
+		func() (err error) { all, err = x.peers().members(ctx); return err },
 		func() (err error) { f, err = x.engine.facts(ctx); return err },
-		func() error { return x.loadReports(ctx) },
+		func() error { return x.peers().loadReports(ctx) },
 		func() (err error) { here, quorate, err = x.stack.members(ctx); return err })
 	if err != nil {
 		return c, in, err
@@ -154,7 +155,7 @@ func (x *instance) seen(ctx context.Context) (c configuration, in arbitration.In
 	if c.record.Generation == 0 {
 		c.record.Copies, c.record.Members = 1, x.expected()
 	}
-	s := x.snapshot(c, withMember(all, x.verified(c.record, f, x.self(ctx, f, all), all)))
+	s := x.snapshot(c, withMember(all, x.watermarks().verified(c.record, f, x.supervisor().self(ctx, f, all), all)))
 	s.Online = here
 	all = x.withFencedMembers(c, s.WithFenced())
 	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node}, nil
@@ -162,7 +163,7 @@ func (x *instance) seen(ctx context.Context) (c configuration, in arbitration.In
 
 // expected are the nodes of the set before anything is recorded of it. The first time all of them have to be there, since any may have the
 // newest data.
-func (x *instance) expected() []string {
+func (x election) expected() []string {
 	names := strings.Fields(x.call.Meta("notify_active_uname") + " " + x.call.Meta("notify_start_uname"))
 	names = append(names, x.node)
 	most := 0
@@ -180,7 +181,7 @@ func (x *instance) expected() []string {
 var errApart = errors.New("this node cannot fetch them")
 
 // lead records the next generation, and then takes writes. Before the first one is acknowledged, the rule for that is in force.
-func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.Member) error {
+func (x election) lead(ctx context.Context, c configuration, all []arbitration.Member) error {
 	m := all[at(all, x.node)]
 	old := c.record.Primary
 	next, undo, err := x.engine.prepare(c.record, m)
@@ -190,10 +191,10 @@ func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.
 	rule := next.Rule
 	rule.Copies = max(rule.Copies, x.call.Int("min_standbys")+1)
 	err = together(
-		func() error { return x.enforce(ctx, rule) },
+		func() error { return x.quorum().enforce(ctx, rule) },
 		func() (err error) {
-			if err = x.claim(next.Generation); err == nil {
-				c, err = x.record(ctx, c, next)
+			if err = x.dir().claim(next.Generation); err == nil {
+				c, err = x.peers().record(ctx, c, next)
 			}
 			return err
 		})
@@ -203,7 +204,7 @@ func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.
 	if _, ok := x.engine.(openGauss); !ok { // a watermark of an earlier record must not bind in this one
 		w := arbitration.Watermark{Generation: next.Generation}
 		w.Timeline, w.Position = m.Term, m.Position
-		if err := x.writeWatermark(w); err != nil {
+		if err := x.watermarks().writeWatermark(w); err != nil {
 			x.call.Logf("%v", err)
 		}
 	}
@@ -221,14 +222,14 @@ func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.
 	m.Primary, m.Locked, m.Source, m.Position, m.Term = true, 0, "", f.position, next.Term
 	// It is the primary now. What fails from here on, the next monitor does.
 	if err := together(
-		func() error { return x.publish(ctx, m) },
-		func() error { return x.prefer(ctx, x.node, arbitration.Standing(next, m)) },
+		func() error { return x.peers().publish(ctx, m) },
+		func() error { return x.scores().prefer(ctx, x.node, arbitration.Standing(next, m)) },
 		func() error {
 			rest := others(all, x.node)
 			var err error
 			// The old primary has to start before it follows, and one without data to be copied. The others follow already.
 			if !slices.ContainsFunc(rest, func(node string) bool { return node != old && all[at(all, node)].Term != 0 }) {
-				_, err = x.adapt(ctx, c, rule, []string{x.node})
+				_, err = x.quorum().adapt(ctx, c, rule, []string{x.node})
 			}
 			// Those that are away, as the old primary is, need the log from now on when they are back.
 			return errors.Join(err, x.engine.admit(ctx, slices.DeleteFunc(append(rest, next.Members...), func(node string) bool { return node == x.node })))
@@ -239,17 +240,17 @@ func (x *instance) lead(ctx context.Context, c configuration, all []arbitration.
 }
 
 // turnFile is there after a promotion until that is in the history. It has the name of the primary before.
-func (x *instance) turnFile() string { return x.call.StateFile(".promoted") }
+func (x election) turnFile() string { return x.call.StateFile(".promoted") }
 
 // remember adds the last promotion to the history. The promotion itself does not wait for that, since clients wait for it.
-func (x *instance) remember(ctx context.Context, c configuration, all []arbitration.Member) {
-	x.begun()
-	removeIfExists(x.confirmedFile())
+func (x election) remember(ctx context.Context, c configuration, all []arbitration.Member) {
+	x.dir().begun()
+	removeIfExists(x.replayer().confirmedFile())
 	old, err := os.ReadFile(x.turnFile())
 	if err != nil {
 		return
 	}
-	if err = x.note(ctx, c, x.reason(ctx, string(old), all)); err == nil {
+	if err = x.peers().note(ctx, c, x.reason(ctx, string(old), all)); err == nil {
 		err = os.Remove(x.turnFile())
 	}
 	if err != nil {
@@ -258,7 +259,7 @@ func (x *instance) remember(ctx context.Context, c configuration, all []arbitrat
 }
 
 // reason says for people why this node is the primary now.
-func (x *instance) reason(ctx context.Context, old string, all []arbitration.Member) string {
+func (x election) reason(ctx context.Context, old string, all []arbitration.Member) string {
 	here, _, err := x.stack.members(ctx)
 	i := at(all, old)
 	switch {

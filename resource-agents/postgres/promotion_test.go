@@ -22,7 +22,8 @@ func TestDemote_AfterAPromotionThatWasGivenUp(t *testing.T) {
 		if err := x.serve(ctx, "", ""); err != nil {
 			return err
 		}
-		x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 2 2 n1,n2 ` + x.system() + `"/>`}
+		x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 2 2 n1,n2 ` +
+			x.dir().system() + `"/>`}
 		out, err := x.sql(ctx, "select pid from pg_stat_activity where backend_type = 'startup'")
 		if err != nil {
 			return err
@@ -67,7 +68,8 @@ func TestPromote_AfterALossDuringAPromotion(t *testing.T) {
 		if err := x.serve(ctx, "", ""); err != nil {
 			return err
 		}
-		x.stack = recorder{notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 2 n1,n2,n3 ` + x.system() + `"/>`}}
+		x.stack = recorder{notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 2 n1,n2,n3 ` +
+			x.dir().system() + `"/>`}}
 		out, err := x.sql(ctx, "select pid from pg_stat_activity where backend_type = 'startup'")
 		if err != nil {
 			return err
@@ -80,11 +82,12 @@ func TestPromote_AfterALossDuringAPromotion(t *testing.T) {
 		if err := promote(ctx, x.instance); err == nil {
 			t.Error("it is promoted although nothing goes on")
 		}
-		if err := errors.Join(x.halt(ctx, 0), x.serve(ctx, "", "")); err != nil {
+		if err := errors.Join(x.process().halt(ctx, 0), x.serve(ctx, "", "")); err != nil {
 			return err
 		}
 		began = time.Now()
-		if c, err := x.configured(ctx); err != nil || c.record.Generation != 5 || c.record.Term <= x.newestTerm(false) {
+		if c, err := x.peers().configured(ctx); err != nil || c.record.Generation != 5 ||
+			c.record.Term <= x.wal().newestTerm(false) {
 			t.Errorf("the lost promotion was not recorded, or has begun: %+v, %v", c.record, err)
 		}
 		if err := promote(ctx, x.instance); err != nil {
@@ -93,7 +96,7 @@ func TestPromote_AfterALossDuringAPromotion(t *testing.T) {
 		if f, err := x.facts(ctx); err != nil || !f.primary {
 			return fmt.Errorf("%+v, %v", f, err)
 		}
-		if _ = monitor(ctx, x.instance); x.claimed() != 0 {
+		if _ = monitor(ctx, x.instance); x.dir().claimed() != 0 {
 			t.Error("the claim of a primary that writes is still there")
 		}
 		return nil
@@ -108,10 +111,10 @@ func TestReserve_AndThenNoPromotion(t *testing.T) {
 			if err := x.serve(ctx, "", ""); err != nil {
 				return err
 			}
-			if err := x.reserve(2, 3); err != nil {
+			if err := x.wal().reserve(2, 3); err != nil {
 				return err
 			}
-			if err := x.halt(ctx, time.Minute); err != nil {
+			if err := x.process().halt(ctx, time.Minute); err != nil {
 				return err
 			}
 		}
@@ -131,11 +134,11 @@ func TestDate_OfTheNewestCommit(t *testing.T) {
 		}
 		known := notes{}
 		x.stack = known
-		x.date(ctx, arbitration.Member{Position: 5}, []arbitration.Member{{Node: "n2", Primary: true}})
+		x.scores().date(ctx, arbitration.Member{Position: 5}, []arbitration.Member{{Node: "n2", Primary: true}})
 		if len(known) != 0 {
 			t.Errorf("there is a primary, and it publishes %v", known)
 		}
-		x.date(ctx, arbitration.Member{Position: 5}, nil)
+		x.scores().date(ctx, arbitration.Member{Position: 5}, nil)
 		if got := known["n1 "+arbitration.CommitAttribute("holdfast-test")]; !strings.HasPrefix(got, "1") && !strings.HasPrefix(got, "2") || !strings.HasSuffix(got, " 5") {
 			t.Errorf("%v", known)
 		}
@@ -163,7 +166,8 @@ func TestFetch_EndsWhenNothingComes(t *testing.T) {
 		}
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n3", Term: 2, Rule: arbitration.Rule{Copies: 2, Members: []string{otherNode, "n1"}}}}
 		m := arbitration.Member{Node: "n1", Term: 1, Position: f.position}
-		if err := x.rank(ctx, c, m, []arbitration.Member{{Node: otherNode, Term: 2}}); err != nil || known["n1 master-holdfast-test"] != "" {
+		if err := x.scores().rank(ctx, c, m, []arbitration.Member{{Node: otherNode, Term: 2}}); err != nil ||
+			known["n1 master-holdfast-test"] != "" {
 			t.Errorf("the cluster may choose it: %v, %v", known, err)
 		}
 		if err := x.repair(ctx, otherNode, ""); err != nil {
@@ -186,7 +190,8 @@ func TestPromote_AfterTheNewestCommitsWereGivenUp(t *testing.T) {
 		}
 		r := arbitration.Record{Generation: 4, Primary: "n2", Term: 1, Rule: arbitration.Rule{Copies: 1, Members: []string{"n2"}}}
 		known := func(r arbitration.Record) notes {
-			return notes{"properties": `<nvpair name="replication-holdfast-test" value="` + r.Text(x.system()) + `"/><nvpair name="replication-holdfast-test.paused" value="true"/>`}
+			return notes{"properties": `<nvpair name="replication-holdfast-test" value="` + r.Text(x.dir().system()) +
+				`"/><nvpair name="replication-holdfast-test.paused" value="true"/>`}
 		}
 		began = time.Now()
 		x.stack = known(r)
@@ -214,7 +219,7 @@ func TestPreset_AfterACrash(t *testing.T) {
 			if err := x.serve(ctx, "", ""); err != nil {
 				return err
 			}
-			if err := errors.Join(x.halt(ctx, time.Minute), os.Chown(file, 0, 0)); err != nil {
+			if err := errors.Join(x.process().halt(ctx, time.Minute), os.Chown(file, 0, 0)); err != nil {
 				return err
 			}
 		}
@@ -238,6 +243,6 @@ func TestStart_WhileTheDaemonsAreAway(t *testing.T) {
 			return err
 		}
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n2", Term: 1, Rule: arbitration.Rule{Copies: 1, Members: []string{"n1"}}}}
-		return x.lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1}})
+		return x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1}})
 	})
 }

@@ -16,14 +16,14 @@ const (
 )
 
 // readOnlyValue is the value in postgresql.auto.conf.
-func (x postgreSQL) readOnlyValue() string {
+func (x dataDir) readOnlyValue() string {
 	return lookupEnv(readAssignments(x.file("postgresql.auto.conf")), readOnlySetting)
 }
 
 func isOwnReadOnly(value string) bool { return value == onOverUnset || value == onOverOff }
 
 func (x postgreSQL) refuseWrites(ctx context.Context, refuse bool) error {
-	value := x.readOnlyValue()
+	value := x.dir().readOnlyValue()
 	change := "set " + readOnlySetting + " = "
 	switch isOn := slices.Contains([]string{"on", "true", "t", "yes", "y", "1"}, strings.ToLower(value)); {
 	case refuse && value == "":

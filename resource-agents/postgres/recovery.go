@@ -52,21 +52,22 @@ func bytesRead(pid int) uint64 {
 
 // begin starts the server as a replica that receives from nobody. As long as nobody was ever promoted it waits to the end, since the others may have an older
 // database.
-func (x *instance) begin(ctx context.Context) error {
-	c, err := x.configured(ctx)
+func (x lifecycle) begin(ctx context.Context) error {
+	c, err := x.peers().configured(ctx)
 	if err != nil || c.record.Generation == 0 {
 		return x.engine.start(ctx)
 	}
 	early, cancel := context.WithTimeout(ctx, x.startWait())
 	defer cancel()
-	if err = x.engine.start(early); err != nil && early.Err() != nil && ctx.Err() == nil && x.postmaster() != 0 {
+	if err = x.engine.start(early); err != nil && early.Err() != nil && ctx.Err() == nil &&
+		x.process().postmaster() != 0 {
 		return errReplays
 	}
 	return err
 }
 
 // startWait is brief, or less in a monitor, which has a shorter timeout than a start.
-func (x *instance) startWait() time.Duration {
+func (x lifecycle) startWait() time.Duration {
 	if x.call.Action == "monitor" {
 		return min(brief, x.call.Timeout()/3)
 	}
@@ -74,45 +75,45 @@ func (x *instance) startWait() time.Duration {
 }
 
 // replay has the server go on to replay its log after the start. Meanwhile the instance counts as a running replica without data.
-func (x *instance) replay(ctx context.Context, m arbitration.Member) error {
+func (x lifecycle) replay(ctx context.Context, m arbitration.Member) error {
 	x.call.Logf("the server is still replaying its WAL; continuing in the background")
-	if err := x.write(mending{Replays: true}); err != nil {
+	if err := x.resyncer().write(mending{Replays: true}); err != nil {
 		return err
 	}
 	m.Position = x.engine.checkpoint() // for people
-	return x.hollow(ctx, m)
+	return x.peers().hollow(ctx, m)
 }
 
 // replayed is the result of a monitor meanwhile.
 func (m *mending) replayed(ctx context.Context, x *instance) error {
-	if x.postmaster() == 0 {
-		return errors.Join(os.Remove(x.mendingFile()), ocf.ErrNotRunning)
+	if x.process().postmaster() == 0 {
+		return errors.Join(os.Remove(x.resyncer().mendingFile()), ocf.ErrNotRunning)
 	}
 	_, err := x.engine.sql(ctx, "select 1")
 	if err == nil {
-		if err := os.Remove(x.mendingFile()); err != nil {
+		if err := os.Remove(x.resyncer().mendingFile()); err != nil {
 			return err
 		}
-		return x.attend(ctx)
+		return x.supervisor().attend(ctx)
 	}
 	watch := &recovery{x, m.Read, m.Busy}
 	if !watch.stuck(monotonic()) {
 		m.Read, m.Busy = watch.read, watch.busy
-		return x.write(*m)
+		return x.resyncer().write(*m)
 	}
-	if err := os.Remove(x.mendingFile()); err != nil {
+	if err := os.Remove(x.resyncer().mendingFile()); err != nil {
 		return err
 	}
-	if err := x.silence(ctx, err); err != errIncomplete {
+	if err := x.lifecycle().silence(ctx, err); err != errIncomplete {
 		return err
 	}
 	lost := arbitration.Member{Node: x.node}
-	lost.Site, lost.Priority = x.site(ctx)
-	return x.surrender(ctx, lost)
+	lost.Site, lost.Priority = x.scores().site(ctx)
+	return x.lifecycle().surrender(ctx, lost)
 }
 
 // silence is the error of a server that does nothing and does not answer.
-func (x *instance) silence(ctx context.Context, said error) error {
+func (x lifecycle) silence(ctx context.Context, said error) error {
 	if x.engine.accepts(ctx) {
 		return ocf.Errorf(ocf.ErrGeneric, "%s is running, but refuses the agent's connection: %v", x.name(), said)
 	}

@@ -27,7 +27,7 @@ func TestEnforce_FailsWhileTheServerIgnoresReloads(t *testing.T) {
 			if err := appendFile(extra, mistake+"\n"); err != nil {
 				return err
 			}
-			err := x.enforce(ctx, rule)
+			err := x.quorum().enforce(ctx, rule)
 			if !errors.Is(err, errNotApplied) || !strings.Contains(err.Error(), "extra.conf:1 ") {
 				t.Errorf("%s: got %v, want an error that names the line", mistake, err)
 			}
@@ -37,7 +37,7 @@ func TestEnforce_FailsWhileTheServerIgnoresReloads(t *testing.T) {
 		if err := appendFile(extra, "max_connections = 77\n"); err != nil {
 			return err
 		}
-		return x.enforce(ctx, rule)
+		return x.quorum().enforce(ctx, rule)
 	})
 	if got := p.ask(p.sockets(), "show synchronous_standby_names"); got != `ANY 1 ("n2")` {
 		t.Errorf("after the correction the server has %q", got)

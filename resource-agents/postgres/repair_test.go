@@ -225,7 +225,7 @@ func TestForsaken_OnlyWithoutItsLog(t *testing.T) {
 			t.Error("a replica that can go on is given up")
 		}
 		p.forget()
-		if x.forsaken(ctx, f, otherNode) || !exists(x.restoreScript()) {
+		if x.forsaken(ctx, f, otherNode) || !exists(x.restorer().restoreScript()) {
 			t.Error("a replica with a restore_command is not sent to the archive")
 		}
 		p.set("restore_command=''\n")

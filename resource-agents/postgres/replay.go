@@ -37,16 +37,16 @@ func (f facts) awaitsWAL() bool {
 	return f.waitEvent == "RecoveryRetrieveRetryInterval" || f.waitEvent == "RecoveryWalStream"
 }
 
-func (x postgreSQL) isReplayed(f facts) bool {
-	return f.replayed >= f.position || x.listWAL().isReplayed(x.newestTerm(false), f.replayed, f.position)
+func (x replayer) isReplayed(f facts) bool {
+	return f.replayed >= f.position || x.wal().listWAL().isReplayed(x.wal().newestTerm(false), f.replayed, f.position)
 }
 
 // finishReplay returns when this locked replica has replayed all that it has, and removes what holds that up.
-func (x postgreSQL) finishReplay(ctx context.Context) error {
+func (x replayer) finishReplay(ctx context.Context) error {
 	var last uint64
 	var progress, woken time.Time
 	for {
-		f, err := x.facts(ctx)
+		f, err := x.pg().facts(ctx)
 		if err != nil || x.isReplayed(f) {
 			return err
 		}
@@ -57,13 +57,13 @@ func (x postgreSQL) finishReplay(ctx context.Context) error {
 		case time.Since(progress) > stall:
 			stuck := fmt.Errorf("%w: replay ends at %s, before %s. To accept the loss of the rest, delete %s",
 				errReplayStuck, formatLSN(f.replayed), formatLSN(f.position), x.confirmedFile())
-			removeIfExists(x.watermarkFile()) // confirmedFile takes its place
-			return errors.Join(stuck, x.writeOwned(x.confirmedFile(), formatLSN(f.position)))
+			removeIfExists(x.watermarks().watermarkFile()) // confirmedFile takes its place
+			return errors.Join(stuck, x.dir().writeOwned(x.confirmedFile(), formatLSN(f.position)))
 		case !x.time(ctx):
 			return fmt.Errorf("it has replayed its WAL up to %s of %s", formatLSN(f.replayed), formatLSN(f.position))
 		case f.awaitsWAL() && time.Since(woken) > time.Second/2:
 			woken = time.Now()
-			_, err = x.sql(ctx, "select pg_reload_conf()") // ends the sleep of wal_retrieve_retry_interval
+			_, err = x.pg().sql(ctx, "select pg_reload_conf()") // ends the sleep of wal_retrieve_retry_interval
 		default:
 			err = x.unblockReplay(ctx, f)
 		}
@@ -77,18 +77,18 @@ func (x postgreSQL) finishReplay(ctx context.Context) error {
 }
 
 // unblockReplay ends a pause, a conflict with queries or a delay.
-func (x postgreSQL) unblockReplay(ctx context.Context, f facts) (err error) {
+func (x replayer) unblockReplay(ctx context.Context, f facts) (err error) {
 	switch f.replayState() {
 	case arbitration.ReplayConflict:
 		x.call.Logf("terminating the open transactions of this replica: they block WAL replay during a failover")
-		_, err = x.sql(ctx, `select pg_terminate_backend(pid) from pg_stat_activity
+		_, err = x.pg().sql(ctx, `select pg_terminate_backend(pid) from pg_stat_activity
  where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`)
 	case arbitration.ReplayPaused:
-		if x.runningFloor(ctx) != nil { // the server shuts down if it is resumed
+		if x.config().runningFloor(ctx) != nil { // the server shuts down if it is resumed
 			return x.restartForReplay(ctx)
 		}
 		x.call.Logf("resuming WAL replay for a failover")
-		_, err = x.sql(ctx, "select pg_wal_replay_resume()")
+		_, err = x.pg().sql(ctx, "select pg_wal_replay_resume()")
 	case arbitration.ReplayDelayed:
 		return x.restartForReplay(ctx)
 	}
@@ -96,32 +96,32 @@ func (x postgreSQL) unblockReplay(ctx context.Context, f facts) (err error) {
 }
 
 // restartForReplay restarts a detached replica with settings under which it can replay at once.
-func (x postgreSQL) restartForReplay(ctx context.Context) error {
+func (x replayer) restartForReplay(ctx context.Context) error {
 	x.call.Logf("restarting the server: its settings hold up WAL replay during a failover")
 	if conn := x.kept.take(); conn != nil {
 		hangUp(conn)
 	}
-	if err := x.halt(ctx, x.call.Timeout()/4); err != nil {
+	if err := x.process().halt(ctx, x.call.Timeout()/4); err != nil {
 		return err
 	}
-	if err := x.serve(ctx, "", "", "-c", "recovery_min_apply_delay=0"); err != nil {
+	if err := x.pg().serve(ctx, "", "", "-c", "recovery_min_apply_delay=0"); err != nil {
 		return err
 	}
-	_, err := x.detach(ctx)
+	_, err := x.pg().detach(ctx)
 	return err
 }
 
 // isRecorded reports whether acknowledged commits may rely on this node. In doubt they do.
-func (x *instance) isRecorded(ctx context.Context) bool {
+func (x peers) isRecorded(ctx context.Context) bool {
 	c, err := x.configured(ctx)
 	return err != nil || c.record.Generation == 0 && x.kind(x.node) == "" || slices.Contains(c.record.Members, x.node)
 }
 
 // confirmedFile holds the position that a replica had confirmed when it failed to replay up to it. After a restart the
 // server knows only how far it can replay, and would be promoted without the rest.
-func (x *instance) confirmedFile() string { return x.file("holdfast.confirmed") }
+func (x replayer) confirmedFile() string { return x.file("holdfast.confirmed") }
 
-func (x *instance) confirmedPosition() uint64 {
+func (x replayer) confirmedPosition() uint64 {
 	raw, _ := os.ReadFile(x.confirmedFile())
 	return lsn(string(raw))
 }

@@ -145,7 +145,7 @@ func TestRewind_TimelineIsThatOfTheControlFile(t *testing.T) {
 
 	c.must(nodeA, "stop")
 	_ = c.call(nodeA, "control", func(_ context.Context, x *instance) error {
-		got, err := postgreSQL{x}.control()
+		got, err := postgreSQL{x}.dir().control()
 		want := c.run("sh", "-c", c.programs+"/pg_controldata "+x.data+
 			" | sed -n 's/^Minimum recovery ending location: *//p'")
 		if err != nil || got.timeline != 3 || got.position != lsn(want) {

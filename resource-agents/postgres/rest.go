@@ -10,13 +10,13 @@ import (
 // A demoted server stays stopped until it is known whom it follows. Until then it counts as a running replica that receives from nobody. To start
 // it in between would cost a switchover a second or more, in which nobody can write.
 
-func (x *instance) restFile() string { return x.call.StateFile(".resting") }
+func (x lifecycle) restFile() string { return x.call.StateFile(".resting") }
 
 // resting reports whether the server is stopped after a demotion.
-func (x *instance) resting() bool { return x.postmaster() == 0 && exists(x.restFile()) }
+func (x lifecycle) resting() bool { return x.process().postmaster() == 0 && exists(x.restFile()) }
 
 // rest publishes what the server has that was just stopped.
-func (x *instance) rest(ctx context.Context) error {
+func (x lifecycle) rest(ctx context.Context) error {
 	position, err := x.engine.park()
 	if err != nil {
 		return err
@@ -24,43 +24,43 @@ func (x *instance) rest(ctx context.Context) error {
 	var c configuration
 	var all []arbitration.Member
 	err = together(
-		func() (err error) { c, err = x.configured(ctx); return err },
-		func() (err error) { all, err = x.members(ctx); return err })
+		func() (err error) { c, err = x.peers().configured(ctx); return err },
+		func() (err error) { all, err = x.peers().members(ctx); return err })
 	if err != nil {
 		return err
 	}
 	if err := leave(x.restFile(), ""); err != nil {
 		return err
 	}
-	m := x.self(ctx, facts{position: position}, all)
+	m := x.supervisor().self(ctx, facts{position: position}, all)
 	m.Locked = c.record.Generation
-	m = x.verified(c.record, facts{position: position}, m, all)
-	if pg, ok := x.postgres(); ok { // the next primary learns exactly what is left to archive
-		pg.sealWatermark(c.record)
-		x.publishHealth(ctx, pg.baseHealth(position))
+	m = x.watermarks().verified(c.record, facts{position: position}, m, all)
+	if x.isPostgres() { // the next primary learns exactly what is left to archive
+		x.watermarks().sealWatermark(c.record)
+		x.peers().publishHealth(ctx, x.inspector().baseHealth(position))
 	}
-	return x.publish(ctx, m)
+	return x.peers().publish(ctx, m)
 }
 
 // wake starts the server again. As long as nobody else was promoted, it stays locked.
-func (x *instance) wake(ctx context.Context) error {
+func (x lifecycle) wake(ctx context.Context) error {
 	if err := x.startServer(ctx); err != nil {
 		return err
 	}
 	if err := os.Remove(x.restFile()); err != nil {
 		return err
 	}
-	if x.mending() != nil {
+	if x.resyncer().mending() != nil {
 		return nil
 	}
-	c, err := x.configured(ctx)
+	c, err := x.peers().configured(ctx)
 	if err != nil || c.record.Primary != x.node {
 		return err
 	}
-	all, err := x.members(ctx)
+	all, err := x.peers().members(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = x.lock(ctx, c.record, all)
+	_, err = x.election().lock(ctx, c.record, all)
 	return err
 }

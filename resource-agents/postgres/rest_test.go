@@ -16,7 +16,7 @@ import (
 // What a replica must have to take over from a server that was stopped in order. One that has crashed may have more.
 func TestEnd_OnlyOfAServerThatWasStoppedInOrder(t *testing.T) {
 	p := newPair(t)
-	at := func(data string) (uint64, error) { return bare(instance{data: data}).end() }
+	at := func(data string) (uint64, error) { return bare(instance{data: data}).dir().end() }
 	want := p.run("sh", "-c", p.programs+"/pg_controldata "+p.own+" | sed -n 's/^Latest checkpoint location: *//p'")
 	if got, err := at(p.own); err != nil || got != lsn(want) || got == 0 {
 		t.Errorf("it ends at %X, and not at %s (%v)", got, want, err)
@@ -40,7 +40,9 @@ func TestStart_NobodyWaitsForALongRecovery(t *testing.T) {
 	p.set("restore_command='until test -e " + gate + "; do sleep 0.1; done; false'\n")
 	p.within(2*time.Minute, func(ctx context.Context, x postgreSQL) error {
 		const own = "n1 replication-holdfast-test"
-		known := notes{"n1 master-holdfast-test": "500", "properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 2 n1,n2 ` + x.system() + `"/>`}
+		known := notes{"n1 master-holdfast-test": "500",
+			"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 2 n1,n2 ` + x.dir().system() +
+				`"/>`}
 		x.stack = known
 		if err := errors.Join(start(ctx, x.instance), monitor(ctx, x.instance)); err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 
 // isRestartRequested reports whether hcs database restart waits for this server, and the restart fits into this
 // monitor: the checkpoint that makes the shutdown fast is written, and most of the timeout is left.
-func (x *instance) isRestartRequested(ctx context.Context) bool {
+func (x lifecycle) isRestartRequested(ctx context.Context) bool {
 	list, _ := x.stack.attributes(ctx, arbitration.RestartAttribute(x.rsc))
 	if !slices.Contains(list, attribute{x.node, arbitration.RestartRequested}) ||
 		time.Since(began) > x.call.Timeout()/5 {
@@ -25,7 +25,7 @@ func (x *instance) isRestartRequested(ctx context.Context) bool {
 
 // restartOnRequest restarts the server in its role, after a monitor has found that it may have that role. It returns
 // the result of the monitor, for which before is the one up to now.
-func (x *instance) restartOnRequest(ctx context.Context, before error) error {
+func (x lifecycle) restartOnRequest(ctx context.Context, before error) error {
 	answer := func(text string) {
 		text = strings.NewReplacer(`"`, "'", "\n", "; ").Replace(text)
 		if err := x.stack.publish(ctx, x.node, arbitration.RestartAttribute(x.rsc), text, true); err != nil {
@@ -39,7 +39,7 @@ func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 	}
 	f, err := pg.facts(ctx)
 	if err == nil {
-		err = errors.Join(pg.checkConfig(ctx), pg.checkAuthentication(ctx))
+		err = errors.Join(x.config().checkConfig(ctx), x.config().checkAuthentication(ctx))
 	}
 	if err != nil {
 		answer("it was left running: " + err.Error())
@@ -48,13 +48,13 @@ func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 	x.call.Logf("restarting the server on request")
 	x.mayEvict = true
 	outcome := arbitration.RestartDone
-	err = x.halt(ctx, x.call.Timeout()/2)
-	if c, _ := pg.control(); !c.isShutDown() {
+	err = x.process().halt(ctx, x.call.Timeout()/2)
+	if c, _ := x.dir().control(); !c.isShutDown() {
 		outcome = "its shutdown timed out, so it restarted with crash recovery, which empties unlogged tables"
 		x.call.Logf("%s", outcome)
 	}
 	if err == nil && f.primary {
-		err = pg.preset(map[string]string{"synchronous_standby_names": f.names})
+		err = x.dir().preset(map[string]string{"synchronous_standby_names": f.names})
 		if err == nil {
 			err = pg.startAsPrimary(ctx)
 		}
@@ -66,10 +66,10 @@ func (x *instance) restartOnRequest(ctx context.Context, before error) error {
 		return ocf.Errorf(ocf.ErrGeneric, "cannot restart the server: %v", err)
 	}
 	defer answer(outcome)
-	if x.mending() != nil {
+	if x.resyncer().mending() != nil {
 		return nil
 	}
-	return x.attend(ctx)
+	return x.supervisor().attend(ctx)
 }
 
 // reloadAgent applies changed parameters. Most of them are read by each call, and the next monitor applies the rest.

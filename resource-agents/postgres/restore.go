@@ -19,12 +19,12 @@ import (
 // server's restore_command is a gate: it runs the configured command only while a script exists, which the agent writes
 // for a server that starts from a backup, or that needs WAL which the primary has removed.
 
-func (x *instance) restoreScript() string { return x.call.StateFile(".restore") }
+func (x restorer) restoreScript() string { return x.call.StateFile(".restore") }
 
 func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // restoreGate is the restore_command of the server.
-func (x *instance) restoreGate() string {
+func (x restorer) restoreGate() string {
 	script := strings.ReplaceAll(shellQuote(x.restoreScript()), "%", "%%")
 	return "test -e " + script + " && /bin/sh " + script + " %f %p %r"
 }
@@ -38,39 +38,39 @@ func expandCommand(command, file, path, restart string) string {
 const anyTimeline = 1<<32 - 1
 
 // openArchive lets the server run a restore_command for segments, and for history files up to a timeline.
-func (x postgreSQL) openArchive(command string, newest uint64) error {
-	return x.writeState(x.restoreScript(), fmt.Sprintf(
+func (x restorer) openArchive(command string, newest uint64) error {
+	return x.dir().writeState(x.restoreScript(), fmt.Sprintf(
 		"case $1 in *.history) [ $((0x${1%%.history})) -le %d ] || exit 1;; esac\nexec /bin/sh -c %s\n",
 		newest, expandCommand(shellQuote(command), `'"$1"'`, `'"$2"'`, `'"$3"'`)))
 }
 
 // closeArchive leaves the archive open for a restore that has not reached its end.
-func (x postgreSQL) closeArchive() {
+func (x restorer) closeArchive() {
 	if !x.isRestoring() {
 		removeIfExists(x.restoreScript())
 	}
 }
 
 // isBackup reports whether the data directory is a backup that has not been started yet.
-func (x *instance) isBackup() bool {
+func (x restorer) isBackup() bool {
 	return exists(x.file("backup_label")) || exists(x.file("recovery.signal"))
 }
 
 // restoringFile exists from the start of a backup until replay has reached the end of the archive, or the server
 // streams from a primary. It names the backup's first WAL segment.
-func (x *instance) restoringFile() string { return x.file("holdfast.restoring") }
+func (x restorer) restoringFile() string { return x.file("holdfast.restoring") }
 
-func (x *instance) isRestoring() bool { return exists(x.restoringFile()) }
+func (x restorer) isRestoring() bool { return exists(x.restoringFile()) }
 
 var firstSegment = regexp.MustCompile(`START WAL LOCATION: \S+ \(file ([0-9A-F]{24})\)`)
 
 // resumeRestore opens the archive before the start of a backup, and before each later start until the restore is done.
-func (x postgreSQL) resumeRestore(ctx context.Context, r arbitration.Record) error {
+func (x restorer) resumeRestore(ctx context.Context, r arbitration.Record) error {
 	removeIfExists(x.restoreScript())
 	if !x.isBackup() && !x.isRestoring() {
 		return nil
 	}
-	command, err := x.fileSetting(ctx, "restore_command")
+	command, err := x.programs().fileSetting(ctx, "restore_command")
 	if err != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "cannot read restore_command: %v", err)
 	}
@@ -83,7 +83,7 @@ func (x postgreSQL) resumeRestore(ctx context.Context, r arbitration.Record) err
 		if match := firstSegment.FindSubmatch(label); match != nil {
 			first = string(match[1])
 		}
-		if err := x.writeOwned(x.restoringFile(), first); err != nil {
+		if err := x.dir().writeOwned(x.restoringFile(), first); err != nil {
 			return err
 		}
 	}
@@ -98,10 +98,10 @@ const gapProbes = 3
 
 // checkArchiveEnd returns why replay may have stopped before the end of the archive. restore_command fails in the same
 // way for a missing file and for an outage, so the archive has to supply a file that it is known to have.
-func (x postgreSQL) checkArchiveEnd(ctx context.Context, replayed uint64) error {
+func (x restorer) checkArchiveEnd(ctx context.Context, replayed uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, x.call.Timeout()/2)
 	defer cancel()
-	command, w, timeline := x.restoreCommand(ctx), x.listWAL(), x.newestTerm(false)
+	command, w, timeline := x.restoreCommand(ctx), x.wal().listWAL(), x.wal().newestTerm(false)
 	if first, _ := os.ReadFile(x.restoringFile()); len(first) > 0 && !x.isArchived(ctx, command, string(first)) {
 		return fmt.Errorf("restore_command cannot get %s", first)
 	}
@@ -119,15 +119,15 @@ func (x postgreSQL) checkArchiveEnd(ctx context.Context, replayed uint64) error 
 }
 
 // trackRestore ends a restore that is complete. It returns why one that has stopped replaying is not.
-func (x postgreSQL) trackRestore(ctx context.Context, r arbitration.Record, f facts) error {
+func (x restorer) trackRestore(ctx context.Context, r arbitration.Record, f facts) error {
 	if !x.isRestoring() {
 		return nil
 	}
 	if !f.primary && !f.streaming {
-		if !f.whole || !x.reachesWatermark(r, f.position) {
+		if !f.whole || !x.watermarks().reachesWatermark(r, f.position) {
 			return nil
 		}
-		if w := x.readWatermark(); !w.Final || !w.Binds(r, x.node) { // a final watermark is proof enough
+		if w := x.watermarks().readWatermark(); !w.Final || !w.Binds(r, x.node) { // a final watermark is proof enough
 			if err := x.checkArchiveEnd(ctx, f.replayed); err != nil {
 				return fmt.Errorf("the restore is incomplete: %w. To accept that, delete %s", err, x.restoringFile())
 			}
@@ -140,14 +140,14 @@ func (x postgreSQL) trackRestore(ctx context.Context, r arbitration.Record, f fa
 }
 
 // restoreCommand is the restore_command in the configuration files of the running server.
-func (x postgreSQL) restoreCommand(ctx context.Context) string {
-	command, _ := x.sql(ctx,
+func (x restorer) restoreCommand(ctx context.Context) string {
+	command, _ := x.pg().sql(ctx,
 		"select setting from pg_file_settings where lower(name) = 'restore_command' order by seqno desc limit 1")
 	return command
 }
 
 // runShell runs an archive_command or a restore_command as the server would.
-func (x postgreSQL) runShell(ctx context.Context, command string) error {
+func (x programs) runShell(ctx context.Context, command string) error {
 	cmd, err := x.command(ctx, "postgres")
 	if err != nil {
 		return err
@@ -163,13 +163,14 @@ func (x postgreSQL) runShell(ctx context.Context, command string) error {
 }
 
 // isArchived reports whether a restore_command finds a file.
-func (x postgreSQL) isArchived(ctx context.Context, command, name string) bool {
+func (x restorer) isArchived(ctx context.Context, command, name string) bool {
 	if command == "" {
 		return false
 	}
 	path := filepath.Join("pg_wal", fmt.Sprintf("xlogtemp.%d", os.Getpid())) // the server deletes leftovers
 	defer removeIfExists(x.file(path))
-	return x.runShell(ctx, expandCommand(command, name, path, strings.Repeat("0", 24))) == nil && exists(x.file(path))
+	return x.programs().runShell(ctx, expandCommand(command, name, path, strings.Repeat("0", 24))) == nil &&
+		exists(x.file(path))
 }
 
 // probeTimeout is how long a promotion waits for the archive.
@@ -177,7 +178,7 @@ const probeTimeout = 2 * time.Second
 
 // newestArchivedTimeline skips the timelines after a known one that others, such as a trial restore, have used in the
 // archive. If a promotion used one again, archive_command would refuse its history file forever.
-func (x postgreSQL) newestArchivedTimeline(known uint64) uint64 {
+func (x restorer) newestArchivedTimeline(known uint64) uint64 {
 	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
 	defer cancel()
 	for command := x.restoreCommand(ctx); x.isArchived(ctx, command, historyName(known+1)); {

@@ -16,56 +16,58 @@ import (
 // repair makes this node's database a copy of another node's. What is there already is rewound if possible. Until all of it is whole, the
 // data directory counts as empty, so that an interruption ends in a new copy.
 func (x postgreSQL) repair(ctx context.Context, from, how string) error {
-	removeIfExists(x.restoreScript())
-	if err := x.saveLocalConfig(); err != nil {
+	removeIfExists(x.restorer().restoreScript())
+	if err := x.backup().saveLocalConfig(); err != nil {
 		return fmt.Errorf("cannot save the configuration files of this node: %w", err)
 	}
-	if !x.empty() && how != copyAll {
-		cannot, err := x.rewind(ctx, from)
+	if !x.dir().empty() && how != copyAll {
+		cannot, err := x.backup().rewind(ctx, from)
 		if err != nil {
 			return err
 		}
 		if cannot == nil {
-			cannot = x.complete(ctx, from)
+			cannot = x.backup().complete(ctx, from)
 		}
 		if cannot == nil {
 			return nil
 		}
 		x.call.Logf("taking a base backup, because the database cannot be rewound: %v", cannot)
 	}
-	if err := x.copy(ctx, from); err != nil {
+	if err := x.backup().copy(ctx, from); err != nil {
 		return err
 	}
-	return x.complete(ctx, from)
+	return x.backup().complete(ctx, from)
 }
 
 // uncounted is conninfo under uncountedName.
-func (x postgreSQL) uncounted(from string) string {
-	return x.conninfo(from) + " application_name=" + uncountedName
+func (x baseBackup) uncounted(from string) string {
+	return x.programs().conninfo(from) + " application_name=" + uncountedName
 }
 
 // complete starts the server after a copy or a rewind. What it has may need writes that the other server made meanwhile, and it answers
 // nobody before it has them. So it receives them.
-func (x postgreSQL) complete(ctx context.Context, from string) error {
-	for _, path := range []string{x.confirmedFile(), x.restoringFile(), x.watermarkFile()} {
+func (x baseBackup) complete(ctx context.Context, from string) error {
+	for _, path := range []string{x.replayer().confirmedFile(), x.restorer().restoringFile(),
+		x.watermarks().watermarkFile()} {
 		removeIfExists(path) // they describe the data that was replaced
 	}
 	if err := x.copyLocalConfig(x.savedConfig(), x.data); err != nil {
 		return err
 	}
-	if err := x.serve(ctx, x.uncounted(from), slot(x.node)); err != nil {
+	if err := x.pg().serve(ctx, x.uncounted(from), slot(x.node)); err != nil {
 		return err
 	}
 	// Whom it follows from now on is for the next monitor to say.
-	if err := x.set(ctx, "primary_conninfo", "", "primary_slot_name", ""); err != nil {
+	if err := x.pg().set(ctx, "primary_conninfo", "", "primary_slot_name", ""); err != nil {
 		return err
 	}
-	return errors.Join(os.Remove(x.copying()), os.RemoveAll(x.savedConfig()))
+	return errors.Join(os.Remove(x.dir().copying()), os.RemoveAll(x.savedConfig()))
 }
 
 // primary makes certain that the server of another node takes writes, and returns what identifies its database.
-func (x postgreSQL) primary(ctx context.Context, node string) (system string, err error) {
-	out, err := x.remote(ctx, node, "dbname=postgres", "select pg_is_in_recovery(), system_identifier from pg_control_system()")
+func (x baseBackup) primary(ctx context.Context, node string) (system string, err error) {
+	out, err := x.programs().remote(ctx, node, "dbname=postgres",
+		"select pg_is_in_recovery(), system_identifier from pg_control_system()")
 	if err != nil {
 		return "", fmt.Errorf("cannot resync from %s: %w", node, err)
 	}
@@ -78,25 +80,26 @@ func (x postgreSQL) primary(ctx context.Context, node string) (system string, er
 
 // rewind takes back what this node has written and the primary has not. Where PostgreSQL cannot do that, for example because a part of the log is
 // gone, it returns the reason. The database may then be copied instead: the primary has every acknowledged commit.
-func (x postgreSQL) rewind(ctx context.Context, from string) (cannot, err error) {
+func (x baseBackup) rewind(ctx context.Context, from string) (cannot, err error) {
 	if other, err := x.primary(ctx, from); err != nil {
 		return nil, err
-	} else if other != x.system() {
-		return nil, x.anotherDatabase(from, other)
+	} else if other != x.dir().system() {
+		return nil, x.peers().anotherDatabase(from, other)
 	}
 	if err := x.checkpointPrimary(ctx, from); err != nil { // else its control file names the old timeline
 		return nil, fmt.Errorf("cannot rewind to %s: %w", from, err)
 	}
-	if err := x.halt(ctx, time.Minute); err != nil {
+	if err := x.process().halt(ctx, time.Minute); err != nil {
 		return nil, err
 	}
-	args := []string{"-D", x.data, "--source-server", x.conninfo(from) + " dbname=postgres"}
-	args = append(args, configOption(x.major(), x.configFile())...)
+	args := []string{"-D", x.data, "--source-server", x.programs().conninfo(from) + " dbname=postgres"}
+	args = append(args, configOption(x.dir().major(), x.programs().configFile())...)
 	// Before version 15, pg_rewind finds restore_command only in the data directory.
-	if command, _ := x.fileSetting(ctx, "restore_command"); command != "" && (x.major() >= 15 || x.configFile() == "") {
+	if command, _ := x.programs().fileSetting(ctx, "restore_command"); command != "" &&
+		(x.dir().major() >= 15 || x.programs().configFile() == "") {
 		args = append(args, "--restore-target-wal")
 	}
-	_, cannot = x.run(ctx, "pg_rewind", append(args, "--dry-run")...)
+	_, cannot = x.programs().run(ctx, "pg_rewind", append(args, "--dry-run")...)
 	if _, err := x.primary(ctx, from); err != nil {
 		return nil, err
 	}
@@ -104,16 +107,16 @@ func (x postgreSQL) rewind(ctx context.Context, from string) (cannot, err error)
 		return cannot, nil
 	}
 	// It has to be on the disk before the first change is: after a power cut the server would start with half a rewind.
-	if err := atomicfile.Write(x.copying(), nil, 0o600); err != nil {
+	if err := atomicfile.Write(x.dir().copying(), nil, 0o600); err != nil {
 		return nil, err
 	}
-	_, cannot = x.run(ctx, "pg_rewind", args...)
+	_, cannot = x.programs().run(ctx, "pg_rewind", args...)
 	return cannot, nil
 }
 
 // checkpointPrimary has the primary write a checkpoint. If the replication user may not, the primary's agent does it.
-func (x postgreSQL) checkpointPrimary(ctx context.Context, node string) error {
-	_, refused := x.remote(ctx, node, "dbname=postgres", "checkpoint")
+func (x baseBackup) checkpointPrimary(ctx context.Context, node string) error {
+	_, refused := x.programs().remote(ctx, node, "dbname=postgres", "checkpoint")
 	name := arbitration.FlushAttribute(x.rsc)
 	if refused == nil || x.stack.publish(ctx, node, name, "1", true) != nil {
 		return refused

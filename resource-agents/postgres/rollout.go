@@ -43,7 +43,7 @@ func checkCanary(node, canary, digest string, report arbitration.Config) error {
 }
 
 // rollOutSettings applies changed settings to the running server.
-func (x postgreSQL) rollOutSettings(ctx context.Context, canary string) error {
+func (x managedConfig) rollOutSettings(ctx context.Context, canary string) error {
 	_, changed, err := x.pendingSettings(ctx)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (x postgreSQL) rollOutSettings(ctx context.Context, canary string) error {
 			}
 		}
 	}
-	previous, _ := x.readUserFile(x.managedFile())
+	previous, _ := x.dir().readUserFile(x.managedFile())
 	if changed, err = x.installSettings(ctx); err != nil || !changed {
 		return err
 	}
@@ -76,10 +76,11 @@ func (x postgreSQL) rollOutSettings(ctx context.Context, canary string) error {
 }
 
 // checkSession returns the error with which the server refuses a session that overrides no setting.
-func (x postgreSQL) checkSession(ctx context.Context) error {
-	conn, err := x.connectWith(ctx, map[string]string{})
+func (x managedConfig) checkSession(ctx context.Context) error {
+	conn, err := x.pg().connectWith(ctx, map[string]string{})
 	if errors.Is(err, errPassword) {
-		if _, err = x.psql(ctx, []string{"select"}); err != nil && strings.Contains(err.Error(), "too many clients") {
+		if _, err = x.pg().psql(ctx, []string{"select"}); err != nil &&
+			strings.Contains(err.Error(), "too many clients") {
 			return nil
 		}
 	} else if err == nil {
@@ -92,20 +93,20 @@ func (x postgreSQL) checkSession(ctx context.Context) error {
 }
 
 // checkNetworkLogin returns the error with which the server refuses replication on its node's address.
-func (x postgreSQL) checkNetworkLogin(ctx context.Context) error {
-	if result, why := x.probePeer(ctx, x.node, true); result != arbitration.ProbeOK {
+func (x managedConfig) checkNetworkLogin(ctx context.Context) error {
+	if result, why := x.prober().probePeer(ctx, x.node, true); result != arbitration.ProbeOK {
 		return errors.New(why)
 	}
 	return nil
 }
 
 // rollBackSettings restores the managed file, and returns the rejection. It reloads by signal, which needs no login.
-func (x postgreSQL) rollBackSettings(ctx context.Context, previous string, cause error) error {
+func (x managedConfig) rollBackSettings(ctx context.Context, previous string, cause error) error {
 	_, digest := x.clusterSettings()
 	rejection := "logins fail with them: " + cause.Error()
-	err := errors.Join(x.writeOwned(x.managedFile(), x.withDelay(previous)),
-		x.writeState(x.rejectedFile(), digest+rejection))
-	if pid := x.postmaster(); pid != 0 && x.reloadAndWait(ctx) != nil {
+	err := errors.Join(x.dir().writeOwned(x.managedFile(), x.withDelay(previous)),
+		x.dir().writeState(x.rejectedFile(), digest+rejection))
+	if pid := x.process().postmaster(); pid != 0 && x.reloadAndWait(ctx) != nil {
 		err = errors.Join(err, syscall.Kill(pid, syscall.SIGHUP))
 	}
 	return errors.Join(errors.New(rejection), err)
@@ -114,7 +115,7 @@ func (x postgreSQL) rollBackSettings(ctx context.Context, previous string, cause
 var delayLine = regexp.MustCompile(`(?m)^recovery_min_apply_delay = .*\n`)
 
 // withDelay keeps a delayed replica delayed when it falls back to earlier settings.
-func (x *instance) withDelay(text string) string {
+func (x managedConfig) withDelay(text string) string {
 	if s, _ := x.clusterSettings(); x.kind(x.node) == arbitration.Delayed {
 		return text + delayLine.FindString(formatManaged(s))
 	}

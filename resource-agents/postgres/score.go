@@ -11,11 +11,11 @@ import (
 )
 
 // rank sets this node's promotion score.
-func (x *instance) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
+func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
 	all = withMember(all, m)
 	score := x.scoringSnapshot(ctx, c, all).Score(m.Node)
 	all = arbitration.WithoutForeignTerms(c.record, all, x.reports)
-	if x.defers(c.record, m, all) || x.checkFirstPrimary(c, all) != nil || x.usurps(c, all) != nil ||
+	if x.defers(c.record, m, all) || x.peers().checkFirstPrimary(c, all) != nil || x.peers().usurps(c, all) != nil ||
 		score != 0 && x.outdated(ctx, c.record, m, all) {
 		score = 0
 	}
@@ -27,7 +27,7 @@ func (x *instance) rank(ctx context.Context, c configuration, m arbitration.Memb
 
 // withdraw removes the score after a failed promotion, so that the cluster chooses again. The restart that follows sets
 // a new score, which makes the cluster plan once more if there is no other candidate.
-func (x *instance) withdraw(ctx context.Context) {
+func (x scores) withdraw(ctx context.Context) {
 	if err := x.prefer(ctx, x.node, 0); err != nil {
 		x.call.Logf("cannot remove the promotion score: %v", err)
 	}
@@ -35,7 +35,8 @@ func (x *instance) withdraw(ctx context.Context) {
 
 // outdated reports whether this member cannot get what a better one has, while there is no primary: it would have to be rewound to a newer term, or
 // replicas do not send.
-func (x *instance) outdated(ctx context.Context, r arbitration.Record, m arbitration.Member, all []arbitration.Member) bool {
+func (x scores) outdated(ctx context.Context, r arbitration.Record, m arbitration.Member,
+	all []arbitration.Member) bool {
 	newest, relays := m, x.engine.traits().relays
 	for _, o := range all {
 		if o.Primary && !o.Dead {
@@ -57,7 +58,7 @@ func (x *instance) outdated(ctx context.Context, r arbitration.Record, m arbitra
 }
 
 // date tells an administrator how old the data of this replica is, while there is no primary: he may have to give up what is newer.
-func (x *instance) date(ctx context.Context, m arbitration.Member, all []arbitration.Member) {
+func (x scores) date(ctx context.Context, m arbitration.Member, all []arbitration.Member) {
 	if slices.ContainsFunc(all, func(o arbitration.Member) bool { return o.Primary && !o.Dead }) {
 		return
 	}
@@ -75,7 +76,7 @@ func (x *instance) date(ctx context.Context, m arbitration.Member, all []arbitra
 
 // withFencedMembers adds, during a promotion, the members that were fenced and have rejoined at once. The cluster has
 // ordered the promotion knowing that no server runs there, and starts none before the promotion has ended.
-func (x *instance) withFencedMembers(c configuration, all []arbitration.Member) []arbitration.Member {
+func (x election) withFencedMembers(c configuration, all []arbitration.Member) []arbitration.Member {
 	lists := func(meta, node string) bool { return slices.Contains(strings.Fields(x.call.Meta(meta)), node) }
 	for _, name := range c.record.Members {
 		runs := lists("notify_active_uname", name) && !lists("notify_stop_uname", name) || lists("notify_start_uname", name)
@@ -87,17 +88,17 @@ func (x *instance) withFencedMembers(c configuration, all []arbitration.Member) 
 }
 
 // hollow says that this node has no data until that is copied or rewound, so that nobody counts on it or promotes it.
-func (x *instance) hollow(ctx context.Context, m arbitration.Member) error {
+func (x peers) hollow(ctx context.Context, m arbitration.Member) error {
 	m.Locked, m.Term, m.Claim, m.Renew, m.Restored = 0, 0, 0, false, arbitration.Horizon{}
 	err := x.publish(ctx, m)
-	if x.preferred(ctx) != 0 {
-		err = errors.Join(err, x.prefer(ctx, x.node, 0))
+	if x.scores().preferred(ctx) != 0 {
+		err = errors.Join(err, x.scores().prefer(ctx, x.node, 0))
 	}
 	return err
 }
 
 // prefer sets the promotion score of a node, from which the cluster chooses. With 0 there is none, and it is not chosen.
-func (x *instance) prefer(ctx context.Context, node string, score int) error {
+func (x scores) prefer(ctx context.Context, node string, score int) error {
 	text := ""
 	if score != 0 {
 		text = strconv.Itoa(score)
@@ -106,13 +107,13 @@ func (x *instance) prefer(ctx context.Context, node string, score int) error {
 }
 
 // preferred is the promotion score that this node has.
-func (x *instance) preferred(ctx context.Context) int {
+func (x scores) preferred(ctx context.Context) int {
 	list, _ := x.stack.attributes(ctx, "master-"+x.rsc)
 	return sumOf(list, x.node)
 }
 
 // failures counts, by node, the promotions that have failed since the last successful one or since a cleanup.
-func (x *instance) failures(ctx context.Context, c configuration) map[string]int {
+func (x scores) failures(ctx context.Context, c configuration) map[string]int {
 	counts, _ := x.stack.attributes(ctx, "fail-count-"+x.rsc+"#promote_0")
 	if sumOf(counts, "") == 0 {
 		return nil

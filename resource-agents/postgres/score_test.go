@@ -25,12 +25,13 @@ func TestRank_NobodyIsPromotedInVain(t *testing.T) {
 	} {
 		known := notes{"properties": without, "n1 master-db": "500", "n2 replication-db": other}
 		x := bare(instance{stack: known, node: "n1", rsc: "db"})
-		c, err := x.configured(t.Context())
+		c, err := x.peers().configured(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _ := x.members(t.Context())
-		if err := x.rank(t.Context(), c, arbitration.Member{Node: "n1", Term: 7, Position: 50}, all); err != nil || known["n1 master-db"] != want {
+		all, _ := x.peers().members(t.Context())
+		if err := x.scores().rank(t.Context(), c, arbitration.Member{Node: "n1", Term: 7, Position: 50},
+			all); err != nil || known["n1 master-db"] != want {
 			t.Errorf("the other one is %q: the score is %q, want %q (%v)", other, known["n1 master-db"], want, err)
 		}
 	}
@@ -50,7 +51,7 @@ func TestFailures_SinceTheLastPromotion(t *testing.T) {
 		"of another node":    {notes{"n2" + count: "3", "n2" + last: "2001"}, 0},
 		"at an unknown time": {notes{"n1" + count: "INFINITY"}, 1000000},
 	} {
-		if got := bare(instance{stack: x.known, rsc: "db"}).failures(t.Context(), c)["n1"]; got != x.want {
+		if got := bare(instance{stack: x.known, rsc: "db"}).scores().failures(t.Context(), c)["n1"]; got != x.want {
 			t.Errorf("%s: %d, want %d", name, got, x.want)
 		}
 	}
@@ -87,7 +88,7 @@ func TestUndecided_UntilTheLostNodeIsFenced(t *testing.T) {
 		`<node_state uname="n2" in_ccm="false" crmd="offline" join="down" expected="down"/>`:   false,
 	} {
 		x := bare(instance{stack: notes{"state": state}, node: "n1", rsc: "db"})
-		if got := x.undecided(t.Context(), c, []string{"n1"}); got != want {
+		if got := x.peers().undecided(t.Context(), c, []string{"n1"}); got != want {
 			t.Errorf("%s: %v", state, got)
 		}
 	}
@@ -102,20 +103,20 @@ func TestStranger_HasAnotherDatabase(t *testing.T) {
 	for system, want := range map[string]bool{"0": false, "77": true} {
 		known := notes{"properties": `<nvpair name="replication-db" value="4 n2 - 7 1 n2 ` + system + `"/>`, "n2 replication-db": "primary 0 7 50 - - 0"}
 		x := bare(instance{stack: known, node: "n1", rsc: "db", data: dir})
-		c, err := x.configured(t.Context())
+		c, err := x.peers().configured(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _ := x.members(t.Context())
-		if err := x.stranger(c, all); (err != nil) != want {
+		all, _ := x.peers().members(t.Context())
+		if err := x.peers().stranger(c, all); (err != nil) != want {
 			t.Errorf("database %s: %v", system, err)
 		}
 		// While n2 was away, this node's own database became that of the set. Then n2 was to delete the real one.
 		for other, refused := range map[string]bool{"": want, "standby 0 7 50 - - 0": want, "stopped 0 0 0 - - 0": want, "standby 0 0 0 - - 0": false} {
 			known["n2 replication-db"], known["n1 master-db"] = other, "1"
-			all, _ := x.members(t.Context())
-			_, adopted := x.adopt(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
-			err := x.rank(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
+			all, _ := x.peers().members(t.Context())
+			_, adopted := x.supervisor().adopt(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
+			err := x.scores().rank(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
 			if (adopted != nil) != refused || err != nil || refused && known["n1 master-db"] != "" {
 				t.Errorf("database %s, n2 is %q: %v, %v, score %q", system, other, adopted, err, known["n1 master-db"])
 			}

@@ -14,7 +14,7 @@ import (
 // this reads the new file, which ends early, and not the old one, which has everything up to the fork. It would lack commits that it has confirmed.
 
 // mendSegments deletes the files of new timelines that have less than those of the old ones. The server must not run.
-func (x postgreSQL) mendSegments() error {
+func (x timelineFiles) mendSegments() error {
 	histories, _ := filepath.Glob(x.file("pg_wal/????????.history"))
 	for _, history := range histories {
 		raw, err := os.ReadFile(history)

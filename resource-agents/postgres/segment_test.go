@@ -35,10 +35,11 @@ func TestServe_HasWhatItHadBeforeTheNewTimeline(t *testing.T) {
 			out, err := x.sql(ctx, "select count(*) from noted")
 			f, err2 := x.facts(ctx)
 			switch {
-			case out == "1" && x.newestTerm(false) == 1:
+			case out == "1" && x.wal().newestTerm(false) == 1:
 				return nil
 			case err == nil && err2 == nil && f.whole:
-				return fmt.Errorf("%s of 1 commits are there, on timeline %d at %X", out, x.newestTerm(false), f.position)
+				return fmt.Errorf("%s of 1 commits are there, on timeline %d at %X", out, x.wal().newestTerm(false),
+					f.position)
 			}
 			if err := pause(ctx, 50*time.Millisecond); err != nil {
 				return err
@@ -83,7 +84,8 @@ func TestSegment_KeepsWhatHasMore(t *testing.T) {
 		}
 		write(dir, "00000001", c.old)
 		path := write(dir, "00000002", c.now)
-		(&pair{t: t, own: dir}).within(time.Minute, func(_ context.Context, x postgreSQL) error { return x.mendSegments() })
+		(&pair{t: t, own: dir}).within(time.Minute,
+			func(_ context.Context, x postgreSQL) error { return x.wal().mendSegments() })
 		if exists(path) != c.stays {
 			t.Errorf("%s: the new file stays: %v", name, exists(path))
 		}

@@ -17,7 +17,7 @@ import (
 
 // postmaster is the pid of the running server's first process, 0 if there is none. It is found without asking the server, so that
 // nothing that hangs in there can make a probe hang.
-func (x *instance) postmaster() int {
+func (x process) postmaster() int {
 	raw, err := os.ReadFile(x.file("postmaster.pid"))
 	if err != nil {
 		return 0
@@ -31,7 +31,7 @@ func (x *instance) postmaster() int {
 }
 
 // owns reports whether a process is one of this server: each works in the data directory.
-func (x *instance) owns(pid int) bool {
+func (x process) owns(pid int) bool {
 	p, err := proc.Read(pid)
 	if err != nil || p.Gone() {
 		return false
@@ -42,19 +42,19 @@ func (x *instance) owns(pid int) bool {
 }
 
 // left are the server's processes, also those whose first one has died.
-func (x *instance) left() []proc.Process {
+func (x process) left() []proc.Process {
 	server := x.engine.traits().server
 	return proc.Find(10000, func(p proc.Process) bool { return strings.HasPrefix(p.Comm, server) && x.owns(p.PID) })
 }
 
 // launch starts the server with these arguments, and waits until it answers.
-func (x *instance) launch(ctx context.Context, args []string) error {
+func (x process) launch(ctx context.Context, args []string) error {
 	log, err := x.log()
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	cmd, err := x.command(context.WithoutCancel(ctx), x.engine.traits().server, args...)
+	cmd, err := x.programs().command(context.WithoutCancel(ctx), x.engine.traits().server, args...)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,8 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	often := 20 * time.Millisecond
-	for watch := (&recovery{x: x}); ; often = min(often*5/4, time.Second) { // the server logs each question that it does not answer
+	// the server logs each question that it does not answer
+	for watch := (&recovery{x: x.instance}); ; often = min(often*5/4, time.Second) {
 		select {
 		case err := <-ended:
 			cause, file := x.startFailure(log.Name(), offset)
@@ -86,17 +87,17 @@ func (x *instance) launch(ctx context.Context, args []string) error {
 			return nil
 		}
 		if watch.stuck(monotonic()) {
-			return x.silence(ctx, err)
+			return x.lifecycle().silence(ctx, err)
 		}
 	}
 }
 
 // log opens the file for what the server says before its own logging begins.
-func (x *instance) log() (*os.File, error) {
-	return x.openUserFile(x.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+func (x process) log() (*os.File, error) {
+	return x.dir().openUserFile(x.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 }
 
-func (x *instance) logFile() string {
+func (x process) logFile() string {
 	if path := "/var/log/postgresql/" + x.rsc + ".log"; exists(filepath.Dir(path)) {
 		return path
 	}
@@ -121,7 +122,7 @@ func ended(pid int, limit time.Duration) {
 }
 
 // socket is where the running server listens on this node.
-func (x *instance) socket() (dir, port string, err error) {
+func (x process) socket() (dir, port string, err error) {
 	raw, err := os.ReadFile(x.file("postmaster.pid"))
 	if err != nil {
 		return "", "", fmt.Errorf("%s does not run: %w", x.name(), err)

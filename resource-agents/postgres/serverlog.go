@@ -32,7 +32,7 @@ func fileSize(path string) int64 {
 }
 
 // collectorLog is the file to which logging_collector writes, "" without one.
-func (x *instance) collectorLog() string {
+func (x process) collectorLog() string {
 	raw, _ := os.ReadFile(x.file("current_logfiles"))
 	first, _, _ := strings.Cut(string(raw), "\n")
 	_, path, _ := strings.Cut(first, " ")
@@ -74,7 +74,7 @@ func lastFatal(log string) string {
 
 // startFailure returns why the server exited during a start that began at an offset of the log, and the file that
 // says so.
-func (x *instance) startFailure(path string, offset int64) (cause, file string) {
+func (x process) startFailure(path string, offset int64) (cause, file string) {
 	log := readTail(path, offset)
 	if cause = lastFatal(log); cause != "" {
 		return cause, path
@@ -88,7 +88,7 @@ func (x *instance) startFailure(path string, offset int64) (cause, file string) 
 }
 
 // recentFatal returns the last FATAL message of the running server.
-func (x *instance) recentFatal() string {
+func (x process) recentFatal() string {
 	if file := x.collectorLog(); file != "" {
 		return lastFatal(readTail(file, 0))
 	}

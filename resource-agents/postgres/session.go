@@ -71,17 +71,17 @@ func (x postgreSQL) session(ctx context.Context) (conn *pgconn.PgConn, release f
 
 // connect opens a connection to the server of this node. It loads no session libraries, since one may be missing.
 func (x postgreSQL) connect(ctx context.Context) (*pgconn.PgConn, error) {
-	settings := x.clientSettings()
+	settings := x.programs().clientSettings()
 	settings["session_preload_libraries"], settings["local_preload_libraries"] = "", ""
 	return x.connectWith(ctx, settings)
 }
 
 func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string) (*pgconn.PgConn, error) {
-	dir, port, err := x.socket()
+	dir, port, err := x.process().socket()
 	if err != nil {
 		return nil, err
 	}
-	who, err := x.account()
+	who, err := x.dir().account()
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
 			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
 		}
-		x.evictClients(victims)
+		x.process().evictClients(victims)
 		if err := pause(ctx, 30*time.Millisecond); err != nil {
 			return nil, err
 		}

@@ -32,7 +32,7 @@ func (x postgreSQL) sql(ctx context.Context, statements ...string) (string, erro
 
 // psql is sql where the server wants a password.
 func (x postgreSQL) psql(ctx context.Context, statements []string) (string, error) {
-	dir, port, err := x.socket()
+	dir, port, err := x.process().socket()
 	if err != nil {
 		return "", err
 	}
@@ -40,7 +40,7 @@ func (x postgreSQL) psql(ctx context.Context, statements []string) (string, erro
 	for _, s := range statements {
 		args = append(args, "-c", s)
 	}
-	out, err := x.run(ctx, "psql", args...)
+	out, err := x.programs().run(ctx, "psql", args...)
 	if err != nil && ctx.Err() == nil && x.accepts(ctx) { // psql does not tell the error code
 		err = fmt.Errorf("%w: %w", errPsqlRefused, err)
 	}
@@ -49,19 +49,19 @@ func (x postgreSQL) psql(ctx context.Context, statements []string) (string, erro
 
 // clientSettings take back, for the agent's connections, what administrators set for their clients: nothing is cut short, and nothing is
 // serializable, which a replica refuses.
-func (x postgreSQL) clientSettings() map[string]string {
+func (x programs) clientSettings() map[string]string {
 	settings := map[string]string{"statement_timeout": "0", "lock_timeout": "0", "default_transaction_isolation": "read committed"}
-	if x.major() >= 14 {
+	if x.dir().major() >= 14 {
 		settings["idle_session_timeout"] = "0"
 	}
-	if x.major() >= 17 {
+	if x.dir().major() >= 17 {
 		settings["transaction_timeout"] = "0"
 	}
 	return settings
 }
 
 // remote asks the server of another node.
-func (x postgreSQL) remote(ctx context.Context, node, more string, statements ...string) (string, error) {
+func (x programs) remote(ctx context.Context, node, more string, statements ...string) (string, error) {
 	args := []string{"-XAtq", "-v", "ON_ERROR_STOP=1", "-w", "-d", x.conninfo(node) + " " + more}
 	for _, s := range statements {
 		args = append(args, "-c", s)
@@ -71,7 +71,7 @@ func (x postgreSQL) remote(ctx context.Context, node, more string, statements ..
 
 // conninfo says how this node connects to the server of another one. That a node is gone is noticed within half a minute, also where nobody
 // waits for an answer.
-func (x postgreSQL) conninfo(node string) string {
+func (x programs) conninfo(node string) string {
 	return strings.TrimSpace(fmt.Sprintf("host=%s port=%s user=%s application_name=%s connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=3 %s",
 		node, x.call.Text("port"), x.call.Text("replication_user"), x.node, x.call.Text("conninfo")))
 }
@@ -105,7 +105,7 @@ func (x postgreSQL) set(ctx context.Context, pairs ...string) error {
 		return fmt.Errorf("cannot change settings: %w", err)
 	}
 	for i := 0; i < len(pairs); i += 2 {
-		if err := x.awaitSetting(ctx, pairs[i], pairs[i+1]); err != nil {
+		if err := x.config().awaitSetting(ctx, pairs[i], pairs[i+1]); err != nil {
 			return err
 		}
 	}
@@ -113,6 +113,6 @@ func (x postgreSQL) set(ctx context.Context, pairs ...string) error {
 }
 
 // preset changes settings while the server does not run, in the file that the server itself writes.
-func (x postgreSQL) preset(settings map[string]string) error {
+func (x dataDir) preset(settings map[string]string) error {
 	return x.rewrite("postgresql.auto.conf", func(text string) string { return withSettings(text, settings) })
 }

@@ -65,7 +65,7 @@ func walSenders(list []proc.Process) (titles string, consumers []int) {
 
 // halt stops the server with a fast shutdown, which sends the replicas what they lack. If that takes too long, it ends
 // as a crash, which loses no commit.
-func (x *instance) halt(ctx context.Context, within time.Duration) error {
+func (x process) halt(ctx context.Context, within time.Duration) error {
 	began := time.Now()
 	sent, looked, progressed, lastSenders := syscall.Signal(0), began, began, ""
 	s := shutdown{limit: within}
@@ -78,16 +78,16 @@ func (x *instance) halt(ctx context.Context, within time.Duration) error {
 		// The monitor may have failed for another reason before it knew of the disk.
 		waitsForDisk := func(p proc.Process) bool { return p.State == 'D' }
 		if time.Since(looked) > time.Second && slices.ContainsFunc(left, waitsForDisk) {
-			x.suspectDisks()
+			x.diskWatch().suspectDisks()
 			looked = time.Now()
 		}
-		s.elapsed, s.orphaned, s.diskHangs = time.Since(began), pid == 0, x.unending(ctx)
+		s.elapsed, s.orphaned, s.diskHangs = time.Since(began), pid == 0, x.diskWatch().unending(ctx)
 		if s.diskHangs && s.elapsed > unkillable {
 			return ocf.Errorf(ocf.ErrGeneric, "%s cannot be killed, because the disk of %s does not answer",
 				x.name(), x.data)
 		}
-		if pg, ok := x.postgres(); ok && s.elapsed > time.Second/2 && x.unanswered() == 0 {
-			c, _ := pg.control()
+		if x.isPostgres() && s.elapsed > time.Second/2 && x.diskWatch().unanswered() == 0 {
+			c, _ := x.dir().control()
 			senders, consumers := walSenders(left)
 			s.checkpointing, s.hasSenders = c.state == stateShuttingDown, len(senders) > 0
 			if s.idle = time.Since(progressed); !c.isShutDown() || senders != lastSenders {

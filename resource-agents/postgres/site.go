@@ -15,7 +15,7 @@ import (
 )
 
 // site is where this node stands, and the place of that in the order of sites.
-func (x *instance) site(ctx context.Context) (string, int) {
+func (x scores) site(ctx context.Context) (string, int) {
 	site, order := "", strings.Fields(x.call.Text("sites"))
 	if config, err := fetchSection(ctx, x.stack, "nodes"); err == nil {
 		site = word(config.NodeAttributes(x.node).Get("site"))
@@ -40,7 +40,7 @@ func word(name string) string {
 }
 
 // defers reports whether this replica leaves the next promotion to the site of the primary for now. Then it has no promotion score.
-func (x *instance) defers(r arbitration.Record, m arbitration.Member, all []arbitration.Member) bool {
+func (x scores) defers(r arbitration.Record, m arbitration.Member, all []arbitration.Member) bool {
 	if m.Site == r.Site {
 		return false
 	}
@@ -49,10 +49,10 @@ func (x *instance) defers(r arbitration.Record, m arbitration.Member, all []arbi
 }
 
 // lostFile has the time since which this node has missed the primary.
-func (x *instance) lostFile() string { return x.call.StateFile(".lost") }
+func (x scores) lostFile() string { return x.call.StateFile(".lost") }
 
 // lost is for how long the last primary has been lost, as this node has seen it.
-func (x *instance) lost(r arbitration.Record, all []arbitration.Member) time.Duration {
+func (x scores) lost(r arbitration.Record, all []arbitration.Member) time.Duration {
 	if at(all, r.Primary) >= 0 {
 		if err := os.Remove(x.lostFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			x.call.Logf("%v", err)

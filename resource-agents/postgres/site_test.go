@@ -32,19 +32,21 @@ func TestRank_TheOtherSiteWaits(t *testing.T) {
 		p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
 			x.stack = known
 			if c.ago != 0 {
-				if err := os.WriteFile(x.lostFile(), []byte(strconv.FormatInt(int64(monotonic()-c.ago), 10)), 0o600); err != nil {
+				if err := os.WriteFile(x.scores().lostFile(), []byte(strconv.FormatInt(int64(monotonic()-c.ago), 10)),
+					0o600); err != nil {
 					return err
 				}
 			}
-			conf, err := x.configured(ctx)
+			conf, err := x.peers().configured(ctx)
 			if err != nil {
 				return err
 			}
-			all, err := x.members(ctx)
+			all, err := x.peers().members(ctx)
 			if err != nil {
 				return err
 			}
-			return x.rank(ctx, conf, arbitration.Member{Node: "n1", Site: "south", Priority: 2, Term: 7, Position: 50}, all)
+			return x.scores().rank(ctx, conf, arbitration.Member{Node: "n1", Site: "south", Priority: 2, Term: 7,
+				Position: 50}, all)
 		})
 		if got := known["n1 master-holdfast-test"]; got != c.want {
 			t.Errorf("%s: the score is %q, want %q", c.name, got, c.want)

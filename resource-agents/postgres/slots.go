@@ -18,13 +18,13 @@ import (
 // purpose. Slots that an administrator has created on a replica are left alone.
 
 // slotsFile lists the slots that have existed on a primary.
-func (x *instance) slotsFile() string { return x.file("holdfast.slots") }
+func (x slotMirror) slotsFile() string { return x.file("holdfast.slots") }
 
 func isOwnSlot(name string) bool { return strings.HasPrefix(name, "holdfast_") || name == archiveSlot }
 
 // noteSlotsOfPrimary fills that file before a former primary starts as a replica.
-func (x postgreSQL) noteSlotsOfPrimary() error {
-	if c, err := x.control(); err != nil || !c.wasPrimary() {
+func (x slotMirror) noteSlotsOfPrimary() error {
+	if c, err := x.dir().control(); err != nil || !c.wasPrimary() {
 		return nil
 	}
 	entries, _ := os.ReadDir(x.file("pg_replslot"))
@@ -34,7 +34,7 @@ func (x postgreSQL) noteSlotsOfPrimary() error {
 			names = append(names, e.Name())
 		}
 	}
-	return x.writeHint(x.slotsFile(), strings.Join(names, "\n"))
+	return x.dir().writeHint(x.slotsFile(), strings.Join(names, "\n"))
 }
 
 // localSlot is a slot of another program on this server.
@@ -45,12 +45,12 @@ type localSlot struct {
 	holdsMuch      bool // more WAL than max_wal_size
 }
 
-func (x postgreSQL) listSlots(ctx context.Context, position uint64) (list []localSlot, err error) {
+func (x slotMirror) listSlots(ctx context.Context, position uint64) (list []localSlot, err error) {
 	failover := "false, false"
-	if x.major() >= 17 {
+	if x.dir().major() >= 17 {
 		failover = "failover, synced"
 	}
-	out, err := x.sql(ctx, `select slot_name, slot_type, restart_lsn, active, `+failover+`,
+	out, err := x.pg().sql(ctx, `select slot_name, slot_type, restart_lsn, active, `+failover+`,
  `+quote(formatLSN(position))+`::pg_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size')),
  coalesce(xmin, catalog_xmin) is not null
  from pg_replication_slots where not temporary order by 1`)
@@ -68,17 +68,17 @@ func (x postgreSQL) listSlots(ctx context.Context, position uint64) (list []loca
 const dropSlot = math.MaxUint64
 
 // holdSlot makes a physical slot hold the WAL from a target on, or from as early as is still possible.
-func (x postgreSQL) holdSlot(ctx context.Context, name string, present bool, restart, target uint64) (err error) {
+func (x slotMirror) holdSlot(ctx context.Context, name string, present bool, restart, target uint64) (err error) {
 	if present && (target == dropSlot || restart == 0) {
-		_, err = x.sql(ctx, "select pg_drop_replication_slot("+quote(name)+")")
+		_, err = x.pg().sql(ctx, "select pg_drop_replication_slot("+quote(name)+")")
 		present = false
 	}
 	switch {
 	case err != nil || target == dropSlot:
 	case !present:
-		_, err = x.sql(ctx, "select pg_create_physical_replication_slot("+quote(name)+", true)")
+		_, err = x.pg().sql(ctx, "select pg_create_physical_replication_slot("+quote(name)+", true)")
 	case target > restart:
-		_, err = x.sql(ctx, fmt.Sprintf(`select pg_replication_slot_advance(%s, %s)
+		_, err = x.pg().sql(ctx, fmt.Sprintf(`select pg_replication_slot_advance(%s, %s)
  where not pg_is_in_recovery() or pg_last_wal_replay_lsn() > %s`,
 			quote(name), quote(formatLSN(target)), quote(formatLSN(restart))))
 	}
@@ -89,7 +89,7 @@ func (x postgreSQL) holdSlot(ctx context.Context, name string, present bool, res
 }
 
 // trackSlots mirrors the primary's slots on a replica, and adds this server's slots to a report.
-func (x postgreSQL) trackSlots(ctx context.Context, f facts, h *arbitration.Health) error {
+func (x slotMirror) trackSlots(ctx context.Context, f facts, h *arbitration.Health) error {
 	local, err := x.listSlots(ctx, f.position)
 	if primary := x.reports[f.source]; err == nil && !f.primary && primary.Primary {
 		err = x.mirrorSlots(ctx, local, primary.Slots)
@@ -104,11 +104,11 @@ func (x postgreSQL) trackSlots(ctx context.Context, f facts, h *arbitration.Heal
 	return err
 }
 
-func (x postgreSQL) mirrorSlots(ctx context.Context, local []localSlot, wanted []arbitration.Slot) error {
+func (x slotMirror) mirrorSlots(ctx context.Context, local []localSlot, wanted []arbitration.Slot) error {
 	raw, _ := os.ReadFile(x.slotsFile())
 	inherited := strings.Fields(string(raw))
 	wanted = slices.DeleteFunc(slices.Clone(wanted), func(s arbitration.Slot) bool {
-		return s.Logical || s.Restart == 0 || x.isCrowded()
+		return s.Logical || s.Restart == 0 || x.diskWatch().isCrowded()
 	})
 	var errs []error
 	var names []string
@@ -137,7 +137,7 @@ func (x postgreSQL) mirrorSlots(ctx context.Context, local []localSlot, wanted [
 			errs = append(errs, x.holdSlot(ctx, w.Name, true, restart, w.Restart))
 		}
 	}
-	return errors.Join(append(errs, x.writeHint(x.slotsFile(), strings.Join(names, "\n")))...)
+	return errors.Join(append(errs, x.dir().writeHint(x.slotsFile(), strings.Join(names, "\n")))...)
 }
 
 // ownStandbySlots matches the line that holdBackLogicalSlots writes.
@@ -145,8 +145,8 @@ var ownStandbySlots = regexp.MustCompile(`(?m)^synchronized_standby_slots = 'hol
 
 // holdBackLogicalSlots keeps the consumers of failover slots behind the synchronous replicas. Otherwise a consumer
 // could have changes that the next primary lacks. An administrator's own value is left alone.
-func (x postgreSQL) holdBackLogicalSlots(ctx context.Context, r arbitration.Rule, slots []arbitration.Slot) error {
-	if x.major() < 17 {
+func (x slotMirror) holdBackLogicalSlots(ctx context.Context, r arbitration.Rule, slots []arbitration.Slot) error {
+	if x.dir().major() < 17 {
 		return nil
 	}
 	var names []string
@@ -155,14 +155,14 @@ func (x postgreSQL) holdBackLogicalSlots(ctx context.Context, r arbitration.Rule
 			names = append(names, slot(node))
 		}
 	}
-	now, err := x.sql(ctx, "show synchronized_standby_slots")
+	now, err := x.pg().sql(ctx, "show synchronized_standby_slots")
 	switch want := strings.Join(names, ","); {
 	case err != nil || now == want || now != "" && !strings.HasPrefix(now, "holdfast_"):
 		return err
 	case want == "":
-		_, err = x.sql(ctx, "alter system reset synchronized_standby_slots", "select pg_reload_conf()")
+		_, err = x.pg().sql(ctx, "alter system reset synchronized_standby_slots", "select pg_reload_conf()")
 		return err
 	default:
-		return x.set(ctx, "synchronized_standby_slots", want)
+		return x.pg().set(ctx, "synchronized_standby_slots", want)
 	}
 }

@@ -24,7 +24,7 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	c.awaitAnswer(nodeA, names, "cascade")
 
 	var major int
-	_ = c.call(nodeA, "major", func(_ context.Context, x *instance) error { major = x.major(); return nil })
+	_ = c.call(nodeA, "major", func(_ context.Context, x *instance) error { major = x.dir().major(); return nil })
 	if major < 17 {
 		return // PostgreSQL has no failover slots
 	}

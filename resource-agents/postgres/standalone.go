@@ -15,7 +15,7 @@ import (
 
 // isLeaving reports whether the resource is no longer in the configuration, or is stopped by hcs database delete. The
 // mark of that command alone may be left over from an interrupted one.
-func (x *instance) isLeaving(ctx context.Context, c configuration) bool {
+func (x lifecycle) isLeaving(ctx context.Context, c configuration) bool {
 	out, err := x.stack.query(ctx, "/cib/configuration/resources")
 	if err != nil {
 		return false
@@ -45,15 +45,16 @@ var ownLines = regexp.MustCompile(`(?m)^((primary_conninfo|primary_slot_name|syn
 
 // releaseIfRemoved makes the stopped last primary of a database that leaves the cluster a standalone server. The other
 // servers stay standbys without a source.
-func (x postgreSQL) releaseIfRemoved(ctx context.Context) error {
-	c, err := x.configured(ctx)
+func (x lifecycle) releaseIfRemoved(ctx context.Context) error {
+	c, err := x.peers().configured(ctx)
 	if err != nil || !x.isLeaving(ctx, c) {
 		return nil
 	}
 	slots, _ := filepath.Glob(x.file("pg_replslot/holdfast_*"))
 	files := append(slots, x.file("pg_replslot/"+archiveSlot),
-		x.claimFile(), x.horizonFile(), x.slotsFile(), x.startedFile(), x.watermarkFile())
-	errs := []error{x.rewrite("postgresql.auto.conf", func(text string) string {
+		x.dir().claimFile(), x.archive().horizonFile(), x.slots().slotsFile(),
+		x.config().startedFile(), x.watermarks().watermarkFile())
+	errs := []error{x.dir().rewrite("postgresql.auto.conf", func(text string) string {
 		return ownStandbySlots.ReplaceAllString(ownLines.ReplaceAllString(text, ""), "")
 	})}
 	if c.record.Primary == x.node {

@@ -32,9 +32,9 @@ func (x postgreSQL) facts(ctx context.Context) (facts, error) {
 		return facts{}, err
 	}
 	f, err := parseFacts(out)
-	f.readOnly = isOwnReadOnly(x.readOnlyValue())
+	f.readOnly = isOwnReadOnly(x.dir().readOnlyValue())
 	if !f.primary {
-		f.position = max(f.position, x.confirmedPosition())
+		f.position = max(f.position, x.replayer().confirmedPosition())
 	}
 	return f, err
 }
@@ -73,14 +73,14 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 		case f.receiver != 0 && time.Since(since) > time.Second/2: // it may be waiting for a server that does not answer
 			_ = syscall.Kill(f.receiver, syscall.SIGTERM)
 		case f.receiver != 0 || f.source != "":
-		case f.whole || x.isRestoring(): // a restoring server is not counted, so nobody waits for it
-			x.closeArchive()
+		case f.whole || x.restorer().isRestoring(): // a restoring server is not counted, so nobody waits for it
+			x.restorer().closeArchive()
 			return f, nil
 		case f.replayState() == "" && time.Since(since) < time.Second/10:
-		case !x.isRecorded(ctx): // no commit relies on it, so its position does not matter
+		case !x.peers().isRecorded(ctx): // no commit relies on it, so its position does not matter
 			return f, nil
 		default:
-			if err := x.unblockReplay(ctx, f); err != nil {
+			if err := x.replayer().unblockReplay(ctx, f); err != nil {
 				return f, err
 			}
 		}
@@ -92,7 +92,7 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 
 // receive sets from whom this replica receives.
 func (x postgreSQL) receive(ctx context.Context, from string) error {
-	return x.set(ctx, "primary_conninfo", x.primaryConninfo(from), "primary_slot_name", slot(x.node))
+	return x.set(ctx, "primary_conninfo", x.programs().primaryConninfo(from), "primary_slot_name", slot(x.node))
 }
 
 // retire takes from a replica what belongs to a primary. Its slots would keep its log for ever.
@@ -114,24 +114,25 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 	if err != nil {
 		return err
 	}
-	if err := x.dialServer(ctx, from.Node); err != nil {
+	if err := x.prober().dialServer(ctx, from.Node); err != nil {
 		return fmt.Errorf("cannot fetch WAL from %s: %w", from.Node, err)
 	}
-	apart, err := x.apart(ctx, f, x.newestTerm(false), from.Node)
+	apart, err := x.apart(ctx, f, x.wal().newestTerm(false), from.Node)
 	if err != nil {
 		return err
 	}
 	if apart {
 		return fmt.Errorf("%s is ahead and this node has diverged; it must be rewound: %w", from.Node, errApart)
 	}
-	if err := x.disownHorizon(f.position); err != nil {
+	if err := x.archive().disownHorizon(f.position); err != nil {
 		return err
 	}
-	if err := x.set(ctx, "primary_conninfo", x.primaryConninfo(from.Node), "primary_slot_name", ""); err != nil {
+	if err := x.set(ctx, "primary_conninfo", x.programs().primaryConninfo(from.Node), "primary_slot_name",
+		""); err != nil {
 		return err
 	}
 	for last, since := f.position, time.Now(); x.time(ctx) && time.Since(since) <= stall; {
-		if f, err = x.facts(ctx); err != nil || f.position >= from.Position && x.newestTerm(false) >= from.Term {
+		if f, err = x.facts(ctx); err != nil || f.position >= from.Position && x.wal().newestTerm(false) >= from.Term {
 			return err
 		}
 		if f.position != last {
@@ -148,7 +149,7 @@ func (x postgreSQL) stalled(ctx context.Context, f facts) error {
 	if !f.paused {
 		return nil
 	}
-	more := x.runningFloor(ctx)
+	more := x.config().runningFloor(ctx)
 	if more == nil {
 		return nil
 	}

@@ -18,10 +18,10 @@ const taken = "# taken by another node\n"
 
 // reserve keeps PostgreSQL from using a timeline again that another node may have used without this one knowing: a timeline is
 // taken where its history is.
-func (x postgreSQL) reserve(from, to uint64) error {
+func (x timelineFiles) reserve(from, to uint64) error {
 	for t := from; t <= to; t++ {
 		if path := x.file("pg_wal/" + historyName(t)); !exists(path) {
-			if err := x.replaceOwned(path, taken, skipSync); err != nil {
+			if err := x.dir().replaceOwned(path, taken, skipSync); err != nil {
 				return err
 			}
 		}
@@ -31,7 +31,7 @@ func (x postgreSQL) reserve(from, to uint64) error {
 
 // unreserve takes that back after a promotion that has not come about. A server that starts wants to get to the newest timeline of which there is a
 // history, and would wait for ever. Older ones stay, since replicas ask the primary for all of them.
-func (x postgreSQL) unreserve() error {
+func (x timelineFiles) unreserve() error {
 	histories, _ := filepath.Glob(x.file("pg_wal/????????.history"))
 	slices.Sort(histories)
 	for _, path := range slices.Backward(histories) {
@@ -52,11 +52,11 @@ func (x postgreSQL) unreserve() error {
 // removeUnusableHistories removes, before a start, the newest history files that the server must not follow: those of
 // timelines of which it has no WAL, or that forked before its own position. With the second kind it would not start at
 // all. It gets the right ones from the primary again.
-func (x postgreSQL) removeUnusableHistories() error {
+func (x timelineFiles) removeUnusableHistories() error {
 	if err := x.unreserve(); err != nil || exists(x.file("backup_label")) {
 		return err
 	}
-	c, err := x.control()
+	c, err := x.dir().control()
 	if err != nil {
 		return nil // the server says what is wrong
 	}
@@ -75,9 +75,9 @@ func (x postgreSQL) removeUnusableHistories() error {
 
 // newestTerm is the newest timeline of which this node has WAL that continues its own, going by pg_control. With
 // histories it is the newest one that it has heard of.
-func (x postgreSQL) newestTerm(histories bool) (newest uint64) {
+func (x timelineFiles) newestTerm(histories bool) (newest uint64) {
 	w := x.listWAL()
-	c, err := x.control()
+	c, err := x.dir().control()
 	for _, name := range slices.Backward(w.segments) {
 		if timeline := parseHex(name[:8]); histories || err != nil || w.canFollow(c, timeline) {
 			newest = timeline
@@ -91,27 +91,27 @@ func (x postgreSQL) newestTerm(histories bool) (newest uint64) {
 }
 
 // term is the timeline.
-func (x postgreSQL) term(facts) uint64 { return x.newestTerm(false) }
+func (x postgreSQL) term(facts) uint64 { return x.wal().newestTerm(false) }
 
 func (x postgreSQL) prepare(r arbitration.Record, m arbitration.Member) (arbitration.Record, func() error, error) {
-	if err := x.markInheritedWAL(m.Position); err != nil {
+	if err := x.archive().markInheritedWAL(m.Position); err != nil {
 		x.call.Logf("cannot mark the inherited WAL: %v", err)
 	}
-	known := x.newestTerm(true)
-	r.Term = x.newestArchivedTimeline(max(r.Term, known))
+	known := x.wal().newestTerm(true)
+	r.Term = x.restorer().newestArchivedTimeline(max(r.Term, known))
 	next := r.After(m)
 	// The server looks for a free timeline from its own on, so each one in between needs a history file.
-	return next, x.unreserve, x.reserve(x.newestTerm(false)+1, next.Term-1)
+	return next, x.wal().unreserve, x.wal().reserve(x.wal().newestTerm(false)+1, next.Term-1)
 }
 
 // apart reports whether this node has replayed writes that are not in the primary's history.
 func (x postgreSQL) apart(ctx context.Context, f facts, term uint64, primary string) (bool, error) {
-	now, history, err := x.timelines(ctx, primary)
+	now, history, err := x.wal().timelines(ctx, primary)
 	if err != nil || now <= 1 {
 		return now < term, err
 	}
 	// A restore by hand can use the number of a timeline again, with another history.
-	own, theirs := x.listWAL().forks(term), parseForks(history)
+	own, theirs := x.wal().listWAL().forks(term), parseForks(history)
 	if !slices.Equal(own, theirs[:min(len(own), len(theirs))]) {
 		return true, nil
 	}
@@ -122,8 +122,8 @@ func (x postgreSQL) apart(ctx context.Context, f facts, term uint64, primary str
 }
 
 // timelines asks another server for its timeline and the history of that.
-func (x postgreSQL) timelines(ctx context.Context, node string) (now uint64, history string, err error) {
-	out, err := x.remote(ctx, node, "replication=true", "IDENTIFY_SYSTEM")
+func (x timelineFiles) timelines(ctx context.Context, node string) (now uint64, history string, err error) {
+	out, err := x.programs().remote(ctx, node, "replication=true", "IDENTIFY_SYSTEM")
 	if err != nil {
 		return 0, "", fmt.Errorf("cannot get the timeline history from %s: %w", node, err)
 	}
@@ -131,13 +131,14 @@ func (x postgreSQL) timelines(ctx context.Context, node string) (now uint64, his
 	if len(c) < 2 {
 		return 0, "", fmt.Errorf("unexpected status from %s: %q", node, out)
 	}
-	if c[0] != x.system() {
-		return 0, "", x.anotherDatabase(node, c[0])
+	if c[0] != x.dir().system() {
+		return 0, "", x.peers().anotherDatabase(node, c[0])
 	}
 	if now, _ = strconv.ParseUint(c[1], 10, 64); now <= 1 {
 		return now, "", nil
 	}
-	if history, err = x.remote(ctx, node, "replication=true", fmt.Sprintf("TIMELINE_HISTORY %d", now)); err != nil {
+	if history, err = x.programs().remote(ctx, node, "replication=true",
+		fmt.Sprintf("TIMELINE_HISTORY %d", now)); err != nil {
 		return 0, "", fmt.Errorf("cannot get the timeline history from %s: %w", node, err)
 	}
 	_, history, _ = strings.Cut(history, "|")

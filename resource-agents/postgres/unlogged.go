@@ -16,12 +16,12 @@ import (
 // parkedMark is the content of the rest file of such a server.
 const parkedMark = "parked"
 
-func (x *instance) isParked() bool {
+func (x lifecycle) isParked() bool {
 	raw, _ := os.ReadFile(x.restFile())
-	return string(raw) == parkedMark && x.postmaster() == 0
+	return string(raw) == parkedMark && x.process().postmaster() == 0
 }
 
-func (x postgreSQL) hasUnloggedTables() bool {
+func (x dataDir) hasUnloggedTables() bool {
 	return slices.ContainsFunc([]string{"base/*/*_init", "pg_tblspc/*/*/*/*_init"}, func(pattern string) bool {
 		found, _ := filepath.Glob(x.file(pattern))
 		return len(found) > 0
@@ -29,7 +29,7 @@ func (x postgreSQL) hasUnloggedTables() bool {
 }
 
 // isLastWriter reports whether no other server has been promoted since this one wrote.
-func (x *instance) isLastWriter(c configuration, all []arbitration.Member) bool {
+func (x lifecycle) isLastWriter(c configuration, all []arbitration.Member) bool {
 	isOtherPrimary := func(m arbitration.Member) bool { return m.Primary && m.Node != x.node }
 	if c.other != "" || slices.ContainsFunc(all, isOtherPrimary) {
 		return false
@@ -38,38 +38,39 @@ func (x *instance) isLastWriter(c configuration, all []arbitration.Member) bool 
 }
 
 // stayParked parks the server, or renews what a parked one has published. It returns false if the server has to start.
-func (x *instance) stayParked(ctx context.Context) bool {
+func (x lifecycle) stayParked(ctx context.Context) bool {
 	pg, ok := x.postgres()
 	if !ok {
 		return false
 	}
 	f, err := parkedServer{pg}.facts(ctx)
-	if err != nil || x.isBackup() || !x.isParked() &&
-		(!pg.hasUnloggedTables() || x.checkVolumes() != nil || pg.checkConfig(ctx) != nil) {
+	if err != nil || x.restorer().isBackup() || !x.isParked() &&
+		(!x.dir().hasUnloggedTables() || x.dir().checkVolumes() != nil || x.config().checkConfig(ctx) != nil) {
 		return false
 	}
-	c, err := x.configured(ctx)
-	all, unknown := x.members(ctx)
+	c, err := x.peers().configured(ctx)
+	all, unknown := x.peers().members(ctx)
 	if err != nil || unknown != nil {
 		return x.isParked()
 	}
-	if !x.isLastWriter(c, all) || !pg.reachesWatermark(c.record, f.position) || pg.signalStandby() != nil ||
+	if !x.isLastWriter(c, all) || !x.watermarks().reachesWatermark(c.record, f.position) ||
+		x.dir().signalStandby() != nil ||
 		leave(x.restFile(), parkedMark) != nil {
 		return false
 	}
 	m := arbitration.Member{Node: x.node, Term: pg.term(f), Position: f.position, Locked: c.record.Generation}
-	m.Site, m.Priority = x.site(ctx)
-	x.publishHealth(ctx, pg.baseHealth(f.position))
-	if err = x.publish(ctx, m); err == nil {
-		err = x.loadReports(ctx)
+	m.Site, m.Priority = x.scores().site(ctx)
+	x.peers().publishHealth(ctx, x.inspector().baseHealth(f.position))
+	if err = x.peers().publish(ctx, m); err == nil {
+		err = x.peers().loadReports(ctx)
 	}
 	if err == nil {
-		err = x.rank(ctx, c, m, withMember(all, m))
+		err = x.scores().rank(ctx, c, m, withMember(all, m))
 	}
 	if err != nil {
 		x.call.Logf("%v", err)
 	}
-	return x.checkFirstPrimary(c, withMember(all, m)) == nil
+	return x.peers().checkFirstPrimary(c, withMember(all, m)) == nil
 }
 
 // mayContinueTimeline reports whether every recorded member is locked. An absent one could have more of the timeline,
@@ -85,11 +86,11 @@ func mayContinueTimeline(r arbitration.Record, all []arbitration.Member) bool {
 type parkedServer struct{ postgreSQL }
 
 func (x parkedServer) facts(context.Context) (facts, error) {
-	checkpoint, err := x.end()
+	checkpoint, err := x.dir().end()
 	if err != nil {
 		return facts{}, err
 	}
-	end, ok := x.listWAL().recordEnd(x.newestTerm(false), checkpoint)
+	end, ok := x.wal().listWAL().recordEnd(x.wal().newestTerm(false), checkpoint)
 	if !ok {
 		return facts{}, errIncomplete
 	}
@@ -101,7 +102,7 @@ func (x parkedServer) set(_ context.Context, pairs ...string) error {
 	for pair := range slices.Chunk(pairs, 2) {
 		settings[pair[0]] = pair[1]
 	}
-	return x.preset(settings)
+	return x.dir().preset(settings)
 }
 
 func (x parkedServer) prepare(r arbitration.Record, m arbitration.Member,
@@ -113,7 +114,7 @@ func (x parkedServer) prepare(r arbitration.Record, m arbitration.Member,
 
 func (x parkedServer) promote(ctx context.Context, _ uint64) (facts, error) {
 	x.engine = x.postgreSQL
-	removeIfExists(x.restFile())
+	removeIfExists(x.lifecycle().restFile())
 	if err := x.startAsPrimary(ctx); err != nil {
 		return facts{}, err
 	}

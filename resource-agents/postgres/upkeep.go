@@ -20,7 +20,7 @@ const (
 )
 
 // enforce has the server acknowledge commits by a rule from now on.
-func (x *instance) enforce(ctx context.Context, r arbitration.Rule) error {
+func (x quorum) enforce(ctx context.Context, r arbitration.Rule) error {
 	return x.engine.set(ctx, "synchronous_standby_names", formatNames(r, x.node))
 }
 
@@ -69,7 +69,7 @@ func parseNames(text, primary string) arbitration.Rule {
 }
 
 // correctRecord makes the record true again after an administrator has changed the primary behind the agent's back.
-func (x *instance) correctRecord(ctx context.Context, c configuration, f facts) (configuration, error) {
+func (x quorum) correctRecord(ctx context.Context, c configuration, f facts) (configuration, error) {
 	next := c.record
 	next.Term = max(next.Term, x.engine.term(f)) // a restore by hand begins a timeline
 	if next.Copies > 1 && !parseNames(f.names, x.node).Implies(next.Rule) {
@@ -80,14 +80,14 @@ func (x *instance) correctRecord(ctx context.Context, c configuration, f facts) 
 	if next.Term == c.record.Term && next.Equal(c.record.Rule) {
 		return c, nil
 	}
-	return x.record(ctx, c, next)
+	return x.peers().record(ctx, c, next)
 }
 
 // keepRule adapts the rule for commits to the replicas that are there, and returns the configuration after that.
-func (x *instance) keepRule(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (configuration, error) {
 	here, quorate, err := x.stack.members(ctx)
-	if err != nil || !quorate || x.undecided(ctx, c, here) { // the others may have agreed on something else
+	if err != nil || !quorate || x.peers().undecided(ctx, c, here) { // the others may have agreed on something else
 		return c, err
 	}
 	if c, err = x.correctRecord(ctx, c, f); err != nil {
@@ -115,7 +115,7 @@ func (x *instance) keepRule(ctx context.Context, c configuration, f facts, all [
 
 // rate gives a promotion score to replicas that have just become synchronous, so that they can take over before their
 // next monitor. It also sets the primary's own score, which a restart of the cluster's daemons may have removed.
-func (x *instance) rate(ctx context.Context, c configuration, all []arbitration.Member, present []string) error {
+func (x quorum) rate(ctx context.Context, c configuration, all []arbitration.Member, present []string) error {
 	scores, err := x.stack.attributes(ctx, "master-"+x.rsc)
 	if err != nil {
 		return err
@@ -123,17 +123,17 @@ func (x *instance) rate(ctx context.Context, c configuration, all []arbitration.
 	s := x.snapshot(c, all)
 	for _, node := range present {
 		score, has := s.Score(node), sumOf(scores, node)
-		if score == has || node != x.node && (has != 0 || x.defers(c.record, s.Member(node), all)) {
+		if score == has || node != x.node && (has != 0 || x.scores().defers(c.record, s.Member(node), all)) {
 			continue
 		}
 		if node != x.node { // a pause may have begun since the configuration was read
-			if now, err := x.configured(ctx); err != nil || now.paused {
+			if now, err := x.peers().configured(ctx); err != nil || now.paused {
 				return err
 			}
 		} else if score == 0 {
 			x.call.Logf("giving up the primary role: the other servers reach each other, but not this one")
 		}
-		if err := x.prefer(ctx, node, score); err != nil {
+		if err := x.scores().prefer(ctx, node, score); err != nil {
 			return err
 		}
 	}
@@ -141,7 +141,8 @@ func (x *instance) rate(ctx context.Context, c configuration, all []arbitration.
 }
 
 // adapt goes from the rule that is in force to the one that suits those who are present.
-func (x *instance) adapt(ctx context.Context, c configuration, enforced arbitration.Rule, present []string) (configuration, error) {
+func (x quorum) adapt(ctx context.Context, c configuration, enforced arbitration.Rule, present []string) (configuration,
+	error) {
 	u := arbitration.Upkeep{Recorded: c.record.Rule, Enforced: enforced, Present: present, Least: x.call.Int("min_standbys")}
 	if u.Enforced.Copies == 1 { // then it says nothing of the members
 		u.Enforced.Members = u.Recorded.Members
@@ -165,7 +166,7 @@ func (x *instance) adapt(ctx context.Context, c configuration, enforced arbitrat
 		next := c.record
 		next.Rule = step.Rule
 		var err error
-		if c, err = x.record(ctx, c, next); err != nil {
+		if c, err = x.peers().record(ctx, c, next); err != nil {
 			return c, err
 		}
 		x.call.Logf("each acknowledged commit is on %v", next.Rule)
@@ -209,7 +210,7 @@ func parseReceivers(out string) (own uint64, list []receiver) {
 }
 
 // present are this node and the replicas that may count for commits, or do so already.
-func (x *instance) present(ctx context.Context, here, counted []string) ([]string, error) {
+func (x quorum) present(ctx context.Context, here, counted []string) ([]string, error) {
 	own, list, err := x.engine.receivers(ctx)
 	if err != nil {
 		return nil, err
@@ -237,7 +238,7 @@ func (x *instance) present(ctx context.Context, here, counted []string) ([]strin
 }
 
 // settled waits a moment for everything that was written until now to be on as many replicas as the rule wants.
-func (x *instance) settled(ctx context.Context, r arbitration.Rule) (bool, error) {
+func (x quorum) settled(ctx context.Context, r arbitration.Rule) (bool, error) {
 	// By then every process of the server works by the rule.
 	if err := pause(ctx, 200*time.Millisecond); err != nil {
 		return false, err

@@ -27,7 +27,7 @@ func checkMounted(paths ...string) error {
 }
 
 // findMissingVolume returns an error if the data directory, the WAL or a tablespace is not in its place.
-func (x *instance) findMissingVolume() error {
+func (x dataDir) findMissingVolume() error {
 	paths := []string{x.data, x.file(x.engine.traits().log)}
 	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
 	if x.empty() { // a base backup replaces the links
@@ -54,9 +54,9 @@ func (x *instance) findMissingVolume() error {
 }
 
 // checkVolumes looks twice, because DROP TABLESPACE removes the directory a moment before the link.
-func (x *instance) checkVolumes() error {
+func (x dataDir) checkVolumes() error {
 	err := x.findMissingVolume()
-	if err != nil && x.postmaster() != 0 {
+	if err != nil && x.process().postmaster() != 0 {
 		time.Sleep(time.Second)
 		err = x.findMissingVolume()
 	}

@@ -24,7 +24,7 @@ type walDirectory struct {
 	histories   []uint64 // sorted
 }
 
-func (x postgreSQL) listWAL() walDirectory {
+func (x timelineFiles) listWAL() walDirectory {
 	w := walDirectory{path: x.file("pg_wal"), segmentSize: 16 << 20}
 	entries, _ := os.ReadDir(w.path)
 	for _, e := range entries {

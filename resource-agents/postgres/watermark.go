@@ -17,23 +17,23 @@ import (
 // watermarkFormat has a fixed width, so that the file can be overwritten in place without waiting for a disk.
 const watermarkFormat = "%20s %10d %10d %20d %5t %5t\n"
 
-func (x *instance) watermarkFile() string {
+func (x watermarks) watermarkFile() string {
 	return filepath.Join(x.varDir, "postgres", x.rsc+".watermark")
 }
 
 // readWatermark returns the zero value, which all data reaches, if there is no watermark for this database.
-func (x *instance) readWatermark() (w arbitration.Watermark) {
+func (x watermarks) readWatermark() (w arbitration.Watermark) {
 	raw, _ := os.ReadFile(x.watermarkFile())
 	var system string
 	_, err := fmt.Sscan(string(raw), &system, &w.Generation, &w.Timeline, &w.Position, &w.Final, &w.Unbounded)
-	if err != nil || system != x.system() {
+	if err != nil || system != x.dir().system() {
 		return arbitration.Watermark{}
 	}
 	return w
 }
 
 // writeWatermark syncs the file only if the old content would wrongly vouch for a backup after a power cut.
-func (x *instance) writeWatermark(w arbitration.Watermark) error {
+func (x watermarks) writeWatermark(w arbitration.Watermark) error {
 	old := x.readWatermark()
 	if old == w {
 		return nil
@@ -43,7 +43,8 @@ func (x *instance) writeWatermark(w arbitration.Watermark) error {
 	}
 	f, err := os.OpenFile(x.watermarkFile(), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
-		_, err = fmt.Fprintf(f, watermarkFormat, x.system(), w.Generation, w.Timeline, w.Position, w.Final, w.Unbounded)
+		_, err = fmt.Fprintf(f, watermarkFormat, x.dir().system(), w.Generation, w.Timeline, w.Position, w.Final,
+			w.Unbounded)
 		if err == nil && (old.Final && !w.Final || w.Unbounded) {
 			err = f.Sync()
 		}
@@ -56,12 +57,12 @@ func (x *instance) writeWatermark(w arbitration.Watermark) error {
 }
 
 // prepareWatermark runs before a start, while PostgreSQL has not yet removed the signs of a restore.
-func (x postgreSQL) prepareWatermark(r arbitration.Record) error {
+func (x watermarks) prepareWatermark(r arbitration.Record) error {
 	w := x.readWatermark()
 	switch {
-	case x.isBackup():
+	case x.restorer().isBackup():
 		return x.writeWatermark(w.AfterRestore(r))
-	case !x.isRestoring():
+	case !x.restorer().isRestoring():
 		w.Final = false // the server may get more WAL from now on
 		if err := x.writeWatermark(w); err != nil {
 			x.call.Logf("%v", err) // a full state disk must not keep the database from starting
@@ -71,12 +72,12 @@ func (x postgreSQL) prepareWatermark(r arbitration.Record) error {
 }
 
 // reachesWatermark reports whether the data has all WAL that acknowledged commits may rely on this node for.
-func (x postgreSQL) reachesWatermark(r arbitration.Record, position uint64) bool {
+func (x watermarks) reachesWatermark(r arbitration.Record, position uint64) bool {
 	w := x.readWatermark()
 	if !w.Binds(r, x.node) {
 		return true
 	}
-	wal, end := x.listWAL(), arbitration.Horizon{Timeline: x.newestTerm(false), Position: position}
+	wal, end := x.wal().listWAL(), arbitration.Horizon{Timeline: x.wal().newestTerm(false), Position: position}
 	if end.Timeline > max(r.Term, w.Timeline) { // a timeline from outside the cluster counts only up to its fork
 		for _, f := range wal.forks(end.Timeline) {
 			if f.timeline <= max(r.Term, w.Timeline) {
@@ -90,13 +91,14 @@ func (x postgreSQL) reachesWatermark(r arbitration.Record, position uint64) bool
 }
 
 // advanceWatermark stores the position of data that reaches the old watermark.
-func (x postgreSQL) advanceWatermark(r arbitration.Record, position uint64, final bool) {
-	if position == 0 || x.confirmedPosition() != 0 || x.isRestoring() || !x.reachesWatermark(r, position) {
+func (x watermarks) advanceWatermark(r arbitration.Record, position uint64, final bool) {
+	if position == 0 || x.replayer().confirmedPosition() != 0 || x.restorer().isRestoring() ||
+		!x.reachesWatermark(r, position) {
 		return
 	}
 	w := arbitration.Watermark{Generation: r.Generation, Final: final}
-	w.Timeline, w.Position = x.newestTerm(false), position
-	for _, f := range x.listWAL().forks(w.Timeline) {
+	w.Timeline, w.Position = x.wal().newestTerm(false), position
+	for _, f := range x.wal().listWAL().forks(w.Timeline) {
 		if position <= f.at { // the newest segment has nothing of its own timeline yet
 			w.Timeline = f.timeline
 			break
@@ -108,19 +110,19 @@ func (x postgreSQL) advanceWatermark(r arbitration.Record, position uint64, fina
 }
 
 // sealWatermark stores the position of a server that has just been stopped.
-func (x postgreSQL) sealWatermark(r arbitration.Record) {
-	if c, err := x.control(); err == nil && c.isShutDown() {
+func (x watermarks) sealWatermark(r arbitration.Record) {
+	if c, err := x.dir().control(); err == nil && c.isShutDown() {
 		x.advanceWatermark(r, c.position, c.state == stateShutDown)
 	}
 }
 
 // boundWatermark gives a restored replica a goal. Its primary has every acknowledged commit, so the replica is complete
 // when it has reached the primary's present position.
-func (x postgreSQL) boundWatermark(ctx context.Context, r arbitration.Record, primary string) error {
+func (x watermarks) boundWatermark(ctx context.Context, r arbitration.Record, primary string) error {
 	if !x.readWatermark().Unbounded {
 		return nil
 	}
-	out, err := x.remote(ctx, primary, "replication=true", "IDENTIFY_SYSTEM")
+	out, err := x.programs().remote(ctx, primary, "replication=true", "IDENTIFY_SYSTEM")
 	c := strings.Split(out, "|")
 	if err != nil || len(c) < 3 {
 		return fmt.Errorf("cannot get the position of %s: %q: %w", primary, out, err)
@@ -135,28 +137,27 @@ func (x postgreSQL) boundWatermark(ctx context.Context, r arbitration.Record, pr
 
 // verified returns this node's report, marked as restored unless its data is complete. A server that is still replaying
 // its own WAL is not judged until it is locked; nothing is promoted on the word of an unlocked member.
-func (x *instance) verified(r arbitration.Record, f facts, m arbitration.Member, all []arbitration.Member,
+func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member, all []arbitration.Member,
 ) arbitration.Member {
-	pg, ok := x.postgres()
-	if !ok {
+	if !x.isPostgres() {
 		return m
 	}
 	i := at(all, x.node)
 	isJudged := f.whole || m.Locked != 0 || x.readWatermark().Unbounded || i >= 0 && all[i].IsRestored()
 	switch {
-	case !f.primary && x.isRestoring():
+	case !f.primary && x.restorer().isRestoring():
 		m = m.AsRestored()
 		if !f.whole {
 			m.Position = f.position // shown as replaying
 		}
-	case isJudged && !pg.reachesWatermark(r, f.position):
+	case isJudged && !x.watermarks().reachesWatermark(r, f.position):
 		m = m.AsRestored()
 	}
 	return m
 }
 
 // describeShortfall is the alarm of a member whose data does not reach the watermark.
-func (x *instance) describeShortfall(m arbitration.Member) string {
+func (x watermarks) describeShortfall(m arbitration.Member) string {
 	cause := "its data is a backup, which may lack acknowledged commits"
 	if w := x.readWatermark(); !w.Unbounded {
 		cause = fmt.Sprintf("its WAL ends at %s, but had reached %s", formatLSN(m.Restored.Position),
