@@ -59,6 +59,12 @@ func (x lifecycle) startServer(ctx context.Context) error {
 		return err
 	}
 	f, err := x.engine.facts(ctx)
+	if classifyRefusal(err) != "" {
+		// It counts as having no data until a monitor can log in. The first election must not go by that.
+		if c, unknown := x.peers().configured(ctx); unknown == nil && c.record.Generation > 0 {
+			return x.peers().hollow(ctx, m)
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -45,6 +45,14 @@ func TestRefusedLogins_StopNoServer(t *testing.T) {
 	c.await("the refusal is reported", func() bool { return c.health(nodeA).Login == arbitration.LoginRefused })
 	c.ask(nodeA, "insert into t values (1)")
 
+	c.must(nodeB, "stop")
+	c.run("sed", "-i", "1i local all all reject", c.data(nodeB)+"/pg_hba.conf")
+	c.must(nodeB, "start")
+	wantText(t, "monitor", c.must(nodeB, "monitor"), "refuses the agent's login: pg_hba.conf")
+	c.run("sed", "-i", "1d", c.data(nodeB)+"/pg_hba.conf")
+	c.ask(nodeB, "select pg_reload_conf()")
+	c.await("the replica counts again", func() bool { return c.score(nodeB) != 0 })
+
 	for {
 		conn, err := pgconn.Connect(t.Context(), fmt.Sprintf("host=%s port=%s user=postgres", nodeB, c.port))
 		if refusal(err) == tooManyClients {

@@ -90,7 +90,7 @@ func (m *mending) replayed(ctx context.Context, x *instance) error {
 		return errors.Join(os.Remove(x.resyncer().mendingFile()), ocf.ErrNotRunning)
 	}
 	_, err := x.engine.sql(ctx, "select 1")
-	if err == nil {
+	if err == nil || classifyRefusal(err) != "" {
 		if err := os.Remove(x.resyncer().mendingFile()); err != nil {
 			return err
 		}

@@ -83,7 +83,7 @@ func (x process) launch(ctx context.Context, args []string) error {
 		case <-time.After(often):
 		}
 		_, err := x.engine.sql(ctx, "select 1")
-		if err == nil {
+		if err == nil || classifyRefusal(err) != "" {
 			return nil
 		}
 		if watch.stuck(monotonic()) {

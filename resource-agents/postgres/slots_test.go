@@ -14,9 +14,15 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	c.ask(nodeA, "select pg_create_physical_replication_slot('backup', true)")
 	c.ask(nodeB, "select pg_create_physical_replication_slot('cascade', true)")
 	c.awaitAnswer(nodeB, names, "backup cascade")
+	c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync", "-R", "-S", "backup")
+	c.startByHand(c.other, "-c restore_command= -c wal_receiver_status_interval=1")
+	const holdsRows = "select xmin is not null from pg_replication_slots where slot_name = 'backup'"
+	c.awaitAnswer(nodeA, holdsRows, "t")
+	c.stop(c.other)
 	c.must(nodeA, "demote")
 	c.promote(nodeB)
 	c.awaitAnswer(nodeA, names, "backup cascade")
+	c.awaitAnswer(nodeA, holdsRows, "f") // or hot_standby_feedback would block VACUUM on the primary
 	c.switchWAL(nodeB)
 	position := c.ask(nodeB, "select end_lsn from pg_replication_slot_advance('backup', pg_current_wal_flush_lsn())")
 	c.awaitAnswer(nodeA, "select restart_lsn from pg_replication_slots where slot_name = 'backup'", position)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
@@ -18,7 +19,8 @@ func checkMounted(paths ...string) error {
 	mounts, _ := os.ReadFile("/proc/mounts")
 	for _, path := range paths {
 		for _, name := range []string{path, resolve(path)} {
-			if at := unmounted(name, string(fstab), string(mounts)); at != "" {
+			if at := unmounted(name, string(fstab), string(mounts)); at != "" &&
+				!strings.Contains(string(mounts), " "+resolve(at)+" ") { // the mount point may be a link
 				return fmt.Errorf("%s is not mounted, so the database is missing or incomplete", at)
 			}
 		}
@@ -26,13 +28,14 @@ func checkMounted(paths ...string) error {
 	return nil
 }
 
-// findMissingVolume returns an error if the data directory, the WAL or a tablespace is not in its place.
+// findMissingVolume returns an error if the data directory or a tablespace is not in its place. PostgreSQL itself
+// refuses to start without its WAL.
 func (x dataDir) findMissingVolume() error {
-	paths := []string{x.data, x.file(x.engine.traits().log)}
-	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
-	if x.empty() { // a base backup replaces the links
-		links = nil
+	if x.empty() {
+		return checkMounted(x.data)
 	}
+	var paths []string
+	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
 	var missing error
 	for _, link := range links {
 		target, err := os.Readlink(link)
