@@ -36,6 +36,7 @@ var runs = []run{
 		"docs/security.md", "docs/upgrade.md", "docs/history.md", "docs/recovery.md"}},
 	{"everyday work", 3, "", nil, nil, []string{"README.md", "docs/agents.md", "docs/resources.md",
 		"docs/troubleshooting.md", "docs/operations.md"}},
+	{"database", 3, "/usr/lib/postgresql", nil, nil, []string{"README.md", "docs/databases.md"}},
 	{"recovery of two nodes", 2, "", nil, nil, []string{"README.md", "docs/recovery.md"}},
 	{"two nodes", 2, "/usr/lib/ocf/resource.d/heartbeat/anything", map[string]string{
 		"testdata/corosync.conf": "/etc/corosync/corosync.conf", "testdata/cib.xml": "/var/lib/pacemaker/cib/cib.xml",
