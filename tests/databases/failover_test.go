@@ -32,7 +32,7 @@ func order(t *testing.T, rounds int) (list []fault) {
 		seed = uint64(time.Now().UnixNano() % 1e6)
 	}
 	mix := rand.New(rand.NewPCG(seed, 0))
-	some := slices.Concat(faults, dbaFaults)
+	some := slices.Concat(faults, dbaFaults, damageFaults)
 	only := os.Getenv("HOLDFAST_FAULT")
 	if err := lab.Volumes(); err != nil {
 		testtier.SkipPart(t, "disk faults", "no volumes in the lab: "+err.Error())
@@ -96,13 +96,19 @@ func outlive(t *testing.T, nodes, rounds int) {
 			break
 		}
 		t.Logf("fault %d of %d: %s of %s", i+1, len(list), f.name, w.primary().Name)
-		took[f.name] = append(took[f.name], w.inject(f, writers))
+		gap, promised := w.inject(f, writers)
+		if took[f.name] = append(took[f.name], gap); promised && rounds > short {
+			w.checkLiveness(f.name, writers)
+		}
 		watch.checkHandover(f.name)
 		if f.name == "frozen server" { // a server that has hung stays off its node until a cleanup
 			_, err := w.primary().Exec(w.Ctx, "hcs", "resource", "cleanup", "db")
 			w.Must(err)
 		}
 		w.repair()
+		if f.finish != nil {
+			f.finish(w)
+		}
 		watch.checkHandover("the end of " + f.name)
 		writers.checkNoneLost(f.name)
 	}
@@ -125,7 +131,7 @@ func outlive(t *testing.T, nodes, rounds int) {
 
 // inject causes a fault, and returns for how long no write was acknowledged. If the status has said that a failover is
 // possible, writes have to resume while the fault lasts. If not, they have to when it has ended.
-func (w *world) inject(f fault, writers *writers) time.Duration {
+func (w *world) inject(f fault, writers *writers) (gap time.Duration, promised bool) {
 	w.T.Helper()
 	primary := w.primary()
 	w.settles("the status says that a failover is possible", func() (bool, error) { return w.canFailOver(primary) })
@@ -146,7 +152,7 @@ func (w *world) inject(f fault, writers *writers) time.Duration {
 		w.T.Logf("%s: repairing it, since no failover was promised (%v)", f.name, err)
 		w.repair()
 	}
-	return writers.goOn(f.name)
+	return writers.goOn(f.name), possible
 }
 
 // repair ends the faults, and waits until all servers replicate.

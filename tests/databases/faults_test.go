@@ -20,6 +20,8 @@ type fault struct {
 	// prepare is what a DBA does before, nil for nothing.
 	prepare func(w *world, primary *lab.Node) error
 	do      func(w *world, primary *lab.Node) error
+	// finish runs when all servers replicate again, nil for nothing.
+	finish func(w *world)
 }
 
 // ofDisk tells that the database needs a disk of its own for that.

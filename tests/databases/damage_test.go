@@ -1,0 +1,169 @@
+package databases
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
+	"github.com/holdfast-ha/holdfast/tests/lab/trial"
+)
+
+// damageFaults leave a server running or startable, but unfit to be promoted.
+var damageFaults = []fault{
+	{name: "restored primary", prepare: func(w *world, n *lab.Node) error {
+		_, err := postgres.Shell(w.Ctx, n, `pg_basebackup -d "$1" -D "$2" -c fast -w`,
+			"host="+n.Name+" "+postgres.Conninfo, oldData)
+		return err
+	}, do: restorePrimary},
+	{name: "missing tablespace", prepare: loseTablespace, do: cutPower, finish: func(w *world) {
+		w.sql(w.primary(), "drop tablespace space")
+	}},
+	{name: "replication link cut", do: cutReplication},
+	{name: "full replica", prepare: fillReplica, do: cutPower},
+	{name: "replica refuses the agent", prepare: refuseAgent, do: cutPower},
+	{name: "misspelt library", prepare: func(w *world, n *lab.Node) error {
+		w.refused(n, "auto_explian", "database", "config", "set", "db", "session_preload_libraries=auto_explian")
+		return nil
+	}, do: cutPower},
+	{name: "failed promotion", do: failPromotion},
+}
+
+const (
+	oldData    = "/var/tmp/old"
+	tablespace = "/var/tmp/space"
+)
+
+// restorePrimary stops all servers, and puts the primary back to its backup.
+func restorePrimary(w *world, n *lab.Node) error {
+	w.hcs(n, "resource", "disable", "db-clone", "--wait="+patience.String())
+	_, err := n.Exec(w.Ctx, "sh", "-ec", `rm -r "$1"; mv "$2" "$1"`, "restore", w.pgdata, oldData)
+	w.hcs(n, "resource", "enable", "db-clone")
+	return err
+}
+
+// loseTablespace creates a tablespace, and takes its directory away from one replica.
+func loseTablespace(w *world, primary *lab.Node) error {
+	for _, n := range slices.Concat(w.Nodes(), w.Bare()) { // the spare machine replays the archive
+		if _, err := postgres.Shell(w.Ctx, n, `mkdir -p "$1"`, tablespace); err != nil {
+			return err
+		}
+	}
+	w.sql(primary, "create tablespace space location '"+tablespace+"'")
+	replica := w.anyReplica(primary)
+	w.settles(replica.Name+" has the tablespace", func() (bool, error) {
+		out, err := postgres.Ask(w.Ctx, replica.Addr(0).String(), "select count(*) from pg_tablespace")
+		return out == "3", err
+	})
+	w.after(func() error {
+		_, err := replica.Exec(w.Ctx, "mv", tablespace+".away", tablespace)
+		w.cleanUp(replica, primary)
+		return err
+	})
+	_, err := replica.Exec(w.Ctx, "mv", tablespace, tablespace+".away")
+	return err
+}
+
+// cleanUp clears the failures of the database, for which the former primary's vote may be needed.
+func (w *world) cleanUp(at, former *lab.Node) {
+	w.Must(former.PowerOn(w.Ctx))
+	w.settles("the failures are cleared", func() (bool, error) {
+		_, err := at.Exec(w.Ctx, "hcs", "resource", "cleanup", "db")
+		return err == nil, err
+	})
+}
+
+// cutReplication drops PostgreSQL's traffic between the primary and the other nodes, while heartbeats pass.
+func cutReplication(w *world, n *lab.Node) error {
+	rules := func(verb string) (err error) {
+		for _, o := range trial.Others(w.Nodes(), n) {
+			for _, port := range []string{"sport", "dport"} {
+				_, failed := n.Exec(w.Ctx, "ip", "rule", verb, "to", o.Addr(0).String(), "ipproto", "tcp", port, "5432",
+					"blackhole")
+				err = errors.Join(err, failed)
+			}
+		}
+		return err
+	}
+	w.after(func() error { return rules("del") })
+	return rules("add")
+}
+
+// fillReplica takes every connection of a replica.
+func fillReplica(w *world, primary *lab.Node) error {
+	replica := w.anyReplica(primary)
+	for {
+		conn, err := postgres.Connect(w.Ctx, replica.Addr(0).String())
+		if refused := (*pgconn.PgError)(nil); errors.As(err, &refused) && refused.Code == "53300" {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		w.after(func() error {
+			ctx, cancel := context.WithTimeout(w.Ctx, time.Second)
+			defer cancel()
+			_ = conn.Close(ctx) // the agent may have terminated it
+			return nil
+		})
+	}
+}
+
+// refuseAgent makes a replica reject logins on its unix socket.
+func refuseAgent(w *world, primary *lab.Node) error {
+	replica := w.anyReplica(primary)
+	edit := func(script string) error {
+		_, err := postgres.Shell(w.Ctx, replica, `sed -i "$1" "$2/pg_hba.conf"; pg_ctl -D "$2" -s reload`, script,
+			w.pgdata)
+		return err
+	}
+	w.after(func() error { return edit("1d") })
+	return edit("1i local all all reject")
+}
+
+// failPromotion cuts the primary's power, and lets the promotion of the first replica fail once: the agent cannot write
+// its claim file over a directory.
+func failPromotion(w *world, primary *lab.Node) error {
+	replica, claim := trial.Others(w.Nodes(), primary)[0], w.pgdata+"/holdfast.claim"
+	if _, err := postgres.Shell(w.Ctx, replica, `mkdir "$1"`, claim); err != nil {
+		return err
+	}
+	if err := cutPower(w, primary); err != nil {
+		return err
+	}
+	w.settles("the promotion has failed, or the other replica was chosen", func() (bool, error) {
+		_, err := replica.Exec(w.Ctx, "sh", "-c",
+			"attrd_updater -Q -n 'fail-count-db#promote_0' | grep -q 'value=.[1-9]'")
+		return err == nil || postgres.Primary(w.Ctx, trial.Others(w.Nodes(), primary)) != nil, err
+	})
+	w.after(func() error { w.cleanUp(replica, primary); return nil })
+	_, err := replica.Exec(w.Ctx, "rmdir", claim)
+	return err
+}
+
+// resumeLimit is how soon after a fence writes have to resume, if the status has promised a failover.
+const resumeLimit = 10 * time.Second
+
+// checkLiveness measures from the first fence of the present fault, if it has one, to the next acknowledged write.
+func (w *world) checkLiveness(fault string, writers *writers) {
+	w.T.Helper()
+	writers.mu.Lock()
+	defer writers.mu.Unlock()
+	for _, e := range w.Power.Events() {
+		if e.Verb != "off" && e.Verb != "reboot" || e.Answered.Before(writers.since) {
+			continue
+		}
+		i := slices.IndexFunc(writers.acks, func(a ack) bool { return a.to.After(e.Answered) })
+		if i < 0 {
+			return // writes have resumed before the fence
+		}
+		took := writers.acks[i].to.Sub(e.Answered)
+		if w.T.Logf("%s: writes resumed %.1f s after the fence", fault, took.Seconds()); took > resumeLimit {
+			w.T.Errorf("%s: that is later than %v, although the status had promised a failover", fault, resumeLimit)
+		}
+		return
+	}
+}
