@@ -38,7 +38,15 @@ func (d Database) Constraints(ids *IDs) (list []*cibxml.Element) {
 		list = append(list, with(id, "Promoted", "INFINITY"), after("promote", id))
 	}
 	if id := d.Read.ID; id != "" {
-		list = append(list, with(id, "Started", "INFINITY"), with(id, "Unpromoted", "1000"), after("start", id))
+		list = append(list, with(id, "Started", "INFINITY"), with(id, "Unpromoted", "1000"), after("start", id),
+			Location{ID: "location-" + id + "-unfit", Rsc: id, Rule: d.avoidUnfit}.Element(ids))
 	}
 	return list
+}
+
+// avoidUnfit keeps the read address off a replica whose agent reports that it cannot serve current data. The score
+// outweighs the preference for replicas, so the address then goes to the primary.
+func (d Database) avoidUnfit(id string) *cibxml.Element {
+	return cibxml.New("rule", "id", id, "score", "-2000").Append(cibxml.New("expression", "id", id+"-expr",
+		"attribute", "replication-"+d.Server.ID+".unfit", "operation", "defined"))
 }

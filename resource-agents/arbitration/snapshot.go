@@ -127,3 +127,10 @@ func (s Snapshot) NeedsLogin(node string) bool {
 	}
 	return left < s.Record.Copies
 }
+
+// ServesReads reports whether a client on another node would get current data from a node's server.
+func (s Snapshot) ServesReads(node string) bool {
+	m, h := s.Member(node), s.Health[node]
+	return m.Primary || m.Term != 0 && s.Kinds[strings.ToLower(node)] != Delayed && h.Stream != Disconnected &&
+		h.Replay != ReplayStuck && !h.Retained && s.Readiness().Unreachable(node) == ""
+}

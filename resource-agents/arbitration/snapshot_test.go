@@ -152,3 +152,17 @@ func TestSender_IsStalledOnlyWithoutProgress(t *testing.T) {
 		}
 	}
 }
+
+func TestServesReads(t *testing.T) {
+	for name, change := range map[string]func(*Snapshot){
+		"being copied":  func(s *Snapshot) { s.Members[1].Term = 0 },
+		"delayed":       func(s *Snapshot) { s.Kinds = map[string]Kind{"n2": Delayed} },
+		"disconnected":  func(s *Snapshot) { s.Health["n2"] = Health{Stream: Disconnected} },
+		"not listening": func(s *Snapshot) { s.probe("n1", "n2", ProbeRefused) },
+	} {
+		s := healthy()
+		if change(&s); s.ServesReads("n2") || !s.ServesReads("n1") || !s.ServesReads("n3") {
+			t.Errorf("%s: the read address may be on n2, or not on another node", name)
+		}
+	}
+}

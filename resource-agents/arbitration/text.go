@@ -31,6 +31,9 @@ func FlushAttribute(set string) string { return Property(set) + ".flush" }
 // while there is no primary.
 func CommitAttribute(set string) string { return Property(set) + ".commit" }
 
+// UnfitAttribute is set on a node whose replica should not have the read address.
+func UnfitAttribute(set string) string { return Property(set) + ".unfit" }
+
 // Text writes a record as one line, with what identifies the data.
 func (r Record) Text(data string) string {
 	return fmt.Sprintf("%d %s %s %d %d %s %s", r.Generation, r.Primary, dash(r.Site), r.Term, r.Copies, strings.Join(r.Members, ","), data)

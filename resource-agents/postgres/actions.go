@@ -218,6 +218,7 @@ func monitor(ctx context.Context, x *instance) error {
 	m, running := x.resyncer().mending(), x.process().postmaster() != 0
 	switch {
 	case m != nil && !x.call.Probe:
+		defer x.scores().rateForReads(ctx)
 		return m.state(ctx, x)
 	case m != nil:
 		return nil
@@ -231,6 +232,9 @@ func monitor(ctx context.Context, x *instance) error {
 		return ocf.ErrNotRunning
 	case !x.call.Probe:
 		err := x.supervisor().attend(ctx)
+		if isWorking(err) {
+			x.scores().rateForReads(ctx)
+		}
 		x.supervisor().flush(ctx)
 		if isWorking(err) && x.resyncer().mending() == nil && x.lifecycle().isRestartRequested(ctx) {
 			return x.lifecycle().restartOnRequest(ctx, err)

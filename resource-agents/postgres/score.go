@@ -33,6 +33,28 @@ func (x scores) withdraw(ctx context.Context) {
 	}
 }
 
+// rateForReads sets or clears the attribute that keeps the read address off this node.
+func (x scores) rateForReads(ctx context.Context) {
+	name := arbitration.UnfitAttribute(x.rsc)
+	var c configuration
+	var all []arbitration.Member
+	var marked []attribute
+	err := together(
+		func() (err error) { c, err = x.peers().configured(ctx); return err },
+		func() (err error) { all, err = x.peers().members(ctx); return err },
+		func() (err error) { marked, err = x.stack.attributes(ctx, name); return err })
+	value := "1"
+	if x.snapshot(c, all).ServesReads(x.node) {
+		value = ""
+	}
+	if err == nil && (value != "") != (sumOf(marked, x.node) != 0) {
+		err = x.stack.publish(ctx, x.node, name, value, false)
+	}
+	if err != nil {
+		x.call.Logf("cannot publish whether this server is fit for reads: %v", err)
+	}
+}
+
 // outdated reports whether this member cannot get what a better one has, while there is no primary: it would have to be rewound to a newer term, or
 // replicas do not send.
 func (x scores) outdated(ctx context.Context, r arbitration.Record, m arbitration.Member,
