@@ -121,6 +121,10 @@ func (x managedConfig) launchWithSettings(ctx context.Context, launch func() err
 	current, _ := x.dir().readUserFile(x.managedFile())
 	previous, _ := x.dir().readUserFile(x.startedFile())
 	err := launch()
+	if err == nil && x.stoppedListening(ctx, string(previous), string(current)) {
+		err = errors.Join(errors.New("listen_addresses leaves out the address of "+x.node),
+			x.process().halt(ctx, x.call.Timeout()/4))
+	}
 	switch {
 	case string(current) == string(previous):
 		return err

@@ -49,6 +49,11 @@ func TestSettings_OfAllServers(t *testing.T) {
 		t.Errorf("%+v, %+v", c.record(), c.health(nodeB).Config)
 	}
 
+	c.params["settings"] = good + " listen_addresses=''"
+	c.restart(nodeB)
+	wantText(t, "monitor", c.must(nodeB, "monitor"), "listen_addresses leaves out")
+	c.expect(nodeB, "show listen_addresses", nodeB)
+
 	c.params["settings"] = good + " shared_preload_libraries=missing"
 	c.restart(nodeB)
 	wantText(t, "monitor", c.must(nodeB, "monitor"), `could not access file "missing"`)

@@ -100,6 +100,14 @@ func (x managedConfig) checkNetworkLogin(ctx context.Context) error {
 	return nil
 }
 
+var listenLine = regexp.MustCompile(`(?m)^listen_addresses = .*`)
+
+// stoppedListening reports whether a change of listen_addresses has closed the node's own address.
+func (x managedConfig) stoppedListening(ctx context.Context, previous, current string) bool {
+	return listenLine.FindString(previous) != listenLine.FindString(current) &&
+		errors.Is(x.prober().dialServer(ctx, x.node), syscall.ECONNREFUSED)
+}
+
 // rollBackSettings restores the managed file, and returns the rejection. It reloads by signal, which needs no login.
 func (x managedConfig) rollBackSettings(ctx context.Context, previous string, cause error) error {
 	_, digest := x.clusterSettings()
