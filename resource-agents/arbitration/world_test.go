@@ -157,8 +157,8 @@ func (w *world) replicate(s *server) {
 	for same > 0 && s.log[same-1] != from.log[same-1] {
 		same--
 	}
-	if same < len(s.log) && same == len(from.log) && !from.primary {
-		return // it is ahead of the one that it follows
+	if same < len(s.log) && !from.primary && Newest(from.report(), s.report()) >= 0 {
+		return // only a primary or newer data causes a rewind, not a source that is behind or was restored
 	}
 	more := min(len(from.log)-same, 1+w.rng.IntN(4))
 	if same < len(s.log) && from.primary { // a rewind ends when the server has caught up
