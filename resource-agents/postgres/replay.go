@@ -50,7 +50,8 @@ func (x replayer) finishReplay(ctx context.Context) error {
 		if err != nil || x.isReplayed(f) {
 			return err
 		}
-		if f.replayed != last || !f.awaitsWAL() {
+		// Between its waits, a server without the next record runs the restore gate, which is no progress.
+		if f.replayed != last || !f.awaitsWAL() && f.waitEvent != "RestoreCommand" {
 			last, progress = f.replayed, time.Now()
 		}
 		switch {
