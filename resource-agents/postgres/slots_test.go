@@ -34,6 +34,8 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	if major < 17 {
 		return // PostgreSQL has no failover slots
 	}
+	// A new logical slot would inherit the old xmin until the next feedback, and could not be synchronized.
+	c.awaitAnswer(nodeB, "select coalesce(max(age(xmin)), 0) from pg_replication_slots", "0")
 	c.params["settings"] = "sync_replication_slots=on"
 	c.ask(nodeB, "select pg_create_logical_replication_slot('changes', 'pgoutput', failover => true)")
 	c.awaitAnswer(nodeB, "show synchronized_standby_slots", slot(nodeA))
