@@ -15,14 +15,15 @@ type controlFile struct {
 	timeline, position uint64
 }
 
-// The states in pg_control of a server that last ran as a primary.
+// The states in pg_control. All but stateReplicaShutDown are those of a server that last ran as a primary.
 const (
-	stateShutDown     = 1
-	stateShuttingDown = 3
-	stateInProduction = 6
+	stateShutDown        = 1
+	stateReplicaShutDown = 2
+	stateShuttingDown    = 3
+	stateInProduction    = 6
 )
 
-func (x postgreSQL) control() (controlFile, error) {
+func (x dataDir) control() (controlFile, error) {
 	raw, err := os.ReadFile(x.file("global/pg_control"))
 	if err != nil {
 		return controlFile{}, err
@@ -44,13 +45,18 @@ func (c controlFile) wasPrimary() bool {
 	return c.state == stateShutDown || c.state == stateShuttingDown || c.state == stateInProduction
 }
 
+// isShutDown reports whether the server has completed a clean shutdown.
+func (c controlFile) isShutDown() bool {
+	return c.state == stateShutDown || c.state == stateReplicaShutDown
+}
+
 func (x postgreSQL) checkpoint() uint64 {
-	c, _ := x.control()
+	c, _ := x.dir().control()
 	return c.checkpoint
 }
 
 // end is where the WAL of a stopped primary ends: its last record is the shutdown checkpoint.
-func (x postgreSQL) end() (uint64, error) {
+func (x dataDir) end() (uint64, error) {
 	c, err := x.control()
 	if err == nil && c.state != stateShutDown {
 		err = errors.New("the server was not shut down cleanly")

@@ -3,8 +3,10 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -16,18 +18,21 @@ const ProbeAction = api.DatabaseProbeAction
 func Probe(ctx context.Context, p ocf.Process) int {
 	a := Agent()
 	a.Actions = []ocf.Action{{Name: ProbeAction, Run: func(ctx context.Context, c *ocf.Call) error {
-		return json.NewEncoder(p.Stdout).Encode(open(c).probeServer(ctx))
+		return json.NewEncoder(p.Stdout).Encode(open(c).prober().probeServer(ctx))
 	}}}
 	return ocf.Main(ctx, a, p)
 }
 
 // probeServer only reads, since it runs concurrently with the cluster's operations.
-func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
-	if x.postmaster() == 0 {
+func (x prober) probeServer(ctx context.Context) api.DatabaseProbe {
+	if x.process().postmaster() == 0 {
 		return api.DatabaseProbe{State: api.DatabaseStopped}
 	}
-	if x.empty() || x.mending() != nil {
+	if x.dir().empty() || x.resyncer().mending() != nil {
 		return api.DatabaseProbe{State: api.DatabaseCopying}
+	}
+	if why := x.findUnreachable(ctx); why != "" {
+		return api.DatabaseProbe{State: api.DatabaseUnknown, Unreachable: why}
 	}
 	f, err := x.engine.facts(ctx)
 	switch {
@@ -39,4 +44,23 @@ func (x *instance) probeServer(ctx context.Context) api.DatabaseProbe {
 	}
 	return api.DatabaseProbe{State: api.DatabaseReplica, Received: f.position, Replayed: f.replayed,
 		Streaming: f.streaming}
+}
+
+// findUnreachable says why the other nodes cannot connect to this server. It is "" if they can, or if that is unknown.
+func (x prober) findUnreachable(ctx context.Context) string {
+	if x.peers().loadReports(ctx) != nil {
+		return ""
+	}
+	hasFailed := func(p arbitration.Probe) bool { return p.Node == x.node && p.Error != "" }
+	for _, h := range x.reports {
+		if h.Refusal != "" || slices.ContainsFunc(h.Probes, hasFailed) { // else the other queries can be saved
+			c, err := x.peers().configured(ctx)
+			all, unknown := x.peers().members(ctx)
+			if err != nil || unknown != nil {
+				return ""
+			}
+			return x.snapshot(c, all).Readiness().Unreachable(x.node)
+		}
+	}
+	return ""
 }

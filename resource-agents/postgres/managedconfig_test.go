@@ -49,6 +49,11 @@ func TestSettings_OfAllServers(t *testing.T) {
 		t.Errorf("%+v, %+v", c.record(), c.health(nodeB).Config)
 	}
 
+	c.params["settings"] = good + " listen_addresses=''"
+	c.restart(nodeB)
+	wantText(t, "monitor", c.must(nodeB, "monitor"), "listen_addresses leaves out")
+	c.expect(nodeB, "show listen_addresses", nodeB)
+
 	c.params["settings"] = good + " shared_preload_libraries=missing"
 	c.restart(nodeB)
 	wantText(t, "monitor", c.must(nodeB, "monitor"), `could not access file "missing"`)
@@ -78,8 +83,8 @@ func TestReadOnly_OnlyTheAgentsOwnIsReset(t *testing.T) {
 			if got := p.run("postgres", "-D", p.own, "-C", readOnlySetting); got != "on" {
 				t.Errorf("%q: a full disk makes it %s", own, got)
 			}
-			if x.retire(ctx); x.readOnlyValue() != own {
-				t.Errorf("%q has become %q", own, x.readOnlyValue())
+			if x.retire(ctx); x.dir().readOnlyValue() != own {
+				t.Errorf("%q has become %q", own, x.dir().readOnlyValue())
 			}
 		}
 		return nil

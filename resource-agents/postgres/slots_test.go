@@ -14,9 +14,15 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	c.ask(nodeA, "select pg_create_physical_replication_slot('backup', true)")
 	c.ask(nodeB, "select pg_create_physical_replication_slot('cascade', true)")
 	c.awaitAnswer(nodeB, names, "backup cascade")
+	c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync", "-R", "-S", "backup")
+	c.startByHand(c.other, "-c restore_command= -c wal_receiver_status_interval=1")
+	const holdsRows = "select xmin is not null from pg_replication_slots where slot_name = 'backup'"
+	c.awaitAnswer(nodeA, holdsRows, "t")
+	c.stop(c.other)
 	c.must(nodeA, "demote")
 	c.promote(nodeB)
 	c.awaitAnswer(nodeA, names, "backup cascade")
+	c.awaitAnswer(nodeA, holdsRows, "f") // or hot_standby_feedback would block VACUUM on the primary
 	c.switchWAL(nodeB)
 	position := c.ask(nodeB, "select end_lsn from pg_replication_slot_advance('backup', pg_current_wal_flush_lsn())")
 	c.awaitAnswer(nodeA, "select restart_lsn from pg_replication_slots where slot_name = 'backup'", position)
@@ -24,10 +30,12 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	c.awaitAnswer(nodeA, names, "cascade")
 
 	var major int
-	_ = c.call(nodeA, "major", func(_ context.Context, x *instance) error { major = x.major(); return nil })
+	_ = c.call(nodeA, "major", func(_ context.Context, x *instance) error { major = x.dir().major(); return nil })
 	if major < 17 {
 		return // PostgreSQL has no failover slots
 	}
+	// A new logical slot would inherit the old xmin until the next feedback, and could not be synchronized.
+	c.awaitAnswer(nodeB, "select coalesce(max(age(xmin)), 0) from pg_replication_slots", "0")
 	c.params["settings"] = "sync_replication_slots=on"
 	c.ask(nodeB, "select pg_create_logical_replication_slot('changes', 'pgoutput', failover => true)")
 	c.awaitAnswer(nodeB, "show synchronized_standby_slots", slot(nodeA))
