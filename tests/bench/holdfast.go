@@ -52,6 +52,9 @@ func (h *holdfast) up(ctx context.Context, want shape) error {
 	if want.token == defaultTimeouts {
 		o.Totem = "# defaults"
 	}
+	if want.lacksGrace {
+		o.Totem += "\nstall_grace = 0"
+	}
 	if want.slow {
 		o.Sections = "[system]\nsched_rr = false\n"
 	}

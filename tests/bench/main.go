@@ -16,6 +16,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,10 +73,7 @@ var scenarios = []scenario{
 
 // shape is the cluster that a scenario needs.
 func (s *scenario) shape() shape {
-	if s.token == 0 {
-		return shape{nodes: s.nodes, token: usualToken}
-	}
-	return shape{nodes: s.nodes, token: s.token}
+	return shape{nodes: s.nodes, token: cmp.Or(s.token, usualToken), lacksGrace: s.name == "detection"}
 }
 
 // bench is one run of one scenario on one stack.

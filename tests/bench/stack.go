@@ -52,6 +52,8 @@ type shape struct {
 	// bare nodes run the heartbeat and nothing else, where the stack can; a slow one runs it without realtime
 	// priority.
 	bare, slow bool
+	// lacksGrace has a silent node lost after the token, to measure the failure detector alone.
+	lacksGrace bool
 }
 
 // usualToken is the token of clusters in which something else than the heartbeat is measured.
