@@ -11,7 +11,7 @@ import (
 func TestMain(m *testing.M) { Main(m.Run) }
 
 func TestHeartbeat_LosesANodeInTime(t *testing.T) {
-	c := Start(t, Options{Options: lab.Options{Nodes: 3}})
+	c := Start(t, Options{Options: lab.Options{Nodes: 3}, Totem: "stall_grace = 0"})
 	began := time.Now()
 	if err := c.PowerOnAll(t.Context()); err != nil {
 		t.Fatal(err)
