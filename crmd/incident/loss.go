@@ -16,6 +16,9 @@ var silencing = []string{"memory.zone-accounting", "memory.kmem-leak", "memory.e
 // killing are the troubles in which the kernel may kill a daemon.
 var killing = []string{"memory.exhaustion", "memory.cgroup-oom", "oom.kill"}
 
+// crashing are the troubles that can end in a kernel panic or a reset, and so explain a machine that is down.
+var crashing = append([]string{"memory.zone-accounting", "memory.kmem-leak"}, killing...)
+
 // events are the alarms that report something that has happened, and are cleared only minutes later.
 var events = []string{"memory.cgroup-oom", "oom.kill", "heartbeat.stall", "link.flap"}
 
@@ -195,8 +198,10 @@ func diagnoseSilence(in *api.Incident) {
 	able, network := findSilencing(in, list), observed(in, node)
 	cut := fmt.Sprintf(
 		"%s was cut off: nothing arrived on any link, and nothing shows that the node itself was unhealthy", node)
-	switch down := findCode(in, api.LossReportedDown); {
-	case down != nil && !saw(in, ranOn) && !saw(in, aliveAgain) && !saw(in, answered):
+	down := findCode(in, api.LossReportedDown)
+	isDown := down != nil && !saw(in, ranOn) && !saw(in, aliveAgain) && !saw(in, answered)
+	switch {
+	case isDown && len(only(able, crashing)) == 0:
 		in.Cause = api.Cause{Name: "node-down", Confidence: api.Likely, Because: append([]string{down.Text}, because...),
 			Text: node + " stopped running: it lost its power, crashed or was reset"}
 		for _, s := range able {
