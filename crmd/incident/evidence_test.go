@@ -118,3 +118,14 @@ func TestOutcome_AFailoverThatWorkedIsRecovered(t *testing.T) {
 		t.Errorf("%s: %s", in.State, in.Result)
 	}
 }
+
+func TestLoss_APowerLossOutranksAnEarlierProbe(t *testing.T) {
+	for code, want := range map[api.EvidenceCode]string{"": "heartbeat.network", api.LossReportedDown: "node-down"} {
+		s := newScript(t, "n2", true)
+		lost := Lost{Node: "n1", Reason: "silent", Code: code}
+		lost.BrokenPath.From, lost.BrokenPath.Via = "n2", "n3"
+		if s.step(lost); s.only(api.IncidentLoss).Cause.Name != want {
+			t.Errorf("code %q: cause %+v, want %s", code, s.only(api.IncidentLoss).Cause, want)
+		}
+	}
+}

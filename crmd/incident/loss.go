@@ -65,6 +65,14 @@ func findCode(in *api.Incident, code api.EvidenceCode) *api.IncidentEvidence {
 	return nil
 }
 
+// findDownReport returns the evidence that the node is down, nil if there is none or a later sign of life refutes it.
+func findDownReport(in *api.Incident) *api.IncidentEvidence {
+	if saw(in, ranOn) || saw(in, aliveAgain) || saw(in, answered) {
+		return nil
+	}
+	return findCode(in, api.LossReportedDown)
+}
+
 // diagnoseFence explains why a node was fenced that had not been lost.
 func diagnoseFence(in *api.Incident) {
 	in.Advice = nil
@@ -141,7 +149,7 @@ func diagnoseLiveNode(in *api.Incident) bool {
 			Text: fmt.Sprintf("%s lost contact with %s and lost quorum: either it was cut off, or the others are down",
 				in.Owner, node)}
 		in.Advice = []string{"Run hcs explain on a node that had quorum, to see what happened to " + in.Owner + "."}
-	case saw(in, answeredRelay):
+	case saw(in, answeredRelay) && findDownReport(in) == nil: // the probe may be older than the power loss
 		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Certain,
 			Text: node + " was alive, but the network path between it and another node was broken"}
 		for _, e := range in.Evidence {
@@ -198,10 +206,8 @@ func diagnoseSilence(in *api.Incident) {
 	able, network := findSilencing(in, list), observed(in, node)
 	cut := fmt.Sprintf(
 		"%s was cut off: nothing arrived on any link, and nothing shows that the node itself was unhealthy", node)
-	down := findCode(in, api.LossReportedDown)
-	isDown := down != nil && !saw(in, ranOn) && !saw(in, aliveAgain) && !saw(in, answered)
-	switch {
-	case isDown && len(only(able, crashing)) == 0:
+	switch down := findDownReport(in); {
+	case down != nil && len(only(able, crashing)) == 0:
 		in.Cause = api.Cause{Name: "node-down", Confidence: api.Likely, Because: append([]string{down.Text}, because...),
 			Text: node + " stopped running: it lost its power, crashed or was reset"}
 		for _, s := range able {
