@@ -3,6 +3,7 @@ package failover
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
-	"github.com/holdfast-ha/holdfast/tests/lab/power"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
 
@@ -47,10 +47,15 @@ func TestGrace_RidesOutSilenceButNotAPowerCut(t *testing.T) {
 
 			w.lose(dc)
 			w.awaitPrinted(other, "hcs explain "+dc.Name, "it lost its power, crashed or was reset")
-			w.AllRun(size)
-			if !slices.ContainsFunc(w.Power.Events(), func(e power.Event) bool { return e.Verb == "reboot" }) {
-				t.Errorf("the evidence has replaced the fence: %v", w.switched())
-			}
+			w.Until("the node is fenced and its resources run elsewhere", func(ctx context.Context) (bool, error) {
+				at := w.Running(ctx) // the CIB lists the resources of a lost node until it is fenced
+				moved := len(at) == size && !slices.Contains(slices.Collect(maps.Values(at)), dc.Name)
+				fenced := slices.Contains(w.switched(), "reboot "+dc.Name)
+				if moved && !fenced && !maps.Equal(at, before) {
+					t.Fatalf("the evidence has replaced the fence: the resources are on %v", at)
+				}
+				return moved && fenced, fmt.Errorf("running: %v, fences: %v", at, w.switched())
+			})
 			w.Once()
 		})
 	}
