@@ -52,7 +52,7 @@ type world struct {
 	promised    int      // failovers that the status has promised
 	late        []func() // promotions that were decided and have not begun
 	quiet       bool     // no new faults
-	wears       bool     // disks are replaced, and replicas copied anew
+	wears       bool     // disks are replaced, and replicas take a new base backup
 	gives       bool     // an administrator gives up the newest writes
 	written     int
 	acked       map[write]int // with their place in the log

@@ -70,7 +70,7 @@ func (x peers) usurps(c configuration, all []arbitration.Member) error {
 	for _, name := range c.others {
 		if i := at(all, name); name != x.node && (i < 0 || all[i].Dead || all[i].Term != 0) {
 			return fmt.Errorf("%s may have the database of %s (%s), and this node has another one (%s). To have the first one copied, %s. To use the second one: hcs property unset %s",
-				name, x.rsc, c.system, x.dir().system(), x.engine.anew(), arbitration.Property(x.rsc))
+				name, x.rsc, c.system, x.dir().system(), x.engine.replaceAdvice(), arbitration.Property(x.rsc))
 		}
 	}
 	return nil

@@ -12,8 +12,8 @@ type engine interface {
 	traits() traits
 	// environment are the variables that a program of the server needs, by its path.
 	environment(program string) []string
-	// anew tells an administrator how to have this node's database replaced by that of the primary.
-	anew() string
+	// replaceAdvice tells an administrator how to have this node's database replaced by that of the primary.
+	replaceAdvice() string
 	// sql asks the server of this node. The answer has a line for each row, with | between the columns.
 	sql(ctx context.Context, statements ...string) (string, error)
 	// set changes settings of the running server, given as names and values. They outlast it.

@@ -208,7 +208,7 @@ func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Mem
 		return err
 	}
 	if cause == diverged {
-		return x.mend(primary, "")
+		return x.startResync(primary, "")
 	}
-	return x.mend(primary, copyAll)
+	return x.startResync(primary, copyAll)
 }

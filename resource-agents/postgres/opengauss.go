@@ -35,7 +35,7 @@ func (openGauss) environment(program string) []string {
 	return []string{"GAUSSHOME=" + home, "LD_LIBRARY_PATH=" + filepath.Join(home, "lib")}
 }
 
-func (x openGauss) anew() string { return "run gs_ctl build -b full -D " + x.data }
+func (x openGauss) replaceAdvice() string { return "run gs_ctl build -b full -D " + x.data }
 
 // sql connects for maintenance, since a pending server lets nobody else in.
 func (x openGauss) sql(ctx context.Context, statements ...string) (string, error) {

@@ -20,7 +20,7 @@ func (postgreSQL) traits() traits {
 	return traits{name: "PostgreSQL", server: "postgres", log: "pg_wal", relays: true}
 }
 
-func (x postgreSQL) anew() string { return "empty " + x.data }
+func (x postgreSQL) replaceAdvice() string { return "empty " + x.data }
 
 // standby reports whether the server runs as a replica, or will do so when it is started.
 func (x postgreSQL) standby() bool { return exists(x.file("standby.signal")) }

@@ -104,7 +104,7 @@ func (x resyncer) supply(ctx context.Context) error {
 	if i < 0 || all[i].Node == x.node {
 		return nil
 	}
-	return x.mend(all[i].Node, "")
+	return x.startResync(all[i].Node, "")
 }
 
 // MendFlag makes this program copy or rewind a database. Mend reads the arguments after it.
@@ -116,8 +116,8 @@ const copyAll = "copy"
 // uncountedName is what a server calls itself while it is mended. No rule for commits has it.
 const uncountedName = "holdfast_copy"
 
-// mend starts the process that makes this node's database a copy of another node's.
-func (x resyncer) mend(from, how string) error {
+// startResync starts the process that makes this node's database a copy of another node's.
+func (x resyncer) startResync(from, how string) error {
 	x.call.Logf("resyncing from %s; the output is in %s", from, x.process().logFile())
 	return x.background(from, how, func(pid int) bool { m := x.mending(); return m != nil && m.PID == pid })
 }
@@ -213,5 +213,5 @@ func (x resyncer) release(ctx context.Context) {
 
 func (x peers) anotherDatabase(node, other string) error {
 	return fmt.Errorf("%s has another database (%s) than this node (%s); %s to have it copied", node, other,
-		x.dir().system(), x.engine.anew())
+		x.dir().system(), x.engine.replaceAdvice())
 }
