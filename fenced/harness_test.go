@@ -23,7 +23,8 @@ type testNode struct {
 	daemon *Daemon
 }
 
-// newCluster makes the nodes and starts their daemons; all of them are members.
+// newCluster makes the nodes and starts their daemons; all of them are members. Background probes and inspections are
+// disabled, so that the agents are called only for what the test requests.
 func newCluster(t *testing.T, names ...string) *cluster {
 	t.Helper()
 	daemons := make(map[string]*testNode)
@@ -31,11 +32,12 @@ func newCluster(t *testing.T, names ...string) *cluster {
 		daemons[name] = &testNode{}
 	}
 	c := &cluster{nodes: daemons}
-	c.Cluster = fencetest.New(t, fencetest.Options{Make: func(n *fencetest.Node) (fencetest.Daemon, error) {
+	start := func(n *fencetest.Node) (fencetest.Daemon, error) {
 		d, err := New(Config{Dirs: n.Dirs, Log: n.Log(), AgentDirs: []string{n.Dir}, Listen: "127.0.0.1:0", Resolve: n.Resolve, SBD: machine(t, filepath.Join(n.Dirs.Var, "machine"))})
 		daemons[n.Name].Node, daemons[n.Name].daemon = n, d
 		return d, err
-	}}, names...)
+	}
+	c.Cluster = fencetest.New(t, fencetest.Options{Sections: "[fencing]\nprobe = \"0\"\n", Make: start}, names...)
 	return c
 }
 
