@@ -132,5 +132,6 @@ func (x *set) without(conf *cibxml.Element) (next *cibxml.Element, removed []str
 	return edit.SetProperties(next, []build.Pair{
 		{Name: arbitration.Property(x.name)}, {Name: arbitration.PausedProperty(x.name)},
 		{Name: arbitration.HistoryProperty(x.name)}, {Name: arbitration.ReleasedProperty(x.name)},
+		{Name: arbitration.ShutdownProperty(x.name)},
 	}), append(removed, also...), nil
 }

@@ -17,6 +17,9 @@ func PausedProperty(set string) string { return Property(set) + ".paused" }
 // HistoryProperty has a History.
 func HistoryProperty(set string) string { return Property(set) + ".history" }
 
+// ShutdownProperty has the WAL positions of the members when a primary last stopped without a successor.
+func ShutdownProperty(set string) string { return Property(set) + ".shutdown" }
+
 // DiskAttribute is how full the disk of a member is, in percent, among the attributes of its node. Early is the share of the limit, in percent,
 // from which there is a warning.
 func DiskAttribute(set string) string { return Property(set) + ".disk" }

@@ -15,6 +15,11 @@ import (
 // start starts the server as a replica that receives from nobody yet. Whom it follows, or whether it takes the writes, is decided
 // when all instances have started. Where there is no database, that will be copied.
 func start(ctx context.Context, x *instance) error {
+	if c, err := x.peers().configured(ctx); err == nil {
+		if err := x.watermarks().applyShutdownMark(c); err != nil {
+			return err
+		}
+	}
 	if x.process().postmaster() == 0 && x.resyncer().mending() == nil && !x.dir().empty() &&
 		x.lifecycle().stayParked(ctx) {
 		x.call.Logf("the server has unlogged tables; it stays stopped until its role is decided")
@@ -86,7 +91,7 @@ func (x lifecycle) introduce(ctx context.Context, f facts, m arbitration.Member)
 	c, err := x.peers().configured(ctx)
 	if err == nil {
 		m = x.watermarks().verified(c.record, f, m, nil)
-		if x.isPostgres() && c.other == "" {
+		if c.other == "" {
 			x.watermarks().advanceWatermark(c.record, f.position, false)
 		}
 	}
@@ -189,9 +194,11 @@ func demote(ctx context.Context, x *instance) error {
 			x.call.Logf("%v", err)
 		}
 	}
+	marks := x.watermarks().collectShutdownMarks(ctx)
 	if err := x.process().halt(ctx, x.call.Timeout()/2); err != nil {
 		return err
 	}
+	x.watermarks().storeShutdownMarks(ctx, marks)
 	if err := x.lifecycle().rest(ctx); err != nil {
 		x.call.Logf("starting the server as a replica at once: %v", err)
 		return x.lifecycle().startServer(ctx)

@@ -125,7 +125,7 @@ func (x supervisor) attend(ctx context.Context) error {
 // trackData returns this node's report, and the alarms of data that is not known to be complete.
 func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (m arbitration.Member, alarms []string) {
-	if x.isPostgres() && x.call.Action != "notify" && x.diskWatch().unanswered() == 0 && c.other == "" {
+	if x.call.Action != "notify" && x.diskWatch().unanswered() == 0 && c.other == "" {
 		if f.streaming && f.source == c.record.Primary {
 			if err := x.watermarks().boundWatermark(ctx, c.record, f.source); err != nil {
 				x.call.Logf("%v", err)
@@ -135,6 +135,9 @@ func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all
 			alarms = append(alarms, err.Error())
 		}
 		x.watermarks().advanceWatermark(c.record, f.position, false)
+		if x.isPostgres() {
+			x.dir().stampTablespaces()
+		}
 	}
 	m = x.watermarks().verified(c.record, f, x.self(ctx, f, all), all)
 	if m.IsRestored() && f.whole && !f.streaming && !x.watermarks().reachesWatermark(c.record, f.position) {

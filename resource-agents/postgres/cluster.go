@@ -19,6 +19,8 @@ type configuration struct {
 	fencing bool
 	paused  bool // nobody takes over from a lost primary
 	history string
+	// shutdownMarks is the text of the type of that name, "" if the property does not exist.
+	shutdownMarks string
 	// released is set while the database is being taken out of the cluster.
 	released bool
 	// other is the recorded primary if it has another database than this node, and system what identifies that.
@@ -42,6 +44,7 @@ func (x peers) configured(ctx context.Context) (configuration, error) {
 		paused:   o.Configured(arbitration.PausedProperty(x.rsc)) == "true",
 		released: o.Configured(arbitration.ReleasedProperty(x.rsc)) == "true",
 		history:  o.Configured(arbitration.HistoryProperty(x.rsc))}
+	c.shutdownMarks = o.Configured(arbitration.ShutdownProperty(x.rsc))
 	if c.text != "" {
 		r, system, err := arbitration.ParseRecord(c.text)
 		if err != nil {
@@ -98,6 +101,11 @@ func (x peers) undecided(ctx context.Context, c configuration, here []string) bo
 // record replaces the set's record, unless somebody else has changed it since it was read.
 func (x peers) record(ctx context.Context, was configuration, now arbitration.Record) (configuration, error) {
 	next := was
+	if was.record.Generation == 0 && was.shutdownMarks != "" { // the generations are counted from 1 again
+		if err := x.setShutdownMarks(ctx, was, noShutdownMarks); err != nil {
+			return was, err
+		}
+	}
 	next.record, next.text = now, now.Text(x.dir().system())
 	if err := x.property(ctx, arbitration.Property(x.rsc), fmt.Sprintf(`[@value="%s"]`, was.text), was.text == "", next.text); err != nil {
 		return was, err

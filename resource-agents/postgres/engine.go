@@ -101,6 +101,11 @@ func engineOf(x *instance) engine {
 // name is that of the server's product.
 func (x *instance) name() string { return x.engine.traits().name }
 
+func (x *instance) isOpenGauss() bool {
+	_, ok := x.engine.(openGauss)
+	return ok
+}
+
 // isPostgres reports whether the engine is a PostgreSQL that can be queried.
 func (x *instance) isPostgres() bool {
 	_, ok := x.postgres()

@@ -186,7 +186,8 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 	if err := x.control(ctx, "build", args...); err != nil {
 		return err
 	}
-	if err := x.restart(ctx); err != nil { // under its own name, and whom it follows is for the next monitor to say
+	removeIfExists(x.watermarks().watermarkFile()) // it describes the data that was replaced
+	if err := x.restart(ctx); err != nil {         // under its own name, and whom it follows is for the next monitor to say
 		return err
 	}
 	return os.Remove(x.dir().copying())

@@ -40,8 +40,11 @@ func (x dataDir) signalStandby() error {
 
 func (x postgreSQL) start(ctx context.Context) error {
 	c, err := x.peers().configured(ctx)
-	if err != nil && x.restorer().isBackup() {
-		return fmt.Errorf("cannot start from a backup: %w", err)
+	if x.restorer().isBackup() {
+		if err != nil {
+			return fmt.Errorf("cannot start from a backup: %w", err)
+		}
+		removeIfExists(x.dir().stampNoteFile()) // a backup copies it later than the stamps
 	}
 	if err := x.restorer().checkRestore(ctx, c.record); err != nil {
 		return err

@@ -201,12 +201,10 @@ func (x election) lead(ctx context.Context, c configuration, all []arbitration.M
 	if err != nil {
 		return errors.Join(err, undo())
 	}
-	if _, ok := x.engine.(openGauss); !ok { // a watermark of an earlier record must not bind in this one
-		w := arbitration.Watermark{Generation: next.Generation}
-		w.Timeline, w.Position = m.Term, m.Position
-		if err := x.watermarks().writeWatermark(w); err != nil {
-			x.call.Logf("%v", err)
-		}
+	// A watermark of an earlier record must not bind in this one.
+	w := arbitration.Watermark{Generation: next.Generation, Horizon: x.watermarks().locate(m.Position)}
+	if err := x.watermarks().writeWatermark(w); err != nil {
+		x.call.Logf("%v", err)
 	}
 	x.call.Logf("promoting generation %d, term %d", next.Generation, next.Term)
 	f, err := x.engine.promote(ctx, next.Term)

@@ -53,7 +53,7 @@ func (x lifecycle) releaseIfRemoved(ctx context.Context) error {
 	slots, _ := filepath.Glob(x.file("pg_replslot/holdfast_*"))
 	files := append(slots, x.file("pg_replslot/"+archiveSlot),
 		x.dir().claimFile(), x.archive().horizonFile(), x.slots().slotsFile(),
-		x.config().startedFile(), x.watermarks().watermarkFile())
+		x.config().startedFile(), x.watermarks().watermarkFile(), x.dir().stampNoteFile())
 	errs := []error{x.dir().rewrite("postgresql.auto.conf", func(text string) string {
 		return ownStandbySlots.ReplaceAllString(ownLines.ReplaceAllString(text, ""), "")
 	})}

@@ -45,7 +45,7 @@ func (x dataDir) findMissingVolume() error {
 		if filepath.IsAbs(target) {
 			paths = append(paths, target)
 		}
-		if found, _ := filepath.Glob(link + "/PG_" + x.version() + "*"); len(found) == 0 {
+		if x.tablespaceDir(filepath.Base(link)) == "" {
 			missing = fmt.Errorf("the tablespace in %s is missing: mount or restore it, or empty %s to get a base "+
 				"backup", target, x.data)
 		}
@@ -59,9 +59,12 @@ func (x dataDir) findMissingVolume() error {
 // checkVolumes looks twice, because DROP TABLESPACE removes the directory a moment before the link.
 func (x dataDir) checkVolumes() error {
 	err := x.findMissingVolume()
-	if err != nil && x.process().postmaster() != 0 {
+	switch isRunning := x.process().postmaster() != 0; {
+	case err != nil && isRunning:
 		time.Sleep(time.Second)
 		err = x.findMissingVolume()
+	case err == nil && !isRunning:
+		err = x.findStaleTablespace()
 	}
 	if err != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "%v", err)

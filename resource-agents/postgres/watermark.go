@@ -77,6 +77,9 @@ func (x watermarks) reachesWatermark(r arbitration.Record, position uint64) bool
 	if !w.Binds(r, x.node) {
 		return true
 	}
+	if x.isOpenGauss() { // a flushed position on a page boundary can be in a record, which a restart drops
+		return position >= w.Position || w.Position%walPageSize == 0
+	}
 	wal, end := x.wal().listWAL(), arbitration.Horizon{Timeline: x.wal().newestTerm(false), Position: position}
 	if end.Timeline > max(r.Term, w.Timeline) { // a timeline from outside the cluster counts only up to its fork
 		for _, f := range wal.forks(end.Timeline) {
@@ -96,21 +99,29 @@ func (x watermarks) advanceWatermark(r arbitration.Record, position uint64, fina
 		!x.reachesWatermark(r, position) {
 		return
 	}
-	w := arbitration.Watermark{Generation: r.Generation, Final: final}
-	w.Timeline, w.Position = x.wal().newestTerm(false), position
-	for _, f := range x.wal().listWAL().forks(w.Timeline) {
-		if position <= f.at { // the newest segment has nothing of its own timeline yet
-			w.Timeline = f.timeline
-			break
-		}
-	}
+	w := arbitration.Watermark{Generation: r.Generation, Horizon: x.locate(position), Final: final}
 	if err := x.writeWatermark(w); err != nil {
 		x.call.Logf("%v", err)
 	}
 }
 
+// locate adds the timeline to a position in this node's WAL. openGauss has none.
+func (x watermarks) locate(position uint64) arbitration.Horizon {
+	if x.isOpenGauss() {
+		return arbitration.Horizon{Position: position}
+	}
+	newest := x.wal().newestTerm(false)
+	for _, f := range x.wal().listWAL().forks(newest) {
+		if position <= f.at { // the newest segment has nothing of its own timeline yet
+			return arbitration.Horizon{Timeline: f.timeline, Position: position}
+		}
+	}
+	return arbitration.Horizon{Timeline: newest, Position: position}
+}
+
 // sealWatermark stores the position of a server that has just been stopped.
 func (x watermarks) sealWatermark(r arbitration.Record) {
+	x.dir().stampTablespaces()
 	if c, err := x.dir().control(); err == nil && c.isShutDown() {
 		x.advanceWatermark(r, c.position, c.state == stateShutDown)
 	}
@@ -139,7 +150,7 @@ func (x watermarks) boundWatermark(ctx context.Context, r arbitration.Record, pr
 // its own WAL is not judged until it is locked; nothing is promoted on the word of an unlocked member.
 func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member, all []arbitration.Member,
 ) arbitration.Member {
-	if !x.isPostgres() {
+	if _, isParked := x.engine.(parkedServer); isParked { // it was verified when it was parked
 		return m
 	}
 	i := at(all, x.node)

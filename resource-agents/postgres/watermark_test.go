@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -26,6 +28,13 @@ func (c *testCluster) putBack(node, backup string) {
 	c.run("sh", "-ec", "rm -r "+c.data(node)+"; cp -a "+backup+" "+c.data(node))
 }
 
+func (c *testCluster) forgetWatermark(node string) {
+	c.t.Helper()
+	if err := os.RemoveAll(c.dir(node) + "/postgres"); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
 // A primary that was put back to a snapshot was promoted, and the replica with the commits was overwritten.
 func TestRestoredPrimary_DiscardsNoCommit(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
@@ -41,15 +50,76 @@ func TestRestoredPrimary_DiscardsNoCommit(t *testing.T) {
 		t.Fatalf("it is promoted, or has the score %d", c.score(nodeA))
 	}
 
-	// A snapshot of the whole machine takes the watermark back too. The replica then keeps its data.
-	if err := os.RemoveAll(c.dir(nodeA) + "/postgres"); err != nil {
-		t.Fatal(err)
+	// A snapshot of the whole machine takes the watermark back too, but the cluster knows where the server stopped.
+	c.must(nodeA, "stop")
+	c.forgetWatermark(nodeA)
+	c.must(nodeA, "start")
+	c.await("the snapshot is noticed", func() bool { return c.member(nodeA).IsRestored() })
+	if c.notifyPromotion("pre", nodeA); c.score(nodeA) != 0 || c.try(nodeA, "promote") == nil {
+		t.Fatalf("it is promoted, or has the score %d", c.score(nodeA))
 	}
+
+	// If that knowledge is gone too, the replica keeps its data.
+	c.forgetWatermark(nodeA)
 	c.promote(nodeA)
 	c.must(nodeB, "start")
 	c.await("the replica keeps its data", func() bool { return c.health(nodeB).Retained })
 	wantText(t, "monitor", c.must(nodeB, "monitor"), "commits that the primary has lost")
 	c.expect(nodeB, "select count(*) from t", "1")
+}
+
+func TestRestoredMachine_OfTheReplicaIsNotPromoted(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
+	c.must(nodeB, "stop")
+	c.run("cp", "-a", c.data(nodeB), c.other)
+	c.must(nodeB, "start")
+	c.awaitAnswer(nodeB, "select status from pg_stat_wal_receiver", "streaming")
+	c.awaitMembers(nodeA, nodeB)
+	c.ask(nodeA, "insert into t values (1)")
+	c.awaitAnswer(nodeB, "select count(*) from t", "1")
+	c.shutDown()
+	c.powerOff(nodeA)
+	c.putBack(nodeB, c.other)
+	c.forgetWatermark(nodeB)
+	c.must(nodeB, "start")
+	c.await("the snapshot is noticed", func() bool { return c.member(nodeB).IsRestored() })
+	if c.notifyPromotion("pre", nodeB); c.try(nodeB, "promote") == nil {
+		t.Fatal("it is promoted")
+	}
+	c.powerOn(nodeA)
+	c.promote(nodeA)
+	c.awaitAnswer(nodeB, "select count(*) from t", "1")
+	c.await("it has caught up", func() bool { return !c.member(nodeB).IsRestored() })
+}
+
+func TestStaleTablespace_IsNotStarted(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA)
+	space := c.dir(nodeA) + "/space"
+	c.run("mkdir", space)
+	c.ask(nodeA, "create tablespace space location '"+space+"'")
+	c.ask(nodeA, "create table s (n int) tablespace space")
+	for rows, stop := range []func(){
+		func() { c.must(nodeA, "demote"); c.must(nodeA, "stop") },
+		func() { c.ask(nodeA, "checkpoint"); c.must(nodeA, "monitor"); c.powerOff(nodeA) },
+	} {
+		c.must(nodeA, "monitor")
+		c.run("cp", "-a", space, space+".old")
+		c.ask(nodeA, "insert into s values (1)")
+		stop()
+		c.run("sh", "-ec", `mv "$0" "$0.new"; mv "$0.old" "$0"`, space)
+		wantText(t, "start", fmt.Sprint(c.try(nodeA, "start")), "the tablespace in "+space+" is older")
+		c.must(nodeA, "stop")
+		wantText(t, "second start", fmt.Sprint(c.try(nodeA, "start")), "is older")
+		c.run("sh", "-ec", `rm -r "$0"; mv "$0.new" "$0"`, space)
+		c.online = nil
+		c.powerOn(nodeA)
+		c.promote(nodeA)
+		c.expect(nodeA, "select count(*) from s", strconv.Itoa(rows+1))
+	}
+	c.must(nodeA, "monitor")
+	c.ask(nodeA, "drop table s")
+	c.ask(nodeA, "drop tablespace space")
+	c.run("rmdir", space) // no stamp is left
 }
 
 // A restart closed the archive, and the server was promoted with a part of it.

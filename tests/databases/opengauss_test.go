@@ -61,6 +61,7 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 	w.whole(3)
 
 	w.dieAhead(writers)
+	w.checkRestoredPrimaryWaits(writers)
 	writers.check()
 	if status := w.hcs(old, "database", "status"); strings.Count(status, " primary ") != 1 {
 		t.Errorf("not one server is shown as the primary:\n%s", status)
@@ -68,6 +69,35 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 	if _, err := postgres.Ask(w.Ctx, w.Net.Float(1).String(), "select count(*) from noted"); err != nil {
 		t.Errorf("the address for reading: %v", err)
 	}
+}
+
+// checkRestoredPrimaryWaits puts the primary back to a cold copy, and starts it before the others.
+func (w *world) checkRestoredPrimaryWaits(writers *writers) {
+	w.T.Helper()
+	whileStopped := func(n *lab.Node, script string) {
+		w.hcs(n, "resource", "disable", "db-clone", "--wait="+patience.String())
+		_, err := n.Exec(w.Ctx, "sh", "-ec", script, "restore", w.pgdata, oldData)
+		w.Must(err)
+	}
+	n := w.primary()
+	whileStopped(n, `cp -a "$1" "$2"`)
+	writers.begin()
+	w.hcs(n, "resource", "enable", "db-clone")
+	writers.goOn("cold copy")
+	w.whole(3)
+
+	whileStopped(n, `rm -r "$1"; mv "$2" "$1"`)
+	others := trial.Others(w.Nodes(), n)
+	w.hcs(n, "node", "standby", others[0].Name, others[1].Name)
+	writers.begin()
+	w.hcs(n, "resource", "enable", "db-clone")
+	w.settles(n.Name+" is shown as restored", func() (bool, error) {
+		out, err := n.Exec(w.Ctx, "hcs", "database", "status")
+		return strings.Contains(out, " restored, "), fmt.Errorf("%s (%v)", out, err)
+	})
+	w.hcs(n, "node", "unstandby", others[0].Name, others[1].Name)
+	writers.goOn("restored primary")
+	w.whole(3)
 }
 
 // awaitSlots waits until a server has exactly these replication slots.
