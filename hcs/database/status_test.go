@@ -31,3 +31,16 @@ func TestStatus_SaysForWhomTheDatabaseWaits(t *testing.T) {
 		}
 	}
 }
+
+func TestStatus_PromisesNoFailoverThatMinStandbysWouldBlock(t *testing.T) {
+	x := &set{name: "shop", fencing: true, least: 1,
+		members: []arbitration.Member{
+			{Node: "n1", Term: 7, Primary: true}, {Node: "n2", Term: 7}, {Node: "n3", Term: 7}},
+		health: map[string]arbitration.Health{"n3": {Kind: arbitration.Asynchronous}},
+		record: arbitration.Record{Generation: 4, Primary: "n1", Term: 7,
+			Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2"}}}}
+	const want = "a new primary would have 0 of the 1 replicas that min_standbys requires, so commits would wait"
+	if got := x.canFailOver(nil); got.Possible || got.Reason != want {
+		t.Errorf("got %+v, want the reason %q", got, want)
+	}
+}
