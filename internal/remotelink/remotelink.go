@@ -13,6 +13,9 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
+	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -103,9 +106,15 @@ func (l *Link) Close() {
 	l.Transport.CloseIdleConnections()
 }
 
+// Endpoint is the address of a remote node.
+type Endpoint struct {
+	Address string       // host:port
+	IPs     []netip.Addr // of the host
+}
+
 // Dial connects to a remote node. A new TCP connection is tried every retry, so a lost packet costs no more than that.
-func Dial(ctx context.Context, self *pki.Identity, node, address string, retry time.Duration) (*Link, error) {
-	conn, _, err := greet(ctx, self, node, address, protoLink, retry)
+func Dial(ctx context.Context, self *pki.Identity, node string, to Endpoint, retry time.Duration) (*Link, error) {
+	conn, _, err := greet(ctx, self, node, to, protoLink, retry)
 	if err != nil {
 		return nil, err
 	}
@@ -113,24 +122,24 @@ func Dial(ctx context.Context, self *pki.Identity, node, address string, retry t
 }
 
 // Probe finds out whether a remote node would accept a new connection.
-func Probe(ctx context.Context, self *pki.Identity, node, address string, retry time.Duration) error {
-	conn, greeting, err := greet(ctx, self, node, address, protoProbe, retry)
+func Probe(ctx context.Context, self *pki.Identity, node string, to Endpoint, retry time.Duration) error {
+	conn, greeting, err := greet(ctx, self, node, to, protoProbe, retry)
 	if err != nil {
 		return err
 	}
 	conn.Close()
 	if greeting != greetingReady {
-		return fmt.Errorf("%s: %w: holdfast-remote is shutting down", address, ErrRefused)
+		return fmt.Errorf("%s: %w: holdfast-remote is shutting down", to.Address, ErrRefused)
 	}
 	return nil
 }
 
-func greet(ctx context.Context, self *pki.Identity, node, address, proto string,
+func greet(ctx context.Context, self *pki.Identity, node string, to Endpoint, proto string,
 	retry time.Duration) (*tls.Conn, byte, error) {
-	raw, err := connect(ctx, address, retry)
+	raw, err := connect(ctx, to, retry)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return nil, 0, fmt.Errorf("%s: connection %w; is holdfast-remote running there?", address, ErrRefused)
+		return nil, 0, fmt.Errorf("%s: connection %w; is holdfast-remote running there?", to.Address, ErrRefused)
 	case err != nil:
 		return nil, 0, err
 	}
@@ -145,11 +154,11 @@ func greet(ctx context.Context, self *pki.Identity, node, address, proto string,
 	_, err = io.ReadFull(conn, greeting[:])
 	switch {
 	case !stop():
-		return nil, 0, fmt.Errorf("%s: %w", address, ErrStalled)
+		return nil, 0, fmt.Errorf("%s: %w", to.Address, ErrStalled)
 	case err != nil:
 		raw.Close()
 		return nil, 0, fmt.Errorf("%s: TLS handshake %w: %w. To set the node up, run `hcs cluster token --remote %s`",
-			address, ErrRefused, err, node)
+			to.Address, ErrRefused, err, node)
 	}
 	return conn, greeting[0], nil
 }
@@ -157,41 +166,53 @@ func greet(ctx context.Context, self *pki.Identity, node, address, proto string,
 // maxAttempts bounds the TCP handshakes that are in progress for one connection.
 const maxAttempts = 5
 
-// connect returns the first of several overlapping attempts that ends.
-func connect(ctx context.Context, address string, retry time.Duration) (net.Conn, error) {
+// connect returns the first of several overlapping attempts that succeeds, or fails when each IP address has failed.
+func connect(ctx context.Context, to Endpoint, retry time.Duration) (net.Conn, error) {
 	type attempt struct {
+		ip   netip.Addr
 		conn net.Conn
 		err  error
 	}
+	_, port, _ := net.SplitHostPort(to.Address) // without a port, each attempt fails
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ended := make(chan attempt)
-	tick := time.NewTicker(retry)
-	defer tick.Stop()
-	for n := 0; ; n++ {
-		if n < maxAttempts {
-			go func() {
-				conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-				select {
-				case ended <- attempt{conn, err}:
-				case <-ctx.Done():
-					if err == nil {
-						conn.Close()
-					}
-				}
-			}()
-		}
+	dial := func(ip netip.Addr) {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(ip.Unmap().String(), port))
 		select {
-		case a := <-ended:
-			if timeout := net.Error(nil); !errors.As(a.err, &timeout) || !timeout.Timeout() {
-				return a.conn, a.err
-			}
+		case ended <- attempt{ip, conn, err}:
 		case <-ctx.Done():
-		case <-tick.C:
-			continue
+			if err == nil {
+				conn.Close()
+			}
 		}
-		return nil, fmt.Errorf("%s does not answer", address)
 	}
+	tick := time.NewTimer(0)
+	defer tick.Stop()
+	failure, left := fmt.Errorf("%s does not answer", to.Address), slices.Clone(to.IPs)
+	for n := 0; len(left) > 0; {
+		select {
+		case <-tick.C:
+			for _, ip := range left {
+				go dial(ip)
+			}
+			if n++; n < maxAttempts {
+				tick.Reset(retry)
+			}
+		case a := <-ended:
+			if a.err == nil {
+				return a.conn, nil
+			}
+			// A refusal is the most telling failure, because it shows that the machine is alive.
+			if !os.IsTimeout(a.err) && !errors.Is(failure, syscall.ECONNREFUSED) {
+				failure = a.err
+			}
+			left = slices.DeleteFunc(left, func(ip netip.Addr) bool { return ip == a.ip })
+		case <-ctx.Done():
+			return nil, failure
+		}
+	}
+	return nil, failure
 }
 
 // handshakeTimeout bounds the time for which a client without a certificate holds a connection.

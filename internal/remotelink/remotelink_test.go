@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -63,7 +64,7 @@ func listen(t *testing.T, self *pki.Identity, draining bool) string {
 
 func TestLink_CarriesCallsInBothDirections(t *testing.T) {
 	ca := must(pki.NewAuthority("c"))
-	link := must(Dial(t.Context(), issue(t, ca, "n1"), "r1", listen(t, issue(t, ca, "r1"), true), time.Minute))
+	link := must(Dial(t.Context(), issue(t, ca, "n1"), "r1", at(listen(t, issue(t, ca, "r1"), true)), time.Minute))
 	var served sync.WaitGroup
 	defer served.Wait()
 	defer link.Close()
@@ -93,7 +94,7 @@ func TestProbe_TellsWhyANodeIsNotReached(t *testing.T) {
 		"another cluster's node":      {n1, issue(t, foreign, "r1"), false, "another cluster"},
 		"a remote node as the client": {issue(t, ca, "r2"), r1, false, "TLS handshake refused"},
 	} {
-		err := Probe(t.Context(), c.client, "r1", listen(t, c.server, c.draining), time.Minute)
+		err := Probe(t.Context(), c.client, "r1", at(listen(t, c.server, c.draining)), time.Minute)
 		if (c.want == "") != (err == nil) || err != nil &&
 			(!errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
@@ -110,7 +111,19 @@ func TestProbe_TellsWhyANodeIsNotReached(t *testing.T) {
 		cancel()
 		<-t.Context().Done()
 	}()
-	if err := Probe(ctx, n1, "r1", stalled.Addr().String(), time.Minute); !errors.Is(err, ErrStalled) {
+	if err := Probe(ctx, n1, "r1", at(stalled.Addr().String()), time.Minute); !errors.Is(err, ErrStalled) {
 		t.Errorf("a daemon that does not answer: %v", err)
 	}
+}
+
+func at(address string) Endpoint {
+	return Endpoint{address, []netip.Addr{netip.MustParseAddrPort(address).Addr()}}
+}
+
+func TestConnect_TriesEveryAddressOfAName(t *testing.T) {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer listener.Close()
+	to := at(listener.Addr().String())
+	to.IPs = append([]netip.Addr{netip.MustParseAddr("127.0.0.2")}, to.IPs...)
+	must(connect(t.Context(), to, time.Minute)).Close()
 }

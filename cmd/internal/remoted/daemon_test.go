@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -65,7 +66,9 @@ func (f fixture) connect(name string, status http.HandlerFunc) *remotelink.Link 
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	link := must(remotelink.Dial(f.t.Context(), must(pki.Load(dir)), "r1", f.Addr().String(), time.Minute))
+	address := netip.MustParseAddrPort(f.Addr().String())
+	to := remotelink.Endpoint{Address: address.String(), IPs: []netip.Addr{address.Addr()}}
+	link := must(remotelink.Dial(f.t.Context(), must(pki.Load(dir)), "r1", to, time.Minute))
 	mux := http.NewServeMux()
 	mux.HandleFunc(api.PathCRMStatus, status)
 	go link.Serve(f.t.Context(), mux, f.log)

@@ -21,9 +21,12 @@ const (
 	renewalInterval = 24 * time.Hour
 )
 
+type locator func(ctx context.Context, address string) (remotelink.Endpoint, error)
+
 // connection keeps a link to one remote node open.
 type connection struct {
 	cfg           *Config
+	locate        locator
 	node, address string
 	stopped       context.Context
 	stop          context.CancelFunc
@@ -35,8 +38,8 @@ type connection struct {
 	err     error            // why there is no link
 }
 
-func newConnection(cfg *Config, node, address string, isStarted bool) *connection {
-	c := &connection{cfg: cfg, node: node, address: address, changed: make(chan struct{}),
+func newConnection(cfg *Config, locate locator, node, address string, isStarted bool) *connection {
+	c := &connection{cfg: cfg, locate: locate, node: node, address: address, changed: make(chan struct{}),
 		err: errors.New(address + " does not answer")}
 	c.stopped, c.stop = context.WithCancel(context.Background())
 	if isStarted {
@@ -105,9 +108,7 @@ func (c *connection) run(ctx context.Context) {
 	defer context.AfterFunc(ctx, c.stop)()
 	for ctx = c.stopped; ctx.Err() == nil; {
 		token := c.cfg.Token()
-		dialing, cancel := context.WithTimeout(ctx, max(token, minDialTimeout))
-		link, err := remotelink.Dial(dialing, c.cfg.Identity(), c.node, c.cfg.Resolve(c.address), token/5)
-		cancel()
+		link, err := c.dial(ctx, token)
 		if err == nil {
 			c.markHeard()
 			c.setLink(link, nil)
@@ -124,6 +125,16 @@ func (c *connection) run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+func (c *connection) dial(ctx context.Context, token time.Duration) (*remotelink.Link, error) {
+	to, err := c.locate(ctx, c.address)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(token, minDialTimeout))
+	defer cancel()
+	return remotelink.Dial(ctx, c.cfg.Identity(), c.node, to, token/5)
 }
 
 // use serves a link, and sends five heartbeats in each token. One answer may be outstanding.

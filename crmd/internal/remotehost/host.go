@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -45,8 +46,9 @@ type Config struct {
 
 // Host has this node's connections.
 type Host struct {
-	cfg   Config
-	added chan struct{} // capacity 1
+	cfg      Config
+	resolver resolver
+	added    chan struct{} // capacity 1
 
 	mu          sync.Mutex
 	connections map[string]*connection
@@ -54,7 +56,14 @@ type Host struct {
 
 // New returns a host without connections.
 func New(cfg Config) *Host {
-	return &Host{cfg: cfg, added: make(chan struct{}, 1), connections: make(map[string]*connection)}
+	return &Host{cfg: cfg, added: make(chan struct{}, 1), connections: make(map[string]*connection),
+		resolver: resolver{lookUp: net.DefaultResolver.LookupNetIP, spawn: cfg.Spawn, names: map[string]*hostName{}}}
+}
+
+func (h *Host) locate(ctx context.Context, address string) (to remotelink.Endpoint, err error) {
+	to.Address = h.cfg.Resolve(address)
+	to.IPs, err = h.resolver.resolve(ctx, to.Address)
+	return to, err
 }
 
 // Resume opens the connections that an earlier crmd has hosted. It must come before the first operation.
@@ -80,7 +89,7 @@ func (h *Host) find(node string) *connection {
 }
 
 func (h *Host) open(node, address string, isStarted bool) *connection {
-	c := newConnection(&h.cfg, node, address, isStarted)
+	c := newConnection(&h.cfg, h.locate, node, address, isStarted)
 	h.mu.Lock()
 	h.connections[node] = c
 	h.mu.Unlock()
@@ -159,13 +168,21 @@ func (h *Host) Call(ctx context.Context, node string, call func(*ipc.Client) err
 	return call(link.Client)
 }
 
-// Probe finds out whether this node reaches a remote node.
+// Probe finds out whether this node reaches a remote node. There is no result while its name is being looked up.
 func (h *Host) Probe(ctx context.Context, p api.RemoteProbe) api.RemoteProbeResult {
 	timeout := time.Duration(max(1, p.Timeout)) * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := remotelink.Probe(ctx, h.cfg.Identity(), p.Node, h.cfg.Resolve(p.Address), timeout/3)
+	to, err := h.locate(ctx, p.Address)
+	if err == nil {
+		// The look-up does not count against the node. The DC ignores an answer that is too late.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+		defer cancel()
+		err = remotelink.Probe(ctx, h.cfg.Identity(), p.Node, to, timeout/3)
+	}
 	switch {
+	case errors.Is(err, errLookupPending):
+		return api.RemoteProbeResult{Error: err.Error()}
 	case err == nil:
 		return api.RemoteProbeResult{Reachability: api.Reachable}
 	case errors.Is(err, remotelink.ErrStalled):
