@@ -3,6 +3,9 @@ package api
 // RemotePort is where holdfast-remote listens unless its connection resource says otherwise.
 const RemotePort = 3121
 
+// DeniedWriteAttribute is the transient attribute of a remote node that names the last write which it was denied.
+const DeniedWriteAttribute = "denied-write"
+
 // Reachability is what a cluster node finds at the address of a remote node.
 type Reachability string
 

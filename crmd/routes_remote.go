@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -83,17 +84,28 @@ func (x remoteRoutes) setOwnAttribute(r *http.Request) (any, error) {
 	if err := ipc.Read(r, &u); err != nil {
 		return nil, err
 	}
-	if u.Node = cmp.Or(u.Node, x.node); u.Node != x.node && confinement.IsUpdateGranted(x.dc.snaps.doc(), u) {
+	if u.Node = cmp.Or(u.Node, x.node); u.Node != x.node && x.scope().IsUpdateGranted(x.dc.snaps.doc(), u) {
 		return nil, x.control.setAttribute(r.Context(), u)
 	}
 	updates, err := x.scope().LimitUpdate(u, func(node string) (values []api.AttrValue) {
 		_ = x.control.calls.Do(r.Context(), func(time.Time) { values, _ = x.control.machine.Attrs("", node) })
 		return values // none if the daemon is stopping, which the update then reports
 	})
+	if err != nil && u.Name != "" {
+		x.reportDenied(r.Context(), u.Name+" of "+u.Node)
+	}
 	for _, u := range updates {
 		err = errors.Join(err, x.control.setAttribute(r.Context(), u))
 	}
 	return nil, err
+}
+
+// reportDenied shows a denied write in the status, because agents ignore that error.
+func (x remoteRoutes) reportDenied(ctx context.Context, what string) {
+	const maxLength = 200
+	u := api.AttrUpdate{Op: "update", Node: x.node, Name: api.DeniedWriteAttribute,
+		Value: fmt.Sprintf("%.*s", maxLength, what)}
+	_ = x.control.setAttribute(ctx, u) // the node gets the denial itself in any case
 }
 
 func (x remoteRoutes) cleanUpOwn(r *http.Request) (any, error) {
@@ -146,9 +158,12 @@ func (x remoteRoutes) useCIB(r *http.Request) (any, error) {
 		}
 		own, err := x.scope().LimitWrite(visible, result.Doc)
 		if err != nil {
-			own = confinement.GrantWrite(visible, result.Doc)
+			own = x.scope().GrantWrite(visible, result.Doc)
 		}
 		if own == nil {
+			if name := confinement.DescribeWrite(cmd.Input); err != nil && name != "" {
+				x.reportDenied(r.Context(), name)
+			}
 			return reply, err
 		}
 		own.Client, own.Base = req.Client, reply.Version

@@ -3,6 +3,7 @@ package checkup
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/sched/account"
@@ -13,6 +14,10 @@ const connectionAgent = "ocf:pacemaker:remote"
 // checkRemoteNode reports the states in which a remote, guest or bundle node differs from a cluster node. It returns
 // false for the other states.
 func (c *checker) checkRemoteNode(n *state.Node) bool {
+	if what := n.Attributes[api.DeniedWriteAttribute]; what != "" {
+		c.add(Attention, "if an agent needs that, grant it to the ACL group holdfast-remote; then: attrd_updater -N "+
+			n.Name+" -n "+api.DeniedWriteAttribute+" -D", "%s node %s was denied a write to %s", n.Kind, n.Name, what)
+	}
 	switch {
 	case n.State == "standby", n.State == "online", n.State == "unclean" && n.Kind == "remote":
 		return false

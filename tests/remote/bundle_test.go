@@ -73,6 +73,8 @@ func TestBundle_RunsAPromotableServiceInAnImageWithoutClusterSoftware(t *testing
 		"-n", "terminate", "-v", "true"); err == nil || !strings.Contains(err.Error(), "ermission") {
 		t.Errorf("a replica has tried to have its host fenced: %v", err)
 	}
+	w.run(host, "podman exec "+container+" crm_attribute -t crm_config -s db_replication -n db_REPL_INFO -v "+host.Name)
+	w.awaitOutput(host, "crm_attribute -n db_REPL_INFO -G", "value="+host.Name)
 
 	// The digests are those of the plan, so a restart of crmd and a refresh restart no container.
 	id := "podman inspect -f '{{.Id}}' " + container

@@ -166,6 +166,10 @@ func TestRemoteNode_ChangesOnlyItsOwnAttributes(t *testing.T) {
 	}
 	w.awaitOutput(w.remote, "attrd_updater -N n2 -n standby -U on; echo $?", "Permission denied")
 	w.awaitOutput(w.remote, "crm_attribute -n stonith-enabled -v false; echo $?", "Permission denied")
+	for _, command := range []string{"hcs status", "hcs doctor"} {
+		w.awaitOutput(w.member(), command+"; true", "remote node n4 was denied a write to stonith-enabled")
+	}
+	w.run(w.member(), "attrd_updater -N n4 -n denied-write -D")
 
 	w.Modify("configuration", `<configuration><alerts><alert id="log" path="/etc/alert"/></alerts></configuration>`)
 	for _, n := range w.Nodes() {

@@ -1,8 +1,9 @@
 // Package confinement decides what a remote node may read and change. Whoever controls such a node can change its own
-// attributes, and nothing else that an administrator has not granted.
+// attributes and the state of a bundle's resource, and nothing else that an administrator has not granted.
 package confinement
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,6 +25,21 @@ type Scope struct {
 func (s Scope) deny(what string) error {
 	return &exitcode.Error{Code: api.CodePermission, Message: "Permission denied: the remote node " + s.Node +
 		" cannot " + what + "; run this command on a cluster node, or grant it to the ACL group " + Group}
+}
+
+// DescribeWrite names what the input of a denied CIB write would set. It is "" for the record of agent state, which
+// crm_attribute tries beside each write of an agent.
+func DescribeWrite(input *cibxml.Element) string {
+	name := "the configuration"
+	input.Walk(func(e *cibxml.Element) bool {
+		if e.ID() == cib.AgentStateSet {
+			name = ""
+		} else if e.IsTag("nvpair") {
+			name = cmp.Or(e.Get("name"), name)
+		}
+		return name != ""
+	})
+	return name
 }
 
 // hostControls are the attributes by which a cluster node is drained, stopped or fenced.

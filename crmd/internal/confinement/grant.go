@@ -10,17 +10,20 @@ import (
 )
 
 // Group is the ACL group whose write permissions every remote node has in addition, whether enable-acl is set or not.
-// Agents of replicated databases need them, because they keep their state in cluster properties or on other nodes.
+// Agents of replicated databases need them outside a bundle, because they keep their state in cluster properties or on
+// other nodes.
 const Group = "holdfast-remote"
 
 func isGranted(before, after *cibxml.Element) bool {
 	return acl.For(before, "", []string{Group}).Check(before, after) == nil
 }
 
-// GrantWrite returns the request that makes a change of the configuration which the Group may make, nil for any other.
-func GrantWrite(before, after *cibxml.Element) *api.CIBRequest {
+// GrantWrite returns the request for a change of a replica's agent state, or one that the Group may make. It is nil for
+// any other.
+func (s Scope) GrantWrite(before, after *cibxml.Element) *api.CIBRequest {
 	after = before.WithChildren(after.Children) // the counters in the header are the DC's
-	if !before.Child("status").Equal(after.Child("status")) || !isGranted(before, after) {
+	if !before.Child("status").Equal(after.Child("status")) ||
+		!s.changesOnlyAgentState(before, after) && !isGranted(before, after) {
 		return nil
 	}
 	patch := cib.Diff(before, after, cib.DiffOptions{NoVersions: true})
@@ -30,8 +33,8 @@ func GrantWrite(before, after *cibxml.Element) *api.CIBRequest {
 	return &api.CIBRequest{Op: string(cib.OpPatch), Input: patch.XML().Compact()}
 }
 
-// IsUpdateGranted reports whether the Group may write one transient attribute of one node.
-func IsUpdateGranted(doc *cibxml.Element, u api.AttrUpdate) bool {
+// IsUpdateGranted reports the same of one transient attribute of one node.
+func (s Scope) IsUpdateGranted(doc *cibxml.Element, u api.AttrUpdate) bool {
 	if u.Name == "" || u.Pattern != "" || u.Name == attrs.Connected {
 		return false
 	}
@@ -42,7 +45,7 @@ func IsUpdateGranted(doc *cibxml.Element, u api.AttrUpdate) bool {
 				return cib.WithStatus(doc, status.SetAttr(doc.Child("status"), status.Node{ID: e.ID(), Name: u.Node},
 					u.Set, u.Name, value))
 			}
-			return isGranted(with("old"), with("new"))
+			return s.updatesAgentState(doc, u) || isGranted(with("old"), with("new"))
 		}
 	}
 	return false
