@@ -182,6 +182,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		Stale: func(reason string) { d.calls.Enqueue(func(time.Time) { d.staleStatus = reason }) }}
 	for _, run := range []func(context.Context){
 		d.loop, d.views.Run, d.planner.Run, d.reports.run, d.file.run, d.reconfiguration.run, d.arrivals.run, d.supervisor.Run, d.policy.tell, followed.Run, d.certificates.run,
+		d.requestCPGForDLM,
 		d.health.server.Run, d.revisions.Run, d.fetchRevisions, d.readiness.run, d.remotes.host.Run, d.files.Run,
 		d.watchClocks, d.fenceRepairs.run,
 		func(ctx context.Context) {

@@ -34,7 +34,7 @@ func Agent() *ocf.Agent {
 	return &ocf.Agent{
 		Name: "controld", Version: "1.0", Short: "Runs the distributed lock manager (DLM)",
 		Long: `This agent runs dlm_controld, which GFS2 and shared volume groups need. Clone it with
-interleave=true, and set no-quorum-policy=freeze. Its probe has cpgd started, which DLM needs on every node.`,
+interleave=true, and set no-quorum-policy=freeze.`,
 		Params: []ocf.Param{
 			{Name: "args", Type: ocf.Text, Default: "-s 0", Short: "Options of dlm_controld",
 				Long: "The options of dlm_controld. The default leaves startup fencing to the cluster."},
@@ -94,17 +94,7 @@ func checkAbandoned() error {
 	return nil
 }
 
-func requestCPG() error {
-	return ondemand.Set(paths.FromEnv(), ondemand.CPGDaemon, ondemand.Resource, true)
-}
-
-func monitor(_ context.Context, c *ocf.Call) error {
-	// A ring needs cpgd on every member, also where DLM never starts. Only the probe runs there.
-	if c.Probe {
-		if err := requestCPG(); err != nil {
-			c.Logf("%v", err)
-		}
-	}
+func monitor(context.Context, *ocf.Call) error {
 	if pid := findDaemon(); pid != 0 {
 		return checkFenceAgent(inspectDaemon(pid))
 	}
@@ -123,7 +113,7 @@ func start(ctx context.Context, c *ocf.Call) error {
 		}
 	}
 	if findDaemon() == 0 {
-		if err := errors.Join(checkAbandoned(), requestCPG()); err != nil {
+		if err := checkAbandoned(); err != nil {
 			return err
 		}
 		if err := checkFencing(ctx, c); err != nil {
