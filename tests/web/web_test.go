@@ -269,6 +269,8 @@ func (w *world) checkBrowser(b *browser) {
 		b.await("#live.good")
 		b.inspect(page)
 	}
+	w.checkApplyAndRollback(b)
+	b.open(w.url + "/config")
 	b.run(`document.querySelector("#file").value += "# unsaved"`)
 	b.run(`(history.replaceState(null, "", "/explain/missing"), loading = null, refresh())`)
 	if b.run(`document.querySelector("#file")?.value.endsWith("# unsaved")`) != "true" {
@@ -306,6 +308,24 @@ func (w *world) checkBrowser(b *browser) {
 	w.checkBundle()
 	w.Must(w.n1.PowerOff())
 	b.await(`#stale:not([hidden]) a[href^=https]`)
+}
+
+// checkApplyAndRollback starts on the configuration page. Neither plan has a warning.
+func (w *world) checkApplyAndRollback(b *browser) {
+	perform := func(verb string, wantExtra bool) {
+		b.click("[data-verb=" + verb + "]")
+		b.click("#run:not([hidden])")
+		b.awaitTrue(`/Done|Failed/.test(document.querySelector("#dialog-body").textContent)`)
+		if strings.Contains(w.sh("cibadmin -Q -o resources"), `id="extra"`) != wantExtra {
+			w.T.Fatalf("%s: %s", verb, b.run(`document.querySelector("#dialog-body").textContent`))
+		}
+	}
+	before := b.run(`document.querySelector(".history a").href`)
+	b.run(`document.querySelector("#file").value +=
+		'\n[[resource]]\nid = "extra"\nagent = "ocf:pacemaker:Dummy"\nmeta = { target-role = "Stopped" }\n'`)
+	perform("apply", true)
+	b.open(before)
+	perform("rollback", false)
 }
 
 func (w *world) checkBundle() {

@@ -114,7 +114,7 @@ func (h *helper) planFile(ctx context.Context, p *protocol.Plan, args ...string)
 	for _, e := range plan.Effects {
 		p.Steps = append(p.Steps, show.Effect(e))
 	}
-	p.Warnings = slices.Concat(p.Warnings, plan.Advice, warnings)
+	p.Warnings = append(p.Warnings, slices.Concat(plan.Advice, warnings)...) // an empty list must not become null
 	for _, r := range plan.Restarts {
 		p.Warnings = append(p.Warnings, r.Key+" needs a restart: "+r.How)
 	}
