@@ -17,24 +17,40 @@ const Placeholder = "(secret)"
 // minValue is the shortest secret that is searched for in free text. Shorter ones match too much.
 const minValue = 4
 
-// embedded matches a secret inside a longer text: a setting, as in a connection string or a log line, or the password
-// of a URL. The secret is the second or the fourth group.
+const (
+	secretWord = `(?:passw|secret|token|community|credential|api[_-]?key)`
+	// secretOption is followed by its value, unlike --password-file.
+	secretOption = `--(?:[\w-]*-)?(?:passw(?:or)?d|passphrase|secret|token|api-?key)[ \t]+`
+	// secretValue may be in quotes, which are escaped inside a string of TOML or JSON.
+	secretValue = `"[^"]*"|'[^']*'|\\"(?:[^"\\]|\\[^"])*\\"|(?:[^\s"';&\\]|\\[^"\s])+`
+)
+
+// embedded matches a secret inside a longer text: a setting, as in a connection string or a log line, the option of a
+// command, or the password of a URL. The secret is the second or the fourth group.
 var embedded = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)((?:passw|secret|community|credential|api[_-]?key)[\w.-]*["']?\s*=\s*)` +
-		`("[^"]*"|'[^']*'|[^\s"';&]+)|(://[^\s:/@]*:)([^\s/]+)@`)
+	return regexp.MustCompile(`(?i)(` + secretWord + `[\w.-]*["']?\s*=\s*|` + secretOption + `)(` + secretValue +
+		`)|(://[^\s:/@]*:)([^\s/]+)@`)
 })
 
-// Embedded replaces each secret that a text names as one, such as password=x or the password of a URL.
+// harmless matches what only looks like a secret: the timeouts of the membership's token, and options without a value.
+var harmless = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^token[a-z_]*["']?\s*=\s*"?[\d.]{1,7}(?:ms|s)?"?[,)]?$|^--no-[\w-]+\s|^--[\w-]+\s+--`)
+})
+
+// Embedded replaces each secret that a text names as one, such as password=x, --token x or the password of a URL.
 func Embedded(text string, replace func(secret string) string) string {
-	if !strings.ContainsAny(text, "=@") {
+	if !strings.ContainsAny(text, "=@") && !strings.Contains(text, "--") {
 		return text
 	}
 	return embedded().ReplaceAllStringFunc(text, func(match string) string {
-		m := embedded().FindStringSubmatch(match)
-		if m[3] != "" {
+		switch m := embedded().FindStringSubmatch(match); {
+		case m[3] != "":
 			return m[3] + replace(m[4]) + "@"
+		case harmless().MatchString(match):
+			return match
+		default:
+			return m[1] + replace(m[2])
 		}
-		return m[1] + replace(m[2])
 	})
 }
 
@@ -42,7 +58,7 @@ func Embedded(text string, replace func(secret string) string) string {
 func Text(text string, values []string) string {
 	longestFirst := func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }
 	for _, v := range slices.Compact(slices.SortedFunc(slices.Values(values), longestFirst)) {
-		if len(v) >= minValue && !strings.Contains(Placeholder, v) {
+		if v = strings.Trim(v, `"'`); len(v) >= minValue && !strings.Contains(Placeholder, v) {
 			text = strings.ReplaceAll(text, v, Placeholder)
 		}
 	}

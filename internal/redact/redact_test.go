@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -34,5 +35,22 @@ func TestText_HidesTheLongestValueFirst(t *testing.T) {
 	got := Text("login with hunter22 as abc", []string{"hunter", "hunter22", "abc"})
 	if want := "login with (secret) as abc"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestText_HidesTheSecretsOfACommandLine(t *testing.T) {
+	for text, want := range map[string]string{
+		"env API_TOKEN=abc app --token=def":        "env API_TOKEN=(secret) app --token=(secret)",
+		"app --password abc --db-secret 'd e' run": "app --password (secret) --db-secret (secret) run",
+		`x = "env DB_PASSWORD=\"a b\" app"`:        `x = "env DB_PASSWORD=(secret) app"`,
+		`x = "sh -c \"app passwd=a\\b\" run"`:      `x = "sh -c \"app passwd=(secret)\" run"`,
+		"app --password-file /etc/pw":              "",
+		"psql --no-password shop":                  "",
+		"psql --password --host db":                "",
+		"started token=1.65s token_coefficient=65": "",
+	} {
+		if got := Text(text, nil); got != cmp.Or(want, text) {
+			t.Errorf("%s\n got %s", text, got)
+		}
 	}
 }

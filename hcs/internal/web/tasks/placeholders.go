@@ -14,6 +14,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/internal/redact"
@@ -66,22 +67,29 @@ func (x *secrets) maskFile(text string) (*maskedFile, error) {
 		case key != "" && names.Has(key) && x.isSecretLiteral(value):
 			return assignment + `"` + m.number(value, true) + `"`
 		}
-		return assignment + m.maskEmbedded(xmlValue().ReplaceAllStringFunc(value, func(attribute string) string {
+		masked := m.maskEmbedded(xmlValue().ReplaceAllStringFunc(value, func(attribute string) string {
 			parts := xmlValue().FindStringSubmatch(attribute)
 			if !x.isSecretValue(html.UnescapeString(parts[2])) {
 				return attribute
 			}
 			return parts[1] + m.number(parts[2], false) + parts[3]
 		}))
+		if strings.ContainsAny(value, `\&`) && x.isLeaking(names, "v = "+masked) { // an escape has misled the patterns
+			masked = `"` + m.number(value, true) + `"`
+		}
+		return assignment + masked
 	})
-	// A TOML parser checks the patterns above: whatever it still takes for a secret must be a placeholder.
-	_, left, err := names.HideFile(m.text)
-	if err != nil || slices.ContainsFunc(left, func(v string) bool {
-		return !placeholder().MatchString(v) && x.isSecretValue(v)
-	}) {
+	if x.isLeaking(names, m.text) {
 		return nil, session.Fail(api.CodeSoftware, "cannot hide the secrets of the cluster file; use hcs config export")
 	}
 	return m, nil
+}
+
+// isLeaking has a TOML parser check a masked text: whatever it still takes for a secret must be a placeholder.
+func (x *secrets) isLeaking(names outline.Secrets, text string) bool {
+	_, left, err := names.HideFile(text)
+	return err != nil ||
+		slices.ContainsFunc(left, func(v string) bool { return !placeholder().MatchString(v) && x.isSecretValue(v) })
 }
 
 // maskEmbedded hides a secret inside a longer text, such as a connection string.
