@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/corosyncd/frame"
 	"github.com/holdfast-ha/holdfast/corosyncd/gossip"
 	"github.com/holdfast-ha/holdfast/corosyncd/host"
+	"github.com/holdfast-ha/holdfast/corosyncd/links"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/scrape"
 	"github.com/holdfast-ha/holdfast/internal/version"
@@ -78,8 +79,24 @@ func (d *Daemon) status(r *http.Request) (any, error) {
 		s.Missed, s.MissedCount = d.core.engine.Missed()
 		s.WorstLateness = d.core.engine.WorstLateness().Milliseconds()
 	})
-	s.View = *d.core.latest.Load()
+	if s.View = *d.core.latest.Load(); len(s.View.Members) <= 1 && len(s.View.Nodes) > 1 {
+		s.UnboundAddresses = d.listUnboundAddresses()
+	}
 	return s, err
+}
+
+// listUnboundAddresses returns this node's link addresses that no interface has.
+func (d *Daemon) listUnboundAddresses() (unbound []string) {
+	self := d.file.Load().Node(d.self.Name)
+	if _, isReal := d.cfg.Network.(links.Host); !isReal || self == nil {
+		return nil
+	}
+	for _, a := range self.Links {
+		if a.IsValid() && host.MTU(a.WithZone("").String(), 0) == 0 {
+			unbound = append(unbound, a.String())
+		}
+	}
+	return unbound
 }
 
 // pulse is what crmd asks every second, so it is short.

@@ -41,17 +41,33 @@ func isUnavailable(f Facts) bool {
 	if !quorate && f.Cluster.QuorumPolicy != "ignore" && f.Cluster.QuorumPolicy != "freeze" {
 		return true
 	}
-	if f.Diagnosis = f.Diagnosis.WithoutPassive(f.Cluster.Now); len(f.Diagnosis.Unpromoted) > 0 {
-		return true
-	}
+	return len(f.Diagnosis.WithoutPassive(f.Cluster.Now).Unpromoted) > 0 || len(listDownServices(f)) > 0
+}
+
+// listDownServices returns the services that should run, and do not.
+func listDownServices(f Facts) (down []string) {
 	resources, parts := f.Cluster.Index(), indexBundleParts(f.Cluster)
-	return slices.ContainsFunc(f.Diagnosis.Conditions, func(c account.Condition) bool {
+	for _, c := range f.Diagnosis.WithoutPassive(f.Cluster.Now).Conditions {
 		if p, ok := parts[c.Resource]; ok && p.hasRunningReplica() {
-			return false
+			continue
 		}
-		return c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged &&
-			isDown(resources[c.Resource])
-	})
+		if c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged && isDown(resources[c.Resource]) {
+			down = append(down, c.Resource)
+		}
+	}
+	return down
+}
+
+// checkVisibleServices reports what a restricted user can observe, without the causes.
+func (c *checker) checkVisibleServices() {
+	if c.Diagnosis != nil {
+		for _, id := range listDownServices(c.Facts) {
+			c.add(Bad, "hcs explain "+id, "%s does not run", id)
+		}
+		c.unpromoted()
+	}
+	c.failures()
+	c.add(Note, "", "access control hides a part of the configuration from this user")
 }
 
 // isDown reports whether a service has no instance that works. Fence devices and connections are not services.

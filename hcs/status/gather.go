@@ -75,15 +75,10 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 		facts.Throttled = fetchWaiters(ctx, s, diagnosis)
 		facts.Readiness = fetchRisks(ctx, s, o)
 	}
-	if partial {
-		facts.Cluster = nil // what is hidden would be taken for missing
-	} else {
+	if facts.Partial = partial; !partial {
 		o.Preferences = diagnosis.Preferences()
 	}
 	o.Problems = checkup.Find(facts)
-	if partial {
-		o.Problems = append(o.Problems, checkup.Problem{Severity: checkup.Note, Text: "access control hides a part of the configuration from this user"})
-	}
 	if s.CIBFile == "" && o.CRM == nil {
 		o.Problems = append([]checkup.Problem{{Severity: checkup.Bad, Text: "crmd is not running on this node: the " +
 			"state of its resources is unknown",
