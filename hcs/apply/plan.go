@@ -96,6 +96,7 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 			want.path, strings.Join(names, ", ")))
 	}
 	p.Advice = append(p.Advice, removal.Risks(s, doc, merged.Configuration)...)
+	p.Advice = append(p.Advice, s.ListFencingLosses(doc, cib.WithConfiguration(doc, merged.Configuration))...)
 	p.foresee(s)
 	return p, nil
 }

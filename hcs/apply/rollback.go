@@ -194,6 +194,7 @@ func planRestore(ctx context.Context, s *session.Session, target *saved) (*Plan,
 	secrets := outline.Secrets{Private: target.private}.WithFile(target.file).WithFile(file.Text)
 	p.Changes = append([]outline.Change{}, hidden(ctx, s, conf, &crm.Config{}, secrets.Diff(live, conf))...)
 	p.Advice = append(append([]string{}, notes...), removal.Risks(s, doc, conf)...)
+	p.Advice = append(p.Advice, s.ListFencingLosses(doc, cib.WithConfiguration(doc, conf))...)
 	if s.CIBFile == "" {
 		p.want.text, p.Kept = merge.RestoreFile(file.Text, target.file)
 		if p.want.file, err = clusterfile.Parse(target.name, []byte(p.want.text)); err != nil {
