@@ -158,6 +158,9 @@ const (
 	NeedsDevice    PrerequisiteKind = "device"
 	NeedsInterface PrerequisiteKind = "interface"
 	NeedsNetwork   PrerequisiteKind = "network" // one that contains a floating address
+	NeedsCarrier   PrerequisiteKind = "carrier" // on an interface, or on the one whose network contains an address
+	NeedsUser      PrerequisiteKind = "user"
+	NeedsDirectory PrerequisiteKind = "directory"
 	NeedsSecret    PrerequisiteKind = "secret"
 	NeedsSoftware  PrerequisiteKind = "software" // whatever the agent's validate-all looks for
 	NeedsAlert     PrerequisiteKind = "alert"    // the program of an alert or of a detector's hook

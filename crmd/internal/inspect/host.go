@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,7 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/cibsecret"
 )
 
-// checkHost looks at files and interfaces. It runs no program.
+// checkHost looks at files and interfaces. It runs no agent.
 func (i *Inspector) checkHost(ctx context.Context, r Request) func(*api.NodeFacts) {
 	var missing, autostart []api.Prerequisite
 	for _, need := range r.Needs {
@@ -64,6 +66,18 @@ func (i *Inspector) checkNeed(ctx context.Context, need readiness.Need) string {
 	case api.NeedsNetwork:
 		if !mayBeOnLink(need.Name) {
 			return "no interface is in a network that contains " + need.Name
+		}
+	case api.NeedsCarrier:
+		if name := findLinkWithoutCarrier(need.Name); name != "" {
+			return "the interface " + name + " has no carrier"
+		}
+	case api.NeedsUser:
+		if isUnknownUser(ctx, need.Name) {
+			return "there is no user " + need.Name
+		}
+	case api.NeedsDirectory:
+		if _, err := os.Stat(i.Root + need.Name); errors.Is(err, fs.ErrNotExist) {
+			return "the directory " + need.Name + " does not exist"
 		}
 	case api.NeedsSecret:
 		if _, err := cibsecret.Read(i.SecretsDir, need.Owner, need.Name); err != nil {
@@ -139,4 +153,41 @@ func mayBeOnLink(address string) bool {
 	return ip == nil || ip.IsLoopback() || err != nil || slices.ContainsFunc(routes, func(r netlink.Route) bool {
 		return r.Dst != nil && r.Gw == nil && r.Dst.Contains(ip)
 	})
+}
+
+// findLinkWithoutCarrier takes an interface, or an address in its network, and returns the interface if it is up but
+// has no carrier. One that is down may well have it, and the agent brings it up.
+func findLinkWithoutCarrier(nameOrAddress string) (name string) {
+	var links []netlink.Link
+	if ip := net.ParseIP(nameOrAddress); ip != nil {
+		routes, _ := netlink.RouteList(nil, netlink.FAMILY_ALL) // unknown is no finding
+		for _, r := range routes {
+			if r.Dst == nil || r.Gw != nil || !r.Dst.Contains(ip) {
+				continue
+			}
+			if link, err := netlink.LinkByIndex(r.LinkIndex); err == nil {
+				links = append(links, link)
+			}
+		}
+	} else if link, err := netlink.LinkByName(nameOrAddress); err == nil {
+		links = append(links, link)
+	}
+	for _, link := range links {
+		if link.Attrs().Flags&(net.FlagUp|net.FlagRunning) != net.FlagUp {
+			return ""
+		}
+		name = link.Attrs().Name
+	}
+	return name
+}
+
+// isUnknownUser asks getent about a user that is not in /etc/passwd, because it may be in a directory service.
+func isUnknownUser(ctx context.Context, name string) bool {
+	const notFound = 2
+	if _, err := user.Lookup(name); err == nil {
+		return false
+	}
+	var exit *exec.ExitError
+	err := exec.CommandContext(ctx, "getent", "passwd", "--", name).Run()
+	return errors.As(err, &exit) && exit.ExitCode() == notFound
 }

@@ -62,10 +62,13 @@ func (c *checker) checkMissing(node string, p api.Prerequisite) {
 	fix := map[api.PrerequisiteKind]string{
 		api.NeedsAgent: "install the agent " + p.Name, api.NeedsProgram: "install " + p.Name,
 		api.NeedsDevice: "attach " + p.Name + " (lsblk)", api.NeedsInterface: "create the interface " + p.Name,
-		api.NeedsNetwork:  "configure an address in the network of " + p.Name,
-		api.NeedsSoftware: "install the software that the agent reports as missing",
-		api.NeedsRuntime:  "install " + p.Name,
-		api.NeedsSecret:   "restore the secret (cibsecret sync)",
+		api.NeedsNetwork:   "configure an address in the network of " + p.Name,
+		api.NeedsSoftware:  "install the software that the agent reports as missing",
+		api.NeedsCarrier:   "check the cable and the switch port",
+		api.NeedsUser:      "create the user " + p.Name,
+		api.NeedsDirectory: "create " + p.Name,
+		api.NeedsRuntime:   "install " + p.Name,
+		api.NeedsSecret:    "restore the secret (cibsecret sync)",
 	}[p.Kind]
 	c.warn("missing-"+string(p.Kind), node, fmt.Sprintf("%s could not start on %s", p.Owner, node),
 		fmt.Sprintf("on %s: %s; or: hcs constraint location %s avoids %[1]s", node, fix, c.constrainable(p.Owner)),

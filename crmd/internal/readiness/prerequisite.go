@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/crmd/alert"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/opconf"
@@ -104,10 +105,14 @@ func (l *lister) addResource(r *model.Resource) {
 	}
 	switch device := params["device"]; a.Type {
 	case "vip", "IPaddr", "IPaddr2":
-		if ip, _, _ := strings.Cut(params["ip"], "/"); params["nic"] != "" {
+		ip, _, _ := strings.Cut(params["ip"], "/")
+		if params["nic"] != "" {
 			l.add(r, api.NeedsInterface, params["nic"])
 		} else if ip != "" {
 			l.add(r, api.NeedsNetwork, ip)
+		}
+		if a.Type == "vip" && value.IsTrue(cmp.Or(params["check_link"], "true")) {
+			l.add(r, api.NeedsCarrier, cmp.Or(params["nic"], ip))
 		}
 	case "Filesystem":
 		if strings.HasPrefix(device, "/dev/") && l.makesDevices {
@@ -119,6 +124,12 @@ func (l *lister) addResource(r *model.Resource) {
 		words := strings.Fields(cmp.Or(params["command"], params["start"], params["binfile"]))
 		if len(words) > 0 && isPlainPath(words[0]) && !l.isOnMount(words[0]) {
 			l.add(r, api.NeedsProgram, words[0])
+		}
+		if user := params["user"]; user != "" && user != secretMark {
+			l.add(r, api.NeedsUser, user)
+		}
+		if dir := cmp.Or(params["directory"], params["workdir"]); strings.HasPrefix(dir, "/") && !l.isOnMount(dir) {
+			l.add(r, api.NeedsDirectory, dir)
 		}
 	}
 	if l.usesMount(r, params) {

@@ -182,7 +182,7 @@ func TestListNeeds_LeavesOutWhatOnlyTheActiveNodeCanHave(t *testing.T) {
 		got = append(got, n.Owner+" "+string(n.Kind))
 	}
 	want := []string{"db-vg agent", "db-vg software", "db-fs agent", "db-server agent", "db-ip agent", "db-ip network",
-		"db-ip software"}
+		"db-ip carrier", "db-ip software"}
 	if d := cmp.Diff(want, got); d != "" || len(unchecked) != 3 {
 		t.Errorf("unchecked %q; needs (-want +got)\n%s", unchecked, d)
 	}
