@@ -9,6 +9,8 @@ type Alarm struct {
 	Summary  string `json:"summary"`
 	// Code tells the findings of one detector apart, where programs need that.
 	Code AlarmCode `json:"code,omitempty" older:"omit"`
+	// Attribute is the node attribute that the detector is configured to set.
+	Attribute string `json:"attribute,omitempty" older:"omit"`
 	// Raised is when it was found, Cleared when it ended (0 while it lasts), Updated the last evidence.
 	Raised   int64      `json:"raised"`
 	Cleared  int64      `json:"cleared,omitempty"`

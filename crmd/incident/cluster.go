@@ -290,10 +290,23 @@ func (r *record) concerns(subject string) bool {
 	return subject == r.Subject || subject == r.Node || slices.ContainsFunc(r.Resources, func(x string) bool { return base(x) == base(subject) })
 }
 
+// keepOpen says why a loss is not over, although the plan has nothing to do.
+func (m *Machine) keepOpen(now time.Time, ev Unrecovered) {
+	r := m.find(func(r *record) bool { return r.Kind == api.IncidentLoss && r.Subject == ev.Node && !r.Isolated })
+	if r == nil || r.State == api.IncidentBlocked {
+		return
+	}
+	if r.isUnrecovered = true; r.Result != ev.Why {
+		r.Result = ev.Why
+		m.note(now, r, ev.Why)
+	}
+}
+
 // idle ends what the cluster has recovered from.
 func (m *Machine) idle(now time.Time) {
 	for _, r := range slices.Clone(m.open) {
-		if !r.recovers() || r.State == api.IncidentBlocked {
+		if !r.recovers() || r.State == api.IncidentBlocked || r.isUnrecovered {
+			r.isUnrecovered = false
 			continue
 		}
 		m.end(now, r, r.outcome())

@@ -29,6 +29,10 @@ type sign struct {
 	advice     []string
 }
 
+func signOf(a *api.Alarm) sign {
+	return sign{a.Name, a.Node, a.Severity, a.Subject, a.Raised, max(a.Raised, a.Updated), a.Summary, a.Advice}
+}
+
 // diagnose finds the cause of an incident in its evidence, and what to do about it.
 func diagnose(in *api.Incident) {
 	switch in.Kind {
@@ -69,7 +73,7 @@ func signs(in *api.Incident, node string) []sign {
 	var out []sign
 	for _, e := range in.Evidence {
 		if a := e.Alarm; a != nil && a.Node == node && slices.Contains(roots, a.Name) && isRelated(a, in) {
-			out = append(out, sign{a.Name, a.Node, a.Severity, a.Subject, a.Raised, max(a.Raised, a.Updated), a.Summary, a.Advice})
+			out = append(out, signOf(a))
 		}
 	}
 	if d := last(in, node); d != nil { // of an alarm of which the peers have not heard more

@@ -122,6 +122,9 @@ type Ended struct {
 	Digests []api.Digest
 }
 
+// Unrecovered precedes Idle for each lost node whose resources the cluster may not recover yet.
+type Unrecovered struct{ Node, Why string }
+
 // Idle tells that the cluster has done what it could.
 type Idle struct{}
 
@@ -162,6 +165,7 @@ func (MultiplyActive) event() {}
 func (Decided) event()        {}
 func (Began) event()          {}
 func (Ended) event()          {}
+func (Unrecovered) event()    {}
 func (Idle) event()           {}
 func (Alarmed) event()        {}
 func (Throttled) event()      {}

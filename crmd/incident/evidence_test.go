@@ -33,6 +33,34 @@ func TestChange_IsAskedOnlyIfSomebodyAsked(t *testing.T) {
 	}
 }
 
+func TestChange_ByHealthNamesTheDetectorThatSetTheAttribute(t *testing.T) {
+	disk := alarm("disk.nearly-full", "n2", "/data", start)
+	disk.Attribute = "#health-disk"
+	for attribute, want := range map[string]string{"#health-disk": "disk.nearly-full", "#health-smart": "node-health"} {
+		s := newScript(t, "n1", true)
+		trigger := Trigger{Code: api.CauseHealth, Node: "n2", Text: "the health attribute " + attribute + " of n2"}
+		s.step(Alarmed{alarm("cpu.overload", "n2", "", start)}, Alarmed{disk},
+			Planned{Transition: 1, Changes: move, Triggers: []Trigger{trigger}})
+		if c := s.only(api.IncidentChange).Cause; c.Name != want {
+			t.Errorf("%s: cause %+v, want %s", attribute, c, want)
+		}
+	}
+}
+
+func TestLoss_StaysOpenUntilItsResourcesMayBeRecovered(t *testing.T) {
+	s, held := newScript(t, "n1", true), Unrecovered{Node: "n2", Why: "maintenance mode"}
+	s.step(Lost{Node: "n2", Resources: []string{"web"}}, held, Idle{}, held, Idle{})
+	if in := s.only(api.IncidentLoss); in.State != api.IncidentOpen || in.Result != held.Why {
+		t.Errorf("it is %s: %s", in.State, in.Result)
+	}
+	s.step(Began{Key: "k", Task: "start", Resource: "web", Node: "n1", Changes: true},
+		Ended{Key: "k", OK: true}, Idle{})
+	in := s.only(api.IncidentLoss)
+	if in.State != api.IncidentRecovered || !strings.Contains(in.Result, "web runs on n1") {
+		t.Errorf("after the maintenance it is %s: %s", in.State, in.Result)
+	}
+}
+
 func TestMultiplyActive_IsACriticalIncidentOfItsOwn(t *testing.T) {
 	found := MultiplyActive{Resource: "db", Nodes: []string{"n1", "n3"}, Probed: []string{"n3"}}
 	stop := []Event{Began{Key: "k", Task: "stop", Resource: "db", Node: "n3", Changes: true}, Ended{Key: "k", OK: true}}

@@ -67,6 +67,8 @@ type record struct {
 	// remains is the resource whose stop failed here, until it stops.
 	remains string
 	back    bool // the lost node is a member again
+	// isUnrecovered keeps the next Idle from ending the record.
+	isUnrecovered bool
 }
 
 // New makes a machine for a node.
@@ -126,6 +128,8 @@ func (m *Machine) cluster(now time.Time, ev Event) {
 		m.began(now, ev)
 	case Ended:
 		m.ended(now, ev)
+	case Unrecovered:
+		m.keepOpen(now, ev)
 	case Idle:
 		m.idle(now)
 	}

@@ -111,9 +111,20 @@ func diagnoseChange(in *api.Incident) {
 	if advice := triggerAdvice[first.Code]; advice != "" {
 		in.Advice = []string{advice}
 	}
-	if list := signs(in, in.Node); first.Code == api.CauseHealth && len(list) > 0 {
+	if list := listAttributeSetters(in, first); first.Code == api.CauseHealth && len(list) > 0 {
 		take(in, list, first.Text)
 	}
+}
+
+// listAttributeSetters returns the alarms whose detectors set the attribute that a trigger names. The node's other
+// alarms have not moved anything.
+func listAttributeSetters(in *api.Incident, trigger api.IncidentEvidence) (list []sign) {
+	for _, e := range in.Evidence {
+		if a := e.Alarm; a != nil && a.Node == in.Node && slices.Contains(strings.Fields(trigger.Text), a.Attribute) {
+			list = append(list, signOf(a))
+		}
+	}
+	return list
 }
 
 // multiplyActive opens the record of a resource that was found running more often than it may.

@@ -77,7 +77,7 @@ func (m *Machine) raise(now time.Time, k key, set Setting, f Finding) {
 	at := now.UnixMilli()
 	r := &rules[k.rule]
 	a := &api.Alarm{Name: r.Name, Node: m.node, Subject: f.Subject, Severity: set.severity(f.Level), Summary: f.Summary, Raised: at,
-		Updated: at, Code: f.Code, Evidence: f.Evidence, Advice: r.Advice}
+		Updated: at, Code: f.Code, Evidence: f.Evidence, Advice: r.Advice, Attribute: set.Action.Attribute}
 	m.states[k].alarm = a
 	m.out = append(m.out, Raised{*a})
 	m.act(*a, set, "", true)

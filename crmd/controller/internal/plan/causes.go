@@ -59,6 +59,25 @@ func (m *Machine) reportIdle() {
 	if c := &m.causes; c.idlePending && m.current.engine == nil && !m.IsPlanning() &&
 		!(m.current.leavesStopped && m.parts.Members.HasNewMember()) {
 		c.idlePending, c.triggers, c.scheduled = false, nil, 0
+		m.reportUnrecovered()
 		m.out.Record(incident.Idle{})
+	}
+}
+
+// reportUnrecovered names the lost members whose resources are left as they are. An empty plan is no recovery then.
+func (m *Machine) reportUnrecovered() {
+	c := m.parts.Cluster
+	for _, n := range c.View.Nodes {
+		if c.View.Has(n.ID) || !c.View.Quorum.Quorate {
+			continue
+		}
+		switch isUnclean := c.IsUnclean(n.Name); {
+		case c.Options().Maintenance && (isUnclean || len(c.StatusOf(n.Name).ListActive()) > 0):
+			m.out.Record(incident.Unrecovered{Node: n.Name,
+				Why: "the cluster is in maintenance mode, so the resources of " + n.Name + " are not recovered"})
+		case isUnclean:
+			m.out.Record(incident.Unrecovered{Node: n.Name,
+				Why: n.Name + " has not been fenced, so its resources are not recovered"})
+		}
 	}
 }
