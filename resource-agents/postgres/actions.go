@@ -17,7 +17,7 @@ import (
 func start(ctx context.Context, x *instance) error {
 	if c, err := x.peers().configured(ctx); err == nil {
 		if err := x.watermarks().applyShutdownMark(c); err != nil {
-			return err
+			x.call.Logf("%v", err) // a broken state disk must not keep the database from starting
 		}
 	}
 	if x.process().postmaster() == 0 && x.resyncer().mending() == nil && !x.dir().empty() &&

@@ -187,7 +187,8 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 		return err
 	}
 	removeIfExists(x.watermarks().watermarkFile()) // it describes the data that was replaced
-	if err := x.restart(ctx); err != nil {         // under its own name, and whom it follows is for the next monitor to say
+	// It restarts under its own name. The next monitor decides whom it follows.
+	if err := x.restart(ctx); err != nil {
 		return err
 	}
 	return os.Remove(x.dir().copying())
