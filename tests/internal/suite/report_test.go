@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,7 +22,7 @@ func runFixture(t *testing.T, tests string, required []testID, allowed allowlist
 	}
 	var out strings.Builder
 	r := newReport(&out, false)
-	if err := runStage(stage{args: []string{"-vet=off", "."}, required: required}, r); err != nil {
+	if err := runStage(stage{args: append(slices.Clone(releaseArgs), "."), required: required}, r); err != nil {
 		t.Fatal(err)
 	}
 	r.rejectSkips(allowed)

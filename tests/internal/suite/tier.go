@@ -39,7 +39,7 @@ var smokeTests = []testID{
 	{"tests/readme", "TestREADME_EveryStepWorks"},
 }
 
-// releaseArgs let the two lower tiers share the build cache with "make build". "make lint" runs go vet.
+// releaseArgs share the build cache with "make build", and between checkouts. "make lint" runs go vet.
 var releaseArgs = []string{"-trimpath", "-vet=off"}
 
 // planTier returns the stages of a tier.
@@ -72,7 +72,7 @@ func listTestPackages() ([]string, error) {
 func planAllTests() (stage, error) {
 	all, err := listTestPackages()
 	// Real clusters mostly wait for timeouts, so more packages than cores run at once.
-	args := []string{"-race", "-timeout", "30m", "-p", strconv.Itoa(runtime.GOMAXPROCS(0) + 2)}
+	args := append(slices.Clone(releaseArgs), "-race", "-timeout", "30m", "-p", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
 	for _, pkg := range longest {
 		args = append(args, "./"+pkg)
 	}
