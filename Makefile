@@ -41,7 +41,7 @@ test: ## check, plus a few real clusters; installs what it needs
 	@tests/deps.sh test
 	@$(SUITE) test
 
-test-all: ## every test with the race detector, and the comparisons with the peers
+test-all: ## every test, the concurrent ones with the race detector, and the comparisons with the peers
 	@tests/deps.sh all
 	@$(SUITE) $(STRICT) test-all
 

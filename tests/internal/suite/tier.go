@@ -30,6 +30,14 @@ var slowest = []string{"crmd", "hcs", "fenced"}
 // longest are the packages that take longest in test-all. They start first too.
 var longest = []string{"tests/databases", "tests/failover", "resource-agents/postgres"}
 
+// sequential are the packages whose tests compute for long, each in one goroutine. The race detector would only slow
+// them down several times, so test-all runs them without it.
+var sequential = []string{
+	"cib/acl", "cib/cibxml", "cib/schema", "cib/upgrade", "clusterfile/export", "corosyncd/internal/vsync",
+	"corosyncd/quorum", "fenced/plan/device", "resource-agents/arbitration", "tests/arch", "tests/cluster",
+	"tests/peers/simfuzz",
+}
+
 // smokeTests are the tests with real clusters that "make test" adds to the unit tests.
 var smokeTests = []testID{
 	{"tests/failover", "TestPowerCut_ServiceMovesWithAFenceInBetween"},
@@ -52,8 +60,7 @@ func planTier(name string) ([]stage, error) {
 		unit, err := planUnitTests()
 		return []stage{unit, planNamedTests(smokeTests)}, err
 	case "test-all":
-		all, err := planAllTests()
-		return []stage{all}, err
+		return planAllTests()
 	}
 	return nil, fmt.Errorf("invalid tier %q: use check, test or test-all, or add arguments for go test", name)
 }
@@ -69,19 +76,22 @@ func listTestPackages() ([]string, error) {
 	return strings.Fields(strings.ReplaceAll(string(out), module, "")), nil
 }
 
-func planAllTests() (stage, error) {
+func planAllTests() ([]stage, error) {
 	all, err := listTestPackages()
+	plain := append(slices.Clone(releaseArgs), "-timeout", "30m")
 	// Real clusters mostly wait for timeouts, so more packages than cores run at once.
-	args := append(slices.Clone(releaseArgs), "-race", "-timeout", "30m", "-p", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
+	raced := append(slices.Clone(plain), "-race", "-p", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
 	for _, pkg := range longest {
-		args = append(args, "./"+pkg)
+		raced = append(raced, "./"+pkg)
 	}
 	for _, pkg := range all {
-		if !slices.Contains(longest, pkg) {
-			args = append(args, "./"+pkg)
+		if slices.Contains(sequential, pkg) {
+			plain = append(plain, "./"+pkg)
+		} else if !slices.Contains(longest, pkg) {
+			raced = append(raced, "./"+pkg)
 		}
 	}
-	return stage{args: args}, err
+	return []stage{{args: plain}, {args: raced}}, err
 }
 
 func planUnitTests() (stage, error) {
