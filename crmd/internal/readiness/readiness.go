@@ -62,7 +62,7 @@ func Evaluate(in Input) (api.Readiness, bool) {
 		c.checkSiteLosses, c.checkLinks, c.checkFenceDeviceLosses,
 		c.checkQuorumDevice, c.checkHosts, c.checkClocks, c.checkMaintenance, c.checkMoves, c.checkFailCounts,
 		c.checkMonitors, c.checkStickiness, c.checkStopped, c.checkDLM,
-		c.checkBooth, c.checkProperties,
+		c.checkBooth, c.checkProperties, c.checkDeniedWrites,
 	} {
 		check()
 	}

@@ -37,6 +37,17 @@ func (c *checker) checkRemoteFencing() {
 	}
 }
 
+// checkDeniedWrites finds agents that may lack their shared state, because they ignore a denied write.
+func (c *checker) checkDeniedWrites() {
+	for _, n := range c.model.Nodes {
+		if what := n.Attrs.Get(api.DeniedWriteAttribute); what != "" {
+			c.warn("denied-write", n.Name, "remote node "+n.Name+" was denied a write to "+what,
+				"if an agent needs that, grant it to the ACL group holdfast-remote; then: attrd_updater -N "+n.Name+
+					" -n "+api.DeniedWriteAttribute+" -D", "the node has the attribute "+api.DeniedWriteAttribute)
+		}
+	}
+}
+
 // isAssumed reports whether a device counts as covering a target only because it names no hosts at all.
 func (c *checker) isAssumed(step api.FenceStep) bool {
 	return !step.Verified && slices.ContainsFunc(c.coverage.Config.Devices, func(d api.FenceDevice) bool {
