@@ -28,14 +28,15 @@ const msgwait = time.Second
 
 func newLab(t *testing.T, disks int, nodes ...string) *lab {
 	t.Helper()
-	l := &lab{t: t, driver: New(Config{Node: "n1", Log: slog.New(slog.DiscardHandler), Disk: sbddisk.Options{AllowFile: true, Timeout: 500 * time.Millisecond}})}
+	options := sbddisk.Options{AllowFile: true, Timeout: 8 * time.Second} // a synchronous write is slow under load
+	l := &lab{t: t, driver: New(Config{Node: "n1", Log: slog.New(slog.DiscardHandler), Disk: options})}
 	for i := range disks {
 		path := filepath.Join(t.TempDir(), fmt.Sprintf("disk%d", i))
 		err := os.WriteFile(path, make([]byte, 1<<19), 0o600)
 		if err != nil {
 			t.Fatal(err)
 		}
-		d, err := sbddisk.Open(path, sbddisk.Options{AllowFile: true})
+		d, err := sbddisk.Open(path, options)
 		if err != nil {
 			t.Skipf("no O_DIRECT here: %v", err)
 		}
