@@ -80,8 +80,9 @@ func TestFullRun_FailsNoOperationAndRaisesAnAlarm(t *testing.T) {
 	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 2},
 		Before: "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"}, 1)
 	n := w.Node(w.Running(w.Ctx)["j1"])
-	w.sh(n, "mount -o remount,size=16m /run; ! cat /dev/zero >/run/full")
-	w.prints(n, "hcs alarms", "agents.shortage")
+	w.sh(n, "mount -o remount,size=16m /run")
+	// An agent that runs while /run fills up frees its ledger entry afterwards, which leaves space for the next one.
+	w.prints(n, "cat /dev/zero >>/run/full; hcs alarms", "agents.shortage")
 	w.moveTo(trial.Others(w.Nodes(), n)[0])
 	w.moveTo(n)
 	if status := w.sh(n, "cibadmin -Q -o status"); strings.Contains(status, "fail-count") {
