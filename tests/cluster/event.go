@@ -175,9 +175,13 @@ func events(rng *rand.Rand, s *site) []event {
 	return out
 }
 
+func listKinds() []faultKind {
+	return slices.Concat(kinds, harmlessKinds, remoteKinds, silenceKinds, []faultKind{splitVote})
+}
+
 func (c *Cluster) happen(e event) {
 	c.note("--- %s", e)
-	for _, k := range slices.Concat(kinds, harmlessKinds, remoteKinds, silenceKinds, []faultKind{splitVote}) {
+	for _, k := range listKinds() {
 		if k.kind == e.kind {
 			k.do(c, e)
 		}

@@ -6,7 +6,7 @@ import "time"
 const rareFaultPause = 20 * time.Second
 
 // appendRareFault ends some histories with a situation that random faults seldom produce. Without it, whether a planted
-// mistake is found depends on the timing of a single seed. It draws no random number, so known seeds keep their events.
+// mistake is found depends on the timing of a single seed.
 func appendRareFault(events []event, seed uint64, s *site) []event {
 	var together []kind
 	switch hasRemotes, turn := seed >= firstRemoteSeed, seed%9; {

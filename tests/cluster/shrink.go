@@ -33,9 +33,8 @@ func (h *history) report(broken []string) string {
 	for _, x := range broken {
 		fmt.Fprintln(&b, x)
 	}
-	fmt.Fprintf(&b, "with the events\n")
+	fmt.Fprintf(&b, "for testdata/regressions.txt:\n%s\n", h.encode("NAME"))
 	for _, e := range h.events {
-		fmt.Fprintf(&b, "%s\n", e)
 		keep = append(keep, fmt.Sprint(e.number))
 	}
 	fmt.Fprintf(&b, "see it happen: make simulate SEED=%d EVENTS=%s", h.seed, strings.Join(keep, ","))
