@@ -28,12 +28,15 @@ type Writer struct {
 
 	mu      sync.Mutex
 	pending map[string]*[]byte
+	// saves counts the calls of Save, and attempted those whose content Flush has tried to write.
+	saves, attempted uint64
+	flushed          chan struct{} // closed at the end of the next Flush
 }
 
 // New returns a Writer of files with that mode. The directory is created when it is needed.
 func New(dir string, mode os.FileMode, log *slog.Logger) *Writer {
 	return &Writer{dir: dir, mode: mode, log: log, wake: make(chan struct{}, 1), failed: map[string]bool{},
-		pending: map[string]*[]byte{}}
+		pending: map[string]*[]byte{}, flushed: make(chan struct{})}
 }
 
 // Path returns the location of a file.
@@ -43,6 +46,7 @@ func (w *Writer) Path(name string) string { return filepath.Join(w.dir, name) }
 func (w *Writer) Save(name string, data []byte) {
 	w.mu.Lock()
 	w.pending[name] = &data
+	w.saves++
 	w.mu.Unlock()
 	select {
 	case w.wake <- struct{}{}:
@@ -58,6 +62,20 @@ func (w *Writer) SaveJSON(name string, v any) {
 		return
 	}
 	w.Save(name, data)
+}
+
+// Await returns when the content that a file has been given so far is on disk or has failed to be, or when ctx ends.
+func (w *Writer) Await(ctx context.Context, name string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for saves := w.saves; w.pending[name] != nil && w.attempted < saves && ctx.Err() == nil; w.mu.Lock() {
+		flushed := w.flushed
+		w.mu.Unlock()
+		select {
+		case <-flushed:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Run writes queued files until ctx ends, and then those that are left.
@@ -80,7 +98,7 @@ func (w *Writer) Run(ctx context.Context) {
 // Flush tries each queued file once, and reports whether all were written. It must not be called during Run.
 func (w *Writer) Flush() bool {
 	w.mu.Lock()
-	batch := maps.Clone(w.pending)
+	batch, saves := maps.Clone(w.pending), w.saves
 	w.mu.Unlock()
 	for name, data := range batch {
 		err := os.MkdirAll(w.dir, w.mode|w.mode&0o444>>2) // whoever may read the files may enter the directory
@@ -101,5 +119,9 @@ func (w *Writer) Flush() bool {
 		}
 		w.mu.Unlock()
 	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	close(w.flushed)
+	w.attempted, w.flushed = saves, make(chan struct{})
 	return len(w.failed) == 0
 }

@@ -31,3 +31,26 @@ func TestWriter_SavesTheLatestContentWhenTheDiskIsBack(t *testing.T) {
 		}
 	})
 }
+
+func TestWriter_AwaitReturnsAfterTheAttempt(t *testing.T) {
+	for _, isBroken := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			dir := filepath.Join(t.TempDir(), "state")
+			if isBroken && os.WriteFile(dir, nil, 0o600) != nil {
+				t.Fatal("cannot block the directory")
+			}
+			w, hasReturned := New(dir, 0o600, slog.New(slog.DiscardHandler)), make(chan struct{})
+			w.SaveJSON("file", 1)
+			go func() { w.Await(t.Context(), "file"); close(hasReturned) }()
+			synctest.Wait()
+			select {
+			case <-hasReturned:
+				t.Fatal("it has returned before the write")
+			default:
+			}
+			w.Flush()
+			<-hasReturned
+			w.Await(t.Context(), "file") // a failed write is not awaited again
+		})
+	}
+}
