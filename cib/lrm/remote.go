@@ -11,6 +11,11 @@ const (
 	// AttrUnreachableFrom lists the cluster nodes that cannot reach the node, separated by spaces. Its connection is
 	// not started there. Pacemaker does not have this attribute.
 	AttrUnreachableFrom = "unreachable_from"
+	// AttrAddress is host:port of a remote node that is no guest. Pacemaker does not have this attribute. With it, a
+	// cluster node in standby or maintenance may host the connection.
+	AttrAddress = "remote_address"
+	// AttrInUse is true while such a node may be running resources. It then outlasts the deletion of its connection.
+	AttrInUse = "in_use"
 )
 
 // IsConnectionAgent reports whether an agent is ocf:pacemaker:remote, which connects a remote or guest node.

@@ -184,7 +184,7 @@ func (m *Maker) shutDown(n *model.Node) *action.Action {
 			continue
 		}
 		st := m.S.Rsc(a.Rsc)
-		if st.Maintenance || m.S.Node(n).Maintenance || !st.Managed && !st.Blocked {
+		if st.Maintenance || m.S.Node(n).Maintenance && !a.Rsc.Relayed || !st.Managed && !st.Blocked {
 			continue // it stays as it is, or can only be stopped by hand
 		}
 		a.Clear(action.Optional)

@@ -79,16 +79,23 @@ func containsGuest(r *model.Resource) bool {
 }
 
 // discovers reports whether the configuration lets a resource be probed on a node.
-func (m *Maker) discovers(r *model.Resource, n *model.Node) bool {
-	st, node := m.S.Rsc(r), m.S.Node(n)
+func discovers(s *model.State, r *model.Resource, n *model.Node) bool {
+	st, node := s.Rsc(r), s.Node(n)
 	mode, e := node.Discover, st.Allowed.At(n)
 	if e != nil {
 		mode = e.Mode
 	}
-	if (st.Exclusive || m.S.Rsc(r.Top()).Exclusive) && (e == nil || mode != model.DiscoverExclusive) {
+	if (st.Exclusive || s.Rsc(r.Top()).Exclusive) && (e == nil || mode != model.DiscoverExclusive) {
 		return false
 	}
-	return m.M.Options.StartupProbes && !node.NoDiscovery && mode != model.DiscoverNever
+	return !node.NoDiscovery && mode != model.DiscoverNever
+}
+
+// MayBeActive reports whether a primitive could be found on a node of which nothing is known. That is ruled out only
+// where it is neither allowed nor probed.
+func MayBeActive(s *model.State, r *model.Resource, n *model.Node) bool {
+	score, isListed := s.Rsc(r).Allowed.Score(n)
+	return slices.Contains(s.Rsc(r).Running, n) || canBeOn(r, n) && (discovers(s, r, n) || isListed && score >= 0)
 }
 
 func (m *Maker) probePrimitive(r *model.Resource, n *model.Node) bool {
@@ -96,7 +103,8 @@ func (m *Maker) probePrimitive(r *model.Resource, n *model.Node) bool {
 	if !canBeOn(r, n) || r.Container != nil && !r.Connection || r.Orphan || st.Known.Has(n) {
 		return false
 	}
-	if !m.discovers(r, n) && !n.Unprobed[r.ID] && !n.Unprobed[r.XMLID] || n.IsGuest() && m.guestDown(n, top) {
+	isDiscovered := m.M.Options.StartupProbes && discovers(m.S, r, n)
+	if !isDiscovered && !n.Unprobed[r.ID] && !n.Unprobed[r.XMLID] || n.IsGuest() && m.guestDown(n, top) {
 		return false
 	}
 	probe := m.B.Get(action.Ask{Rsc: r, Op: action.Op{Name: "monitor"}, Node: n})

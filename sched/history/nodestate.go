@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/model"
 	"github.com/holdfast-ha/holdfast/sched/rule"
 	"github.com/holdfast-ha/holdfast/sched/scalar"
@@ -21,6 +22,7 @@ func (r *reader) nodeState(e *cibxml.Element) {
 	}
 	s := &nodeState{xml: e, name: name, records: addPlanInput(&r.input, name, parseRecords(e))}
 	r.states = append(r.states, s)
+	r.restoreConnection(e)
 	if !r.attach(s) {
 		r.log.ConfigWarning("Ignoring recorded node state for '%s' because it is no longer in the configuration", cmp.Or(name, e.ID()))
 		return
@@ -29,6 +31,9 @@ func (r *reader) nodeState(e *cibxml.Element) {
 	st := r.st.Node(n)
 	if n.IsRemoteType() {
 		st.WasFenced = scalar.MinInt(e.Get("node_fenced"), 0) != 0
+		if n.IsRemote() && n.Connection != nil {
+			n.Connection.Relayed = e.Get(lrm.AttrAddress) != ""
+		}
 		return
 	}
 	r.b.NodeAttributes(n, e.Child("transient_attributes"), rule.Replace)

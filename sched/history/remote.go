@@ -4,9 +4,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
+
+// restoreConnection keeps a node that is in use although its connection was deleted. As an orphan, it is drained or
+// fenced, even if no history has the connection any more.
+func (r *reader) restoreConnection(state *cibxml.Element) {
+	if name := state.Get("uname"); state.Get(lrm.AttrInUse) == "true" && r.m.Resource(name) == nil {
+		r.b.AddOrphan(cibxml.New("lrm_resource", "id", name, "class", "ocf", "provider", "pacemaker", "type", "remote"))
+	}
+}
 
 // applyReachability adds what only Holdfast's DC knows of a remote node. The connection stays off the cluster nodes
 // that cannot reach it. If another DC may have started resources there, it is fenced unless it can be connected and

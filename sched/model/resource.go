@@ -62,6 +62,7 @@ type Resource struct {
 	RestartType   bool // deprecated restart-type=restart
 	FenceDevice   bool
 	Connection    bool // ocf:pacemaker:remote
+	Relayed       bool // a connection that a member in standby or maintenance may host
 	Orphan        bool
 	NeedsQuorum   bool
 	NeedsFencing  bool

@@ -1,6 +1,7 @@
 package place
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -74,6 +75,10 @@ func (a *Assignment) best(r *model.Resource, prefer *model.Node, to intent) {
 		a.finalize(r, nil, 0, false, to)
 		return
 	}
+	if relay := a.findSpareRelay(r, list, cmp.Or(prefer, current)); relay != nil {
+		a.finalize(r, relay.node, relay.entry.Score, true, to)
+		return
+	}
 	if prefer != nil {
 		if e := table.At(prefer); e != nil && e.Score >= list[0].entry.Score && a.usable(prefer, e) {
 			a.finalize(r, prefer, e.Score, false, to)
@@ -86,6 +91,21 @@ func (a *Assignment) best(r *model.Resource, prefer *model.Node, to intent) {
 		chosen = a.stay(r, list, current)
 	}
 	a.finalize(r, chosen.node, chosen.entry.Score, false, to)
+}
+
+// findSpareRelay returns a member in standby or maintenance for a connection that has no other host.
+func (a *Assignment) findSpareRelay(r *model.Resource, list []candidate, prefer *model.Node) (relay *candidate) {
+	if !r.Relayed || a.usable(list[0].node, list[0].entry) {
+		return nil
+	}
+	for i, c := range list {
+		st := a.S.Node(c.node)
+		if c.entry.Score >= 0 && c.node.Kind == model.Member && st.Online && !st.Unclean && !st.Shutdown &&
+			!st.Pending && (relay == nil || c.node == prefer) {
+			relay = &list[i]
+		}
+	}
+	return relay
 }
 
 // stay returns the present node of the resource if it is as good as the best one.
