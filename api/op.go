@@ -127,6 +127,8 @@ func (g Generation) Before(o Generation) bool {
 type Enlist struct {
 	DC         string     `json:"dc"`
 	Generation Generation `json:"generation"`
+	// Leases tells a remote node that this DC renews them. Otherwise the node drops those that it has.
+	Leases bool `json:"leases,omitempty" older:"omit"`
 }
 
 // Enlisted is the node's answer: everything that it knows of what it runs.
@@ -135,6 +137,9 @@ type Enlisted struct {
 	// Session identifies this start of the node's crmd; a new one has an empty history and must be probed.
 	Session    string `json:"session"`
 	FeatureSet string `json:"feature_set"`
+	// Boot is the kernel's boot ID of a remote node, and Leases says that it has some.
+	Boot   string `json:"boot,omitempty"`
+	Leases bool   `json:"leases,omitempty"`
 	// Seq is the last update that the answer contains.
 	Seq uint64 `json:"seq"`
 	// History are the lrm_resource elements.
@@ -165,6 +170,8 @@ type Orders struct {
 	Orders     []Order    `json:"orders"`
 	// Session, if set, is the only run of the daemon that may carry them out.
 	Session string `json:"session,omitempty" older:"omit"`
+	// Leases, if set, replace those of a remote node.
+	Leases *RemoteLeases `json:"leases,omitempty" older:"omit"`
 }
 
 // Updates are reports of one node to its DC, oldest first.

@@ -49,3 +49,25 @@ type RemoteUpdates struct {
 	DC      string  `json:"dc"`
 	Updates Updates `json:"updates"`
 }
+
+// RemoteLeases say what a remote node has to stop by itself, and when, if it hears no more from the cluster.
+type RemoteLeases struct {
+	Tickets []RemoteLease `json:"tickets,omitempty"`
+}
+
+// RemoteLease is that of one ticket.
+type RemoteLease struct {
+	Ticket    string      `json:"ticket"`
+	Remaining int64       `json:"remaining"` // ms
+	Steps     []LeaseStep `json:"steps"`
+}
+
+// LeaseStep is an operation that follows from the loss of a ticket.
+type LeaseStep struct {
+	Resource string `json:"resource"` // without an instance number
+	Task     string `json:"task"`     // demote or stop
+	// Stage orders the steps: each begins when those of lower stages have ended.
+	Stage int `json:"stage"`
+	// Resets says that the machine is reset if the resource cannot be stopped.
+	Resets bool `json:"resets,omitempty"`
+}

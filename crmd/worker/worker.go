@@ -113,6 +113,8 @@ type Worker struct {
 	// expects are the resources that may have been sent here, whatever the history says.
 	expects map[string]bool
 
+	ownOrders int // numbers the operations that no DC has sent
+
 	seq      uint64
 	unsent   []api.NodeUpdate
 	overflow bool

@@ -115,8 +115,10 @@ func (d *Daemon) Drain() {
 			_ = link.Client.Call(ctx, http.MethodPost, api.PathAttrs, request, nil) // it is repeated
 			cancel()
 		case !isExpected:
+			d.endLeases()
 			return
 		case time.Since(linked) > drainWait:
+			d.endLeases()
 			d.log.Warn("left the resources running, because no cluster node is connected")
 			return
 		}

@@ -37,7 +37,9 @@ type Config struct {
 	Listen string
 	// Executor is passed on; Dirs, Report and Log are filled in.
 	Executor executor.Config
-	Log      *slog.Logger
+	// Reset resets the machine at once.
+	Reset func()
+	Log   *slog.Logger
 }
 
 // Daemon is one remote node.
@@ -54,6 +56,7 @@ type Daemon struct {
 	exec    *executor.Executor
 	started started.Files
 	links   links
+	leases  leases
 	// unsent has capacity 1, and says that there may be something to report.
 	unsent chan struct{}
 
@@ -98,6 +101,8 @@ func New(cfg Config) (*Daemon, error) {
 		d.socket.Close()
 		return nil, err
 	}
+	d.leases.path = filepath.Join(cfg.Dirs.Run, "remote", "leases.json")
+	d.loadLeases()
 	return d, nil
 }
 

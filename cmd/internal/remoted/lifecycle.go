@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/sysrq"
 )
 
 // configError is a reason not to start that a restart does not fix.
@@ -70,7 +71,7 @@ func serve(listen, level string) error {
 	if err := cmp.Or(checkNotMember(dirs), checkNoPacemaker()); err != nil {
 		return err
 	}
-	d, err := New(Config{Dirs: dirs, Listen: listen, Log: log})
+	d, err := New(Config{Dirs: dirs, Listen: listen, Reset: func() { sysrq.End(sysrq.Restart) }, Log: log})
 	if errors.Is(err, ErrNotJoined) {
 		return configError{err}
 	} else if err != nil {

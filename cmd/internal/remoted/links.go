@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/pki"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/remotelink"
 )
 
@@ -157,7 +158,10 @@ func (d *Daemon) serveLink(ctx context.Context, link *remotelink.Link) {
 		defer d.wakeReports()
 		stopping := d.calls.Do(ctx, func(time.Time) {
 			d.worker.Disown()
-			out, err = d.worker.Enlist(in)
+			if out, err = d.worker.Enlist(in); !in.Leases {
+				d.replaceLeases(nil)
+			}
+			out.Boot, out.Leases = proc.BootID(), len(d.leases.list) > 0
 		})
 		return out, errors.Join(stopping, err)
 	})
@@ -167,6 +171,9 @@ func (d *Daemon) serveLink(ctx context.Context, link *remotelink.Link) {
 				return errReplacedLink
 			}
 			outputs, err := d.worker.Orders(in)
+			if err == nil && in.Leases != nil { // they are saved before a start
+				d.replaceLeases(in.Leases.Tickets)
+			}
 			d.perform(outputs)
 			return err
 		})

@@ -37,6 +37,9 @@ func (d *Daemon) perform(outputs []worker.Output) {
 			}
 		case worker.Unregister:
 			d.exec.Unregister(o.Rsc)
+		case worker.Reset:
+			d.log.Error("resetting this machine: a resource has outlived its ticket, and cannot be stopped", "rsc", o.Rsc)
+			d.cfg.Reset()
 		case worker.Leave:
 			d.log.Info("left the resources running, because this node is in maintenance")
 			d.leave()
@@ -55,7 +58,10 @@ func (d *Daemon) takeResult(r executor.Result) {
 		return d.exec.Metadata(ctx, r.Op.Class, r.Op.Provider, r.Op.Type)
 	})
 	d.log.Info("operation ended", "op", r.Op.Key(), "status", r.Status, "rc", r.RC, "ms", r.ExecMs)
-	_ = d.calls.Post(func(time.Time) { d.perform(d.worker.Result(result)) }) // fails only when the daemon ends
+	_ = d.calls.Post(func(time.Time) { // fails only when the daemon ends
+		d.perform(d.worker.Result(result))
+		d.enforceLeases()
+	})
 }
 
 func (d *Daemon) wakeReports() {
