@@ -124,6 +124,7 @@ type Daemon struct {
 	exec       *executor.Executor
 	started    started.Files
 	attributes attributes
+	records    remoteRecords
 	operations operations
 	reports    reports
 	arrivals   arrivals

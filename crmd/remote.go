@@ -32,6 +32,7 @@ type remoteNodes struct {
 	host       *remotehost.Host
 	containers *container.Preparer
 	control    *control
+	records    *remoteRecords
 	reports    *reports
 	snaps      *snapshots
 	tasks      *tasks
@@ -134,7 +135,7 @@ func (r *remoteNodes) enlist(o controller.EnlistRemote) {
 		result := controller.EnlistResult{Node: o.Node, Err: r.announce(ctx, o)}
 		if result.Err == nil {
 			result.Answer, result.Err = routeRemoteJoin.call(ctx, r, o.Host,
-				relayed[api.Enlist]{o.Node, r.node, api.Enlist{DC: r.node, Generation: o.Generation}})
+				relayed[api.Enlist]{o.Node, r.node, api.Enlist{DC: r.node, Generation: o.Generation, Leases: true}})
 		}
 		r.control.report(result)
 		if result.Err == nil {
@@ -143,7 +144,10 @@ func (r *remoteNodes) enlist(o controller.EnlistRemote) {
 	})
 }
 
-// announce returns when more than half of the members know that the node may be running resources.
+// queryDurable asks a member to answer only when the records of remote nodes are on its disk.
+const queryDurable = "durable"
+
+// announce returns when more than half of the members have stored that the node may be running resources.
 func (r *remoteNodes) announce(ctx context.Context, o controller.EnlistRemote) error {
 	others := slices.DeleteFunc(slices.Clone(o.Members), func(name string) bool { return name == r.node })
 	results := make(chan error, len(others))
@@ -151,9 +155,11 @@ func (r *remoteNodes) announce(ctx context.Context, o controller.EnlistRemote) e
 		r.tasks.spawn(func(ctx context.Context) {
 			ctx, cancel := context.WithTimeout(ctx, callTimeout)
 			defer cancel()
-			results <- r.client(name).Call(ctx, http.MethodPost, orders.PathAttrs, []attrs.Entry{o.Connected}, nil)
+			results <- r.client(name).Call(ctx, http.MethodPost, orders.PathAttrs+"?"+queryDurable,
+				[]attrs.Entry{o.Connected}, nil)
 		})
 	}
+	r.records.await(ctx)
 	var failure error
 	for stored, asked := 1, 0; 2*stored <= len(o.Members); asked++ {
 		if asked == len(others) {
@@ -257,7 +263,7 @@ func (r *remoteNodes) forwardUpdates(ctx context.Context, node string, in api.Re
 func (d *Daemon) wireRemoteNodes() {
 	r := &d.remotes
 	*r = remoteNodes{node: d.node, control: &d.control, reports: &d.reports, snaps: &d.snaps, tasks: &d.tasks,
-		client: d.peers.RelayClient, fencer: d.fencer}
+		client: d.peers.RelayClient, fencer: d.fencer, records: &d.records}
 	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode}
 	r.host = remotehost.New(remotehost.Config{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "remote"),
 		Identity: d.identity.Identity, Sign: d.signRemoteNode, Resolve: d.resolveClusterNode,

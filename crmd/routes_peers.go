@@ -74,7 +74,11 @@ func (d *Daemon) peerHandler() http.Handler {
 			ipc.Fail(w, err)
 			return
 		}
-		finish(w, nil, d.control.input(controller.AttrReceived{Entries: in}))
+		err := d.control.input(controller.AttrReceived{Entries: in})
+		if r.URL.RawQuery == queryDurable {
+			d.records.await(r.Context())
+		}
+		finish(w, nil, err)
 	})
 	mux.Handle(pathClient+"/", http.StripPrefix(pathClient, d.clientHandler(true)))
 	return mux

@@ -202,6 +202,8 @@ func (d *Daemon) openExecutor() (err error) {
 // wireConfiguration connects what keeps and changes the CIB and the cluster file.
 func (d *Daemon) wireConfiguration(file *config) {
 	d.files = statefile.New(d.cfg.Dirs.State("crmd"), 0o600, d.log)
+	d.records = remoteRecords{control: &d.control, files: d.files, log: d.log}
+	d.records.load(time.Now())
 	d.file = clusterFile{path: d.cfg.Dirs.ClusterFile(), conf: d.cfg.Dirs.CorosyncConf(), node: d.node, store: d.store, control: &d.control, corosync: d.corosync,
 		news: make(chan struct{}, 1), log: d.log, level: d.cfg.Level}
 	d.file.now.Store(file)

@@ -47,7 +47,7 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 func (a *Attrs) Own(others ...string) []Entry {
 	var out []Entry
 	for _, name := range a.names() {
-		if strings.HasPrefix(name, "#") && name != Connected {
+		if strings.HasPrefix(name, "#") && name != Connected && name != Boot {
 			continue
 		}
 		out = slices.Grow(out, len(a.byName[name].sorted))

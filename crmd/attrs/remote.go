@@ -4,7 +4,28 @@ package attrs
 // connection is stopped or it is fenced, so every later DC knows that resources may be running there.
 //
 // A remote node keeps no attributes itself. Every cluster node repeats and saves them like its own.
+//
+// The value is the node's address, or NoAddress for a guest and from an older DC. Values with an address and deletions
+// are the node's durable record, which also outlasts a power loss.
 const Connected = "#connected"
+
+// NoAddress is the value of Connected that ends with a boot, as a guest does.
+const NoAddress = "true"
+
+// Boot is a private attribute of a remote node: the boot ID to which its other attributes belong.
+const Boot = "#boot"
+
+// ListDurable returns the entries that have to outlast a boot, sorted by node.
+func (a *Attrs) ListDurable() (entries []Entry) {
+	if at := a.byName[Connected]; at != nil {
+		for _, e := range at.sorted {
+			if e.Value != NoAddress {
+				entries = append(entries, *e)
+			}
+		}
+	}
+	return entries
+}
 
 // isRemote reports whether a node has ever been connected as a remote node.
 func (a *Attrs) isRemote(node string) bool {

@@ -130,7 +130,9 @@ type Planned struct {
 	FenceReasons map[string]string
 	// RemoteNodes are the remote and guest nodes.
 	RemoteNodes []RemoteNode
-	Relations   Relations
+	// LeaseSteps say by ticket what a remote node has to do when that is lost.
+	LeaseSteps map[string][]api.LeaseStep
+	Relations  Relations
 }
 
 // Relations say which of a plan's decisions depend on the state of which resources, so that only those wait for a probe.
@@ -143,6 +145,8 @@ type Relations struct {
 	Forced []*graph.Action
 	// HasDependents are the resources whose stop or demotion is ordered after an action of another resource.
 	HasDependents map[string]bool
+	// Reaches reports whether a component may have a resource on a remote node. nil means that every one may.
+	Reaches func(component, node string) bool
 }
 
 // FenceDone is the outcome of Fence.

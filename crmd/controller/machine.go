@@ -50,6 +50,7 @@ type Machine struct {
 	writes        *proposal.Machine
 	tickets       ticket.Copy
 	leases        ticket.Leases
+	renewals      ticket.Renewals
 
 	// earlyMirror is what the next DC has sent while this node still led. It sends its status only once.
 	earlyMirror *Mirrored
@@ -149,6 +150,7 @@ func (m *Machine) routeInput(in Input) {
 	case Planned:
 		if run, _ := m.plans.LastRun(); m.role.Leads() && in.Err == nil && in.Run == run {
 			tell[remote.Input](m, m.remotes, remote.Configured{Nodes: toRemoteConfigs(in.RemoteNodes)})
+			m.renewals.TakePlan(m.now, in.LeaseSteps)
 		}
 		tell[plan.Input](m, m.plans, plan.Scheduled{Run: in.Run, Graph: in.Graph, Err: in.Err, Source: in.Source,
 			Changes: in.Changes, Duplicates: in.Duplicates, Load: in.Load, FenceReasons: in.FenceReasons,
@@ -195,6 +197,7 @@ func (m *Machine) advance() {
 		tell[plan.Input](m, m.plans, plan.Wake{})
 		tell[plan.Input](m, m.plans, plan.ReportIdle{})
 		tell[voters.Input](m, m.voters, voters.Wake{})
+		m.renewRemoteLeases()
 	}
 	m.documents.Count()
 }
@@ -209,7 +212,7 @@ func (m *Machine) Deadline() time.Time {
 		return next
 	}
 	return deadline.Earliest(next, m.voters.Deadline(), m.writes.Deadline(), m.members.Deadline(), m.plans.Deadline(),
-		m.remotes.Deadline())
+		m.remotes.Deadline(), m.renewals.Deadline())
 }
 
 func (m *Machine) emit(o Output) { m.out = append(m.out, o) }

@@ -51,7 +51,17 @@ type EnlistRemote struct {
 // SendRemote is Send for a remote node, through the host of its connection.
 type SendRemote struct {
 	Send
-	Host string
+	Host   string
+	Leases *api.RemoteLeases
+}
+
+// Orders is the request for the node. A renewal of its leases has no order.
+func (s SendRemote) Orders(dc string) api.Orders {
+	request := s.Send.Orders(dc)
+	if request.Leases = s.Leases; s.Order.Kind == "" {
+		request.Orders = nil
+	}
+	return request
 }
 
 // ProbeRemote asks a member whether it reaches a remote node; RemoteProbed answers.

@@ -79,7 +79,8 @@ func (m *Machine) send(node string, o api.Order) {
 	if !x.IsRemote {
 		m.emit(s)
 	} else if x.Host != "" {
-		m.emit(SendRemote{s, x.Host})
+		leases := m.renewals.Issue(m.now, node, m.remotes.ConfigOf(node).Maintenance, &m.leases)
+		m.emit(SendRemote{s, x.Host, leases})
 	}
 }
 

@@ -104,7 +104,9 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	m.adoptTickets(node, in.Tickets)
 	tell[plan.Input](m, m.plans, plan.Joined{Node: node})
 	tell[join.Input](m, m.members, join.Joined{Node: node, Answer: a})
-	if !isRemote {
+	if isRemote {
+		m.renewals.TakeJoin(m.now, node, a.Leases)
+	} else {
 		tell[voters.Input](m, m.voters, voters.Joined{Node: node})
 	}
 	tell[notification.Input](m, m.notifications, notification.Joined{Node: node, Open: a.Told})
@@ -128,7 +130,7 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	}
 	tell[inflight.Input](m, m.flights, inflight.Reported{Node: node})
 	if isRemote {
-		tell[remote.Input](m, m.remotes, remote.Joined{Node: node, SameSession: sameSession})
+		tell[remote.Input](m, m.remotes, remote.Joined{Node: node, SameSession: sameSession, Boot: a.Boot})
 	} else if node != m.cluster.Node {
 		m.emit(ShareWith{node, m.attributes.Store.All()})
 	}

@@ -35,7 +35,7 @@ func (m *Machine) routePlan(o effect.Output) bool {
 		tell[ophistory.Input](m, m.histories, ophistory.Planned{Graph: o.Graph, Outdated: m.plans.IsPlanning()})
 		tell[migration.Input](m, m.migrations, migration.Planned{Graph: o.Graph})
 		tell[fence.Input](m, m.fences, fence.Planned{Graph: o.Graph, Load: o.Load, Reasons: o.FenceReasons})
-		tell[remote.Input](m, m.remotes, remote.Planned{Graph: o.Graph})
+		tell[remote.Input](m, m.remotes, remote.Planned{Graph: o.Graph, Outdated: m.plans.IsPlanning()})
 		tell[plan.Input](m, m.plans, plan.Load(o))
 		tell[plan.Input](m, m.plans, plan.Filter{})
 		tell[notification.Input](m, m.notifications,

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ticket"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/voters"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 )
@@ -60,6 +61,7 @@ func (m *Machine) resetDC() {
 	tell[migration.Input](m, m.migrations, migration.Reset{})
 	tell[notification.Input](m, m.notifications, notification.Reset{})
 	tell[remote.Input](m, m.remotes, remote.Reset{})
+	m.renewals = ticket.Renewals{}
 }
 
 func (m *Machine) takeOffice() {

@@ -1,6 +1,10 @@
 package orders
 
-import "github.com/holdfast-ha/holdfast/api"
+import (
+	"cmp"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
 
 // RelayCall has actions for one session of a remote node, which the host of its connection passes on.
 type RelayCall struct {
@@ -25,6 +29,7 @@ func (q *RelayQueues) Put(c RelayCall) *RelayCall {
 		last := queue[len(queue)-1]
 		if last.Host == c.Host && last.Session == c.Session && last.Orders.Generation == c.Orders.Generation {
 			last.Orders.Orders = append(last.Orders.Orders, c.Orders.Orders...)
+			last.Orders.Leases = cmp.Or(c.Orders.Leases, last.Orders.Leases)
 			return nil
 		}
 	}

@@ -39,6 +39,8 @@ type Plan struct {
 	Instances func(resource string) (active, promoted int)
 	// RemoteNodes are the remote and guest nodes.
 	RemoteNodes []controller.RemoteNode
+	// LeaseSteps say by ticket what a remote node has to do when that is lost.
+	LeaseSteps map[string][]api.LeaseStep
 	// Relations say which decisions depend on the state of which resources.
 	Relations controller.Relations
 	Err       error
@@ -47,7 +49,8 @@ type Plan struct {
 // Answer is the plan as the controller takes it.
 func (p *Plan) Answer(run int) controller.Planned {
 	return controller.Planned{Run: run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Duplicates: p.Duplicates,
-		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, Relations: p.Relations, Err: p.Err}
+		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, LeaseSteps: p.LeaseSteps, Relations: p.Relations,
+		Err: p.Err}
 }
 
 // Planner runs the scheduler and remembers its last run.

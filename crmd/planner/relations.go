@@ -20,6 +20,9 @@ func findRelations(r *sched.Result, g *graph.Graph) controller.Relations {
 	}
 	out := controller.Relations{Components: findComponents(r), Rebalanced: make(map[string]bool),
 		HasDependents: findDependedOn(r)}
+	if r.Model.HasRemoteNodes {
+		out.Reaches = findReach(r, out.Components)
+	}
 	forced := make(map[int]bool)
 	for _, a := range r.Transition.Steps {
 		switch {

@@ -3,12 +3,15 @@ package planner
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remoteaddr"
 	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/create"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/whatif"
 )
 
 // listRemoteNodes returns the remote and guest nodes as the scheduler has read them.
@@ -21,14 +24,63 @@ func listRemoteNodes(r *sched.Result) (list []controller.RemoteNode) {
 		role, _ := c.TargetRole()
 		x := controller.RemoteNode{Name: n.Name, InBundle: c.Bundled(), Disabled: role == model.Stopped || c.Orphan,
 			Maintenance: r.Model.State.Node(n).Maintenance || !r.Model.State.Rsc(c).Managed}
-		if c.Container != nil {
+		switch {
+		case c.Container != nil:
 			x.Container = c.Container.ID
-		} else {
+		case c.Orphan:
+			x.Address = n.State.Get(lrm.AttrAddress)
+		default:
 			x.Address = remoteaddr.Of(c.ID, r.Assignment.B.Conf.Params(c, nil).Get)
 		}
 		list = append(list, x)
 	}
 	return list
+}
+
+// listLeaseSteps returns by ticket what a remote node has to do when that is lost.
+func listLeaseSteps(d *whatif.Decision) map[string][]api.LeaseStep {
+	if !d.Model.HasRemoteNodes {
+		return nil
+	}
+	steps := make(map[string][]api.LeaseStep)
+	conf := d.Assignment.B.Conf
+	for ticket, losses := range sched.TicketLosses(d.Model, d.Input) {
+		listed := make(map[api.LeaseStep]bool) // the instances of a clone have the same steps
+		for _, l := range losses {
+			onFail := conf.ResponseTo(l.Rsc, lrm.OpKey(l.Rsc.ID, "stop", 0), "stop", true).OnFail
+			step := api.LeaseStep{Resource: model.BaseName(l.Rsc.ID), Task: "stop", Stage: l.Stage,
+				Resets: onFail == model.FailFence}
+			if l.Role == model.Promoted {
+				step.Task = "demote"
+			}
+			if !listed[step] {
+				listed[step], steps[ticket] = true, append(steps[ticket], step)
+			}
+		}
+	}
+	return steps
+}
+
+// findReach returns a function that says whether the state of a remote node can matter to a component: the node's
+// connection or container belongs to it, or a resource that may be active there.
+func findReach(r *sched.Result, components map[string]string) func(component, node string) bool {
+	byNode := make(map[string]map[string]bool)
+	return func(component, node string) bool {
+		n := r.Model.NodeNamed(node)
+		if n == nil || n.Connection == nil {
+			return true
+		}
+		if byNode[node] == nil {
+			byNode[node] = make(map[string]bool)
+			for _, x := range r.Model.All {
+				if x == n.Connection || x == n.Connection.Container ||
+					x.Kind == model.Primitive && create.MayBeActive(r.Assignment.S, x, n) {
+					byNode[node][components[model.BaseName(x.ID)]] = true
+				}
+			}
+		}
+		return byNode[node][component]
+	}
 }
 
 // connectBeforeGuestFences lets a remote node's connection start without waiting for the fence of a guest. Pacemaker's

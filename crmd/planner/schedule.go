@@ -37,7 +37,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	p = Plan{Graph: executable(r), Notes: account.Changes(r), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
 	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
 	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
-	p.RemoteNodes, p.Relations = listRemoteNodes(r), findRelations(r, p.Graph)
+	p.RemoteNodes, p.LeaseSteps, p.Relations = listRemoteNodes(r), listLeaseSteps(d), findRelations(r, p.Graph)
 	for _, w := range d.Withheld {
 		p.Notes = append(p.Notes, api.Note{Subject: w.ID, Stage: "order", Why: w.Why()})
 	}

@@ -19,7 +19,9 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/remoterecord"
 	"github.com/holdfast-ha/holdfast/tools"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 )
@@ -159,7 +161,30 @@ func (h holdfast) prepare(ctx context.Context, part *Part, doc *cibxml.Element) 
 			return err
 		}
 	}
+	if err := h.recordCleanRemoteNodes(dir, doc); err != nil {
+		return err
+	}
 	return part.Membership.Write(h.s.Dirs)
+}
+
+// recordCleanRemoteNodes passes on which remote nodes Pacemaker has stopped, so that they are not fenced.
+func (h holdfast) recordCleanRemoteNodes(dir string, doc *cibxml.Element) error {
+	if doc == nil {
+		return nil
+	}
+	var records []remoterecord.Record
+	for _, n := range state.Read(doc, h.s.Now()).Nodes {
+		if n.Kind == "remote" && !n.Online && !n.Unclean && len(n.Runs) == 0 {
+			records = append(records, remoterecord.Record{Node: n.Name})
+		}
+	}
+	if len(records) == 0 {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(dir, remoterecord.FileName), remoterecord.Encode(records), 0o600)
 }
 
 func (h holdfast) forget(ctx context.Context) error {

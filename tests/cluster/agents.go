@@ -204,7 +204,7 @@ func (a *agents) end(r *agentRun, how fault) {
 		a.c.note("%s: %s of %s: %s", r.d.n.name, r.op.Task, r.op.Rsc, out.RC)
 	}
 	if x := r.d.n.remote; x != nil && r.op.Task == "stop" && out.RC != lrm.RCOK {
-		x.excuseFence()
+		x.justifyFence()
 	}
 	if r.op.Task == "start" {
 		a.botched[r.op.Rsc] = out.RC != lrm.RCOK

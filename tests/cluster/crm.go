@@ -61,8 +61,8 @@ func startCRM(n *node) *crm {
 	if n.c.mistake != forgottenTickets {
 		d.machine.Step(d.clock(), n.tickets)
 	}
-	if len(n.attrs) > 0 {
-		d.machine.Step(d.clock(), controller.AttrReceived{Entries: n.attrs})
+	if saved := slices.Concat(n.records, n.attrs); len(saved) > 0 {
+		d.machine.Step(d.clock(), controller.AttrReceived{Entries: saved})
 	}
 	c.note("%s starts crmd", n.name)
 	d.raft = startRaft(d.process, d.logChanged)
@@ -110,6 +110,9 @@ func (d *crm) step(in controller.Input) {
 	stop := d.n.c.meter(d, controllerCost)
 	if revision := d.machine.OwnRevision(); revision != d.savedAttrs {
 		d.n.attrs, d.savedAttrs = d.machine.OwnAttrs(), revision
+		if d.n.c.mistake != volatileRecords {
+			d.n.records = d.machine.RemoteRecords()
+		}
 	}
 	d.n.met, d.n.tickets = d.machine.Met(), d.machine.Tickets()
 	stop()

@@ -67,11 +67,12 @@ const (
 	blindConnection    mistake = "a probe of a remote node always succeeds"
 	unreportedRestart  mistake = "holdfast-remote does not report that it has restarted"
 	droppedConnections mistake = "a crmd that restarts drops its connections"
+	volatileRecords    mistake = "the records of remote nodes end with a boot"
 	unreportedSilence  mistake = "a host does not report that a remote node is silent"
 )
 
 var remoteMistakes = []mistake{unannounced, ignoredUnconfirmed, hostOnlyProbes, blindConnection, unreportedRestart,
-	droppedConnections, unreportedSilence}
+	droppedConnections, unreportedSilence, volatileRecords}
 
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,

@@ -38,10 +38,11 @@ type node struct {
 	crm       *crm
 	fencer    *fencer
 
-	// disk and fences outlast a loss of power, run, attrs and met do not.
-	disk   replica
-	fences fencerDisk
-	run    map[string]worker.Started
+	// disk, fences and records outlast a loss of power, run, attrs and met do not.
+	disk    replica
+	fences  fencerDisk
+	records []attrs.Entry // of the remote nodes
+	run     map[string]worker.Started
 	// These outlast a restart of crmd: the attributes, the members that may run resources, and the tickets.
 	attrs   []attrs.Entry
 	met     []controller.Met

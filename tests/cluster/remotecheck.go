@@ -11,10 +11,13 @@ import (
 
 const (
 	sampleInterval = 100 * time.Millisecond
-	// excuseTime is how long after its last fault a remote node may be fenced although the DC has been idle since.
-	excuseTime = 3 * time.Second
+	// faultMemory is how long after its last fault a remote node may be fenced although the DC has been idle since.
+	faultMemory = 3 * time.Second
 	// detectionLimit is how long an idle DC may count a remote machine without power as online.
 	detectionLimit = 3 * token
+	// resolutionLimit is how long a DC may take to connect or fence a machine with services. The longest wait is that
+	// for a machine that may be booting, or whose daemon restarts.
+	resolutionLimit = 30 * time.Second
 	// maxPlans is how often the schedulers may run within planWindow.
 	maxPlans, planWindow = 150, 10 * time.Second
 )
@@ -27,16 +30,11 @@ func (r *remoteNode) session() string {
 	return r.daemon.session
 }
 
-func (r *remoteNode) excuseFence() { r.excusedAt = r.c.now() }
+func (r *remoteNode) justifyFence() { r.faultAt = r.c.now() }
 
 // sampleReachability notes which remote nodes no member of a quorate partition reaches.
 func (c *Cluster) sampleReachability() {
 	c.net.At(sampleInterval, c.sampleReachability)
-	if !slices.ContainsFunc(c.nodes, func(n *node) bool { return n.power }) {
-		for _, r := range c.remotes.all {
-			r.unseen = true
-		}
-	}
 	for _, n := range c.nodes {
 		dc := n.crm
 		if dc == nil || !dc.machine.Leads() || dc.view == nil || !dc.view.Quorum.Quorate {
@@ -48,13 +46,13 @@ func (c *Cluster) sampleReachability() {
 		isIdle := dc.machine.State() == "S_IDLE"
 		for _, r := range c.remotes.all {
 			c.checkDetection(dc, r, isIdle && len(members) == c.size)
-			c.checkRecovery(dc, r, isIdle && len(members) == len(dc.view.Members))
+			c.checkRecovery(dc, r, members, isIdle)
 			switch {
 			case !slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable }):
-				r.excuseFence()
-			case isIdle && !r.excusedAt.IsZero() && c.now().Sub(r.excusedAt) > excuseTime &&
+				r.justifyFence()
+			case isIdle && !r.faultAt.IsZero() && c.now().Sub(r.faultAt) > faultMemory &&
 				dc.machine.Takes(r.name, r.session()) && c.isManaged(r) && len(dc.machine.FenceFailures()) == 0:
-				r.excusedAt = time.Time{}
+				r.faultAt = time.Time{}
 			}
 		}
 	}
@@ -63,7 +61,7 @@ func (c *Cluster) sampleReachability() {
 // checkDetection checks that an undisturbed cluster notices in time that a remote machine has lost power.
 func (c *Cluster) checkDetection(dc *crm, r *remoteNode, isUndisturbed bool) {
 	if dc.machine.Takes(r.name, r.session()) {
-		r.lastSession, r.unseen = r.session(), false
+		r.lastSession = r.session()
 	}
 	if !isUndisturbed || r.power || r.container != "" || !c.isManaged(r) || !dc.machine.Takes(r.name, r.lastSession) {
 		r.unnoticed = 0
@@ -72,13 +70,24 @@ func (c *Cluster) checkDetection(dc *crm, r *remoteNode, isUndisturbed bool) {
 	}
 }
 
-// checkRecovery checks that a DC is not idle while a machine that has resources is neither connected nor fenced.
+// checkRecovery checks that a machine with services is connected or fenced in time, and that a DC is not idle before.
 // Deferring all starts would be safe, but it is an outage.
-func (c *Cluster) checkRecovery(dc *crm, r *remoteNode, isUndisturbed bool) {
+func (c *Cluster) checkRecovery(dc *crm, r *remoteNode, members []*node, isIdle bool) {
 	isBusy := slices.ContainsFunc(c.agents.services, func(s *service) bool { return s.n == r.node && !s.proven })
+	isReached := slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable })
+	isJoined := isReached && dc.machine.Takes(r.name, r.session())
+	canFence := len(dc.machine.FenceFailures()) == 0 && !c.now().Before(c.supply.slowUntil)
+	canAsk := isReached && len(members) == c.size // in maintenance, a lost host is not fenced either
+	if len(members) < len(dc.view.Members) || isJoined || !isBusy || r.container != "" || !canFence ||
+		!canAsk && !c.isManaged(r) || r.lastDC != dc {
+		r.abandoned, r.unresolved, r.lastDC = 0, 0, dc
+		return
+	}
+	if r.unresolved += sampleInterval; r.unresolved > resolutionLimit {
+		c.fail("%s has neither connected nor fenced %s within %s", dc.n.name, r.name, resolutionLimit)
+	}
 	isHosted := slices.ContainsFunc(c.nodes, func(n *node) bool { return n.power && slices.Contains(n.hosted, r) })
-	if !isUndisturbed || isHosted || !isBusy || r.container != "" || !c.isManaged(r) ||
-		len(dc.machine.FenceFailures()) > 0 {
+	if !isIdle || isHosted {
 		r.abandoned = 0
 	} else if r.abandoned += sampleInterval; r.abandoned > detectionLimit {
 		c.fail("%s is idle, and has neither connected nor fenced %s", dc.n.name, r.name)
@@ -86,7 +95,8 @@ func (c *Cluster) checkRecovery(dc *crm, r *remoteNode, isUndisturbed bool) {
 }
 
 func (c *Cluster) isManaged(r *remoteNode) bool {
-	return c.configured("maintenance") != "true" && c.configured(r.name+"-maintenance") != "true"
+	return c.configured("maintenance") != "true" && c.configured(r.name+"-maintenance") != "true" &&
+		c.configured(r.name+"-is-managed") != "false"
 }
 
 // checkRemoteFence checks that a DC may have a remote node fenced.
@@ -96,24 +106,9 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, r.name)
 	case r.container != "":
 		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)
-	case len(dc.view.Members) < c.size && !c.mayConnect(dc, r):
-		// Its host may have been lost, and no other member may connect to find out what it runs.
-	case r.unseen && !c.mayConnect(dc, r):
-		// Startup fencing, as in Pacemaker: no member knows what it runs, and none may connect to find out.
-	case c.remotes.guarded || r.excusedAt.IsZero():
+	case c.remotes.guarded || r.faultAt.IsZero():
 		c.fail("%s has %s fenced, which a member reaches", dc.n.name, r.name)
 	}
-}
-
-// mayConnect reports whether the administrator lets any member that reaches a node host its connection.
-func (c *Cluster) mayConnect(dc *crm, r *remoteNode) bool {
-	isAvailable := func(m api.Member) bool {
-		leaving, _ := dc.machine.Attrs("shutdown", m.Name)
-		return len(leaving) == 0 && c.configured(fmt.Sprintf("standby-%d", m.ID)) != "on" &&
-			r.hasPathFrom(c.node(m.Name))
-	}
-	return c.configured(r.name) == "remote" && c.configured(r.name+"-target-role") != "Stopped" &&
-		slices.ContainsFunc(dc.view.Members, isAvailable)
 }
 
 // checkUntouched checks that the loss of a host or of a path does not stop or demote a service on a remote machine.

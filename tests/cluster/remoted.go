@@ -108,7 +108,7 @@ func (d *remoted) disconnect(l *link) {
 func (d *remoted) join(l *link, in api.Enlist) (api.Enlisted, error) {
 	d.worker.Disown()
 	answer, err := d.worker.Enlist(in)
-	if err == nil {
+	if answer.Boot = strconv.Itoa(d.n.boots); err == nil {
 		d.n.c.agents.returned(d.n, in.DC)
 		d.n.remote.isolated = false
 	}

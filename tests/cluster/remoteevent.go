@@ -92,7 +92,7 @@ var remoteKinds = []faultKind{
 	}),
 	onRemote("a remote node is fenced from outside", func(c *Cluster, r *remoteNode, e event) {
 		if f := c.nodes[e.node].fencer; f != nil && r.container == "" {
-			r.excuseFence()
+			r.justifyFence()
 			f.do(func() {
 				f.request(api.FenceRequest{ID: c.name(), Target: r.name, Action: "reboot", Timeout: 20000,
 					Client: "stonith_admin", Origin: f.n.name}, false, func(api.FenceResult) {})
@@ -117,6 +117,27 @@ var remoteKinds = []faultKind{
 		c.admin.removeConnection(r)
 		c.net.At(e.last, func() { c.admin.addConnection(r) })
 	}),
+	onRemote("a connection is unmanaged for a while", func(c *Cluster, r *remoteNode, e event) {
+		c.lasts(3 * e.last)
+		c.admin.setConnectionMeta(r, "is-managed", "false")
+		c.net.At(3*e.last, func() { c.admin.setConnectionMeta(r, "is-managed", "true") })
+	}),
+	onRemote("a connection is removed, and the power fails", func(c *Cluster, r *remoteNode, e event) {
+		c.lasts(6 * e.last)
+		c.admin.removeConnection(r)
+		c.net.At(e.last/100, func() { c.blackOut(e.last) })
+		c.net.At(6*e.last, func() { c.admin.addConnection(r) })
+	}),
+	onRemote("all but the host are in standby for a while", func(c *Cluster, r *remoteNode, e event) {
+		c.lasts(3 * e.last)
+		for _, n := range c.present() {
+			if n != r.findHost() {
+				c.admin.standby(n, "on")
+				c.net.At(3*e.last, func() { c.admin.standby(n, "off") })
+			}
+		}
+	}),
+	{"all cluster nodes lose power", func(c *Cluster, e event) { c.blackOut(e.last) }},
 	onRemote("a connection is refreshed", func(c *Cluster, r *remoteNode, _ event) {
 		c.admin.refresh(&resource{id: r.name})
 	}),
@@ -172,6 +193,14 @@ func makeRemoteEvents(rng *rand.Rand, s *site) (out []event) {
 		}
 	}
 	return out
+}
+
+// blackOut cuts the power of all cluster nodes for a while.
+func (c *Cluster) blackOut(last time.Duration) {
+	for _, n := range c.present() {
+		n.cut("an accident")
+		c.net.At(last+c.between(0, time.Second), n.boot)
+	}
 }
 
 // findHost returns a node that hosts the connection, or else the first one.

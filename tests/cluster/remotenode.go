@@ -27,19 +27,19 @@ type remoteNode struct {
 	daemon    *remoted
 	halted    bool // its daemon was shut down, and nothing restarts it
 	removed   bool // its connection is not in the configuration
-	unseen    bool // all cluster nodes were off at once, and it has not joined since
 	// cutUntil is until when the path from each cluster node is broken.
 	cutUntil map[*node]time.Time
 	// isolated is set from a fence that leaves the machine running until it joins again. Its services harm nothing.
 	isolated, switchedOff bool
-	// excusedAt is when there last was a reason to fence it, zero if the cluster has got over that.
-	excusedAt time.Time
+	// faultAt is when there last was a reason to fence it, zero if the cluster has got over that.
+	faultAt time.Time
 	// lastSession is the last session of its daemon that a DC has accepted.
 	lastSession string
 	// unnoticed is how long an idle DC has counted it as online although it has no power.
 	unnoticed time.Duration
-	// abandoned is how long an idle DC has neither connected nor fenced it.
-	abandoned time.Duration
+	// abandoned is how long an idle DC has neither connected nor fenced it, and unresolved how long any DC has not.
+	abandoned, unresolved time.Duration
+	lastDC                *crm // to which they apply
 }
 
 func (c *Cluster) addRemoteNodes() {

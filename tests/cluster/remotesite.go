@@ -127,7 +127,8 @@ func (a *admin) removeConnection(r *remoteNode) {
 		return
 	}
 	r.removed = true
-	a.writeAll(r.name, "", map[string]string{r.name + "-target-role": "", r.name + "-maintenance": ""},
+	a.writeAll(r.name, "",
+		map[string]string{r.name + "-target-role": "", r.name + "-maintenance": "", r.name + "-is-managed": ""},
 		func() cib.Command {
 			return cib.Command{Op: cib.OpDelete, Section: "resources", Input: cibxml.New("primitive", "id", r.name)}
 		})
@@ -145,5 +146,6 @@ func (a *admin) restoreRemoteNodes() {
 		a.addConnection(r)
 		a.setConnectionMeta(r, "target-role", "Started")
 		a.setConnectionMeta(r, "maintenance", "false")
+		a.setConnectionMeta(r, "is-managed", "true")
 	}
 }

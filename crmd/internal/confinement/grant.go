@@ -35,7 +35,7 @@ func (s Scope) GrantWrite(before, after *cibxml.Element) *api.CIBRequest {
 
 // IsUpdateGranted reports the same of one transient attribute of one node.
 func (s Scope) IsUpdateGranted(doc *cibxml.Element, u api.AttrUpdate) bool {
-	if u.Name == "" || u.Pattern != "" || u.Name == attrs.Connected {
+	if u.Name == "" || u.Pattern != "" || u.Name == attrs.Connected || u.Name == attrs.Boot {
 		return false
 	}
 	for e := range doc.Child("status").Tags("node_state") {

@@ -4,6 +4,7 @@ package attribute
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -43,7 +44,11 @@ type (
 	// Forget drops the attributes of a fenced node.
 	Forget struct{ Node string }
 	// End deletes the attributes of a remote node on all members. Nobody else would: it is in no view.
-	End struct{ Node string }
+	End struct {
+		Node string
+		// IsInUse keeps the record that the node may be running resources.
+		IsInUse bool
+	}
 	// Restore writes the attributes of a remote node, which may have been set before it had a status.
 	Restore struct{ Node string }
 )
@@ -140,7 +145,8 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		if n := m.c.StatusOf(in.Node); n != nil {
 			n.DropAttributes()
 		}
-		m.publish(m.Store.End(now, m.Store.Of(in.Node)))
+		m.publish(m.Store.End(now, slices.DeleteFunc(m.Store.Of(in.Node),
+			func(e attrs.Entry) bool { return in.IsInUse && e.Name == attrs.Connected })))
 	case Restore:
 		for _, e := range m.Store.Of(in.Node) {
 			if !e.Private {

@@ -194,6 +194,11 @@ func (s *State) Effective() *effective.Config {
 // Options returns the cluster options.
 func (s *State) Options() *effective.Options { return s.Effective().Options() }
 
+// MayRecover reports whether this partition may take resources over from another: it has quorum, or ignores its loss.
+func (s *State) MayRecover() bool {
+	return s.View.Quorum.Quorate || s.Options().NoQuorum == effective.QuorumIgnore
+}
+
 // IsFencingEnabled returns stonith-enabled.
 func (s *State) IsFencingEnabled() bool { return s.Options().FencingEnabled }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
-	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -35,12 +34,16 @@ type Sources struct {
 type Doubts struct {
 	// Silent are the members that have not said what they run. They may be running anything.
 	Silent []string
+	// Awaited are the remote nodes that have not. They may be running anything that could be found there.
+	Awaited []string
 
 	from Sources
 	plan *plan
 	// unfenced are the nodes that can be neither asked nor fenced: lost nodes while there is no fence device, and
 	// disconnected remote nodes in maintenance.
 	unfenced []string
+	// awaits says by component whether it depends on an awaited node.
+	awaits map[string]bool
 	// nodes have any doubt.
 	nodes map[string]bool
 	// unlocated are the resources with a doubt that no probe of this plan resolves, and blocked their components.
@@ -51,7 +54,8 @@ type Doubts struct {
 
 // Find collects the doubts about a plan, and orders the actions of its graph after the probes that resolve them.
 func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
-	d := &Doubts{from: from, Silent: from.Members.ListSilent(), nodes: make(map[string]bool),
+	d := &Doubts{from: from, Silent: from.Members.ListSilent(), Awaited: from.Remotes.ListDoubtful(remote.Awaited),
+		awaits: make(map[string]bool), nodes: make(map[string]bool),
 		unlocated: make(map[string]bool), blocked: make(map[string]bool), misjudged: make(map[string]bool)}
 	d.plan = newPlan(g, relations, func(node string) bool {
 		x := from.Members.Member(node)
@@ -73,9 +77,8 @@ func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 
 func (d *Doubts) findUnfenced() {
 	c := d.from.Cluster
-	d.unfenced = slices.DeleteFunc(d.from.Remotes.ListUnconfirmed(),
-		func(node string) bool { return !d.from.Remotes.ConfigOf(node).Maintenance })
-	if !c.View.Quorum.Quorate && c.Options().NoQuorum != effective.QuorumIgnore {
+	d.unfenced = d.from.Remotes.ListDoubtful(remote.Unfenced)
+	if !c.MayRecover() {
 		return // only resources start that are configured to need neither quorum nor fencing
 	}
 	for _, n := range c.View.Nodes {
@@ -101,8 +104,12 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 	if a.Resource == nil || ophistory.IsProbe(a) {
 		return false
 	}
-	if len(d.Silent) > 0 { // a resource is not stopped for a start that cannot follow, except without quorum
+	// A resource is not stopped for a start that cannot follow, except without quorum.
+	if len(d.Silent) > 0 || !d.plan.connecting[a.ID] && d.awaitsRemote(a.Resource.ID) {
 		return d.from.Cluster.View.Quorum.Quorate || livestatus.Activates(a.Task)
+	}
+	if livestatus.Activates(a.Task) && d.from.Remotes.Has(a.Node) && d.from.Flights.IsFencing(a.Node) {
+		return true // the confirmation deletes the node's history, and with it whatever was started meanwhile
 	}
 	if task := announcedTask(a); task == "start" || task == "promote" {
 		return d.unlocated[livestatus.TrimInstance(a.Resource.ID)] || d.mayRunUnfenced(a)
@@ -110,30 +117,47 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 	return d.stopWaits(a) && d.blocked[d.plan.componentOf(a.Resource.ID)] && !d.plan.beforeProbes[a.ID]
 }
 
+// awaitsRemote reports whether the plan's decision about a resource may depend on an awaited node.
+func (d *Doubts) awaitsRemote(resource string) bool {
+	if len(d.Awaited) == 0 {
+		return false
+	}
+	component := d.plan.componentOf(resource)
+	if _, isKnown := d.awaits[component]; !isKnown {
+		d.awaits[component] = d.plan.Rebalanced[component] ||
+			slices.ContainsFunc(d.Awaited, func(node string) bool { return d.plan.reaches(resource, node) })
+	}
+	return d.awaits[component]
+}
+
 // mayRunUnfenced reports whether such a node lacks a result for a resource. The scheduler accounts for any result, but
-// takes a missing or pending one for "stopped". A guest has no results for what it cannot run, nor has a machine for
-// the resource inside a bundle.
+// takes a missing or pending one for "stopped". The results of a remote node only count in maintenance, during which no
+// other DC can have started anything. A guest has none for what it cannot run, nor has a machine for the resource
+// inside a bundle.
 func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 	if a.Resource.Class == "stonith" || remote.IsConnectionAction(a) {
 		return false
 	}
+	remotes := d.from.Remotes
 	return slices.ContainsFunc(d.unfenced, func(node string) bool {
-		if last := d.from.Cluster.StatusOf(node).Resource(a.Resource.ID).Last(); last != nil {
+		config, last := remotes.ConfigOf(node), d.from.Cluster.StatusOf(node).Resource(a.Resource.ID).Last()
+		if last != nil && (config.Maintenance || !remotes.Has(node)) {
 			return last.Status == lrm.Pending
 		}
-		return d.from.Remotes.ConfigOf(node).Container == "" && !d.from.Remotes.ConfigOf(a.Node).InBundle
+		return config.Container == "" && !remotes.ConfigOf(a.Node).InBundle && d.plan.reaches(a.Resource.ID, node)
 	})
 }
 
-// Concerns reports whether a node may be running something that the plan does not stop.
+// Concerns reports whether a node may be running something that the plan does not stop, or may be needed to find out.
 func (d *Doubts) Concerns(node string) bool {
-	return d.nodes[node] || d.from.Migrations.IsTarget(node) || !d.from.Members.Member(node).IsReady()
+	return d.nodes[node] || d.from.Migrations.IsTarget(node) || !d.from.Members.Member(node).IsReady() ||
+		len(d.Awaited) > 0 && d.from.Cluster.View.Quorum.Quorate
 }
 
-// Misjudges reports whether the plan's change of a resource is probably only a result of a lost history.
+// Misjudges reports whether the plan's change of a resource is probably only a result of a missing history.
 func (d *Doubts) Misjudges(resource string) bool {
 	component := d.plan.componentOf(resource)
-	return (d.misjudged[component] || len(d.misjudged) > 0 && d.plan.Rebalanced[component]) &&
+	return d.awaitsRemote(resource) || (d.misjudged[component] || len(d.misjudged) > 0 && d.plan.Rebalanced[component]) &&
 		!d.plan.forcedResources[livestatus.TrimInstance(resource)]
 }
 

@@ -19,6 +19,12 @@ type Relations struct {
 	Rebalanced    map[string]bool
 	Forced        []*graph.Action
 	HasDependents map[string]bool
+	Reaches       func(component, node string) bool
+}
+
+// reaches reports whether the state of a remote node can matter to a resource.
+func (r Relations) reaches(resource, node string) bool {
+	return r.Reaches == nil || r.Reaches(r.componentOf(resource), node)
 }
 
 func (r Relations) componentOf(resource string) string {
@@ -38,16 +44,21 @@ type plan struct {
 	// beforeProbes and forced are the probes and the forced stops, each with all that they wait for.
 	beforeProbes, forced map[int]bool
 	forcedResources      map[string]bool
-	lastID               int
+	// connecting are the actions of connections other than stops, with all that they wait for.
+	connecting map[int]bool
+	lastID     int
 }
 
 func newPlan(g *graph.Graph, relations Relations, isReachable func(node string) bool) *plan {
 	p := &plan{Relations: relations, graph: g, synapses: make(map[int]*graph.Synapse, len(g.Synapses)),
 		fences: g.FindFenced(), locating: make(map[transition.Work]bool),
 		probes: make(map[lrm.Place]*graph.Action), forcedResources: make(map[string]bool)}
-	var probes []*graph.Action
+	var probes, connections []*graph.Action
 	for _, s := range g.Synapses {
 		a := s.Action
+		if remote.IsConnectionAction(a) && a.Task != "stop" && a.Task != graph.TaskDelete {
+			connections = append(connections, a)
+		}
 		p.synapses[a.ID], p.lastID = s, max(p.lastID, a.ID)
 		for _, input := range s.Inputs { // it may not be in the graph
 			p.lastID = max(p.lastID, input.ID)
@@ -60,6 +71,7 @@ func newPlan(g *graph.Graph, relations Relations, isReachable func(node string) 
 		}
 	}
 	p.beforeProbes, p.forced = g.FindPrerequisites(probes), g.FindPrerequisites(relations.Forced)
+	p.connecting = g.FindPrerequisites(connections)
 	for _, a := range relations.Forced {
 		if name, _, _, err := lrm.ParseOpKey(a.Key); err == nil { // a stop that a fence implies has only a key
 			p.forcedResources[livestatus.TrimInstance(name)] = true

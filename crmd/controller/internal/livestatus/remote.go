@@ -22,6 +22,18 @@ func (n *Node) MarkRemote(presence Presence, origin string) {
 	}
 }
 
+// SetRecord shows the durable record of a remote node to the scheduler, and reports whether that has changed.
+func (n *Node) SetRecord(address string, isInUse bool) bool {
+	before := n.source
+	n.setProperty(lrm.AttrAddress, address)
+	if isInUse {
+		n.setProperty(lrm.AttrInUse, "true")
+	} else {
+		n.setProperty(lrm.AttrInUse, "")
+	}
+	return n.source != before
+}
+
 // SetFenceTime records when a remote node was fenced.
 func (n *Node) SetFenceTime(at time.Time) {
 	n.setProperty(lrm.AttrFenced, strconv.FormatInt(at.Unix(), 10))

@@ -7,8 +7,7 @@ import (
 )
 
 func (m *Machine) defersFence(a *graph.Action) bool {
-	f := &facts{Machine: m}
-	return slices.ContainsFunc(fenceFilters, func(row filter) bool { return row.defers(f, a) })
+	return a.Task == graph.TaskFence && a.Meta("stonith_action") != "on" && m.parts.Remotes.DefersFence(a.Node)
 }
 
 // bypassDeferredFences takes deferred fences out of the chain in which the scheduler orders fences. Doubt about one

@@ -5,10 +5,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
-	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
-	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -16,68 +14,32 @@ import (
 // decides again. No filter sees a fence.
 type filter struct {
 	reason string
-	defers func(*facts, *graph.Action) bool
+	defers func(*Machine, *graph.Action) bool
 }
 
-// filters are, with fenceFilters, all the ways in which a transition differs from its plan.
+// filters are, with fenceFilter, all the ways in which a transition differs from its plan.
 var filters = []filter{
-	{"the status has changed since the plan was made", func(f *facts, a *graph.Action) bool {
-		return f.parts.Histories.HasAssumed() ||
-			f.wanted.reason != "" && a.Resource != nil && f.run.changed[a.Resource.ID]
+	{"the status has changed since the plan was made", func(m *Machine, a *graph.Action) bool {
+		return m.parts.Histories.HasAssumed() ||
+			m.wanted.reason != "" && a.Resource != nil && m.run.changed[a.Resource.ID]
 	}},
-	{"it is not known yet where resources are active", func(f *facts, a *graph.Action) bool {
-		return f.current.doubts.Defers(a)
+	{"it is not known yet where resources are active", func(m *Machine, a *graph.Action) bool {
+		return m.current.doubts.Defers(a)
 	}},
-	{"it is not known yet what the node runs", func(f *facts, a *graph.Action) bool {
-		return a.Task == graph.TaskShutdown && f.current.doubts.Concerns(a.Node)
+	{"it is not known yet what the node runs", func(m *Machine, a *graph.Action) bool {
+		return a.Task == graph.TaskShutdown && m.current.doubts.Concerns(a.Node)
 	}},
-	{"the resource is migrating, and may be on either node", func(f *facts, a *graph.Action) bool {
-		return a.Task == "stop" && a.Resource != nil && f.parts.Migrations.IsUnresolved(a.Node, a.Resource.ID)
+	{"the resource is migrating, and may be on either node", func(m *Machine, a *graph.Action) bool {
+		return a.Task == "stop" && a.Resource != nil && m.parts.Migrations.IsUnresolved(a.Node, a.Resource.ID)
 	}},
-
-	// The other rows concern remote nodes. Until this probe has answered, the plan takes the whole node for lost.
-	{"a remote node's connection or container has not been probed", func(f *facts, a *graph.Action) bool {
-		return len(f.current.unprobedRemotes) > 0 && !ophistory.IsProbe(a) && !f.stopsWithoutQuorum(a)
-	}},
-	{"a remote node has not said what it runs", func(f *facts, a *graph.Action) bool {
-		return f.current.awaitsRemotes && !ophistory.IsProbe(a) && !f.connecting[a.ID] && !f.stopsWithoutQuorum(a)
-	}},
-	// The scheduler revokes the fence of a node once it has chosen a host, even if the connection's start is blocked.
-	{"a remote node can be neither connected nor fenced", func(f *facts, a *graph.Action) bool {
-		return f.parts.Remotes.HasUnresolved() && livestatus.Activates(a.Task) && !f.connecting[a.ID]
-	}},
-	// The confirmation deletes the node's history, and with it whatever was started meanwhile.
-	{"the remote node is being fenced", func(f *facts, a *graph.Action) bool {
-		return livestatus.Activates(a.Task) && f.parts.Remotes.Has(a.Node) && f.parts.Flights.IsFencing(a.Node)
-	}},
-	{"the remote node has yet to be probed", func(f *facts, a *graph.Action) bool {
-		return a.Task == "stop" && remote.IsConnectionAction(a) && f.parts.Histories.HasUnprobed(a.Resource.ID) &&
-			f.parts.Members.Member(a.Resource.ID).IsReady() && f.parts.Flights.Has((*inflight.Action).IsProbe)
-	}},
-	// A removed connection exists only in its history. Without that, the scheduler would forget what the node runs.
-	{"the remote node has not been fenced yet", func(f *facts, a *graph.Action) bool {
-		return a.Task == "delete" && remote.IsConnectionAction(a) && f.parts.Remotes.IsInDoubt(a.Resource.ID)
+	{"the remote node has yet to be probed", func(m *Machine, a *graph.Action) bool {
+		return a.Task == "stop" && remote.IsConnectionAction(a) && m.parts.Histories.HasUnprobed(a.Resource.ID) &&
+			m.parts.Members.Member(a.Resource.ID).IsReady() && m.parts.Flights.Has((*inflight.Action).IsProbe)
 	}},
 }
 
-// fenceFilters are the only reasons to defer a fence. All concern remote nodes.
-var fenceFilters = []filter{
-	// The plan takes the node for lost, because its host has not been probed since a restart of crmd or a refresh.
-	{"the connection has not been probed", func(f *facts, a *graph.Action) bool {
-		return f.current.unprobedRemotes[a.Node]
-	}},
-	// Its connection cannot be started to ask it. What waits for the fence stays blocked until the maintenance ends.
-	{"the node is in maintenance, and it is not known what it runs", func(f *facts, a *graph.Action) bool {
-		n := f.parts.Remotes.ConfigOf(a.Node)
-		return n.Maintenance && n.Container == "" && f.parts.Cluster.StatusOf(a.Node) == nil
-	}},
-	// The scheduler counts the node as a member of this partition while its connection is active on a lost host.
-	{"there is no quorum, and the node may belong to the other partition", func(f *facts, a *graph.Action) bool {
-		c := f.parts.Cluster
-		return !c.View.Quorum.Quorate && c.Options().NoQuorum != effective.QuorumIgnore &&
-			f.parts.Remotes.Has(a.Node) && !f.parts.Members.Member(a.Node).IsReady()
-	}},
-}
+// fenceFilter is the only reason to defer a fence.
+var fenceFilter = filter{"nothing shows yet that the remote node has failed", (*Machine).defersFence}
 
 // unorderProbes lets those probes run at once that the scheduler orders after actions that would be deferred until the
 // probes have ended. That of a bundle's connection comes after a restart of its container, which is only planned
@@ -105,50 +67,14 @@ func (m *Machine) unorderEscapes(g *graph.Graph) {
 	}
 }
 
-// facts are what the filters read.
-type facts struct {
-	*Machine
-	// connecting are the actions of connections, and those that the start of one waits for.
-	connecting map[int]bool
-}
-
-func (f *facts) stopsWithoutQuorum(a *graph.Action) bool {
-	return !f.parts.Cluster.View.Quorum.Quorate && !livestatus.Activates(a.Task)
-}
-
-func findConnecting(g *graph.Graph) map[int]bool {
-	var actions []*graph.Action
-	for _, s := range g.Synapses {
-		if remote.IsConnectionAction(s.Action) && s.Action.Task != "stop" {
-			actions = append(actions, s.Action)
-		}
-	}
-	return g.FindPrerequisites(actions)
-}
-
-// findUnprobedRemotes returns the remote nodes whose connection or container a cluster node has yet to probe.
-func (m *Machine) findUnprobedRemotes() map[string]bool {
-	found := make(map[string]bool)
-	for _, p := range m.parts.Histories.Misjudged() {
-		if name := m.parts.Remotes.FindNodeOf(p.Resource); name != "" && !m.parts.Remotes.Has(p.Node) {
-			found[name] = true
-		}
-	}
-	return found
-}
-
 func (m *Machine) applyFilters() {
-	f := &facts{Machine: m}
-	if m.current.awaitsRemotes || m.parts.Remotes.HasUnresolved() {
-		f.connecting = findConnecting(m.current.graph)
-	}
 	if m.parts.Flights.Has(m.parts.Migrations.NeedsProbeAfter) {
 		m.current.replanAfter = reasonProbed
 	}
-	for i, row := range slices.Concat(fenceFilters, filters) {
+	for i, row := range slices.Concat([]filter{fenceFilter}, filters) {
 		var keys []string
 		m.current.engine.Leave(func(a *graph.Action) bool {
-			defers := (a.Task == graph.TaskFence) == (i < len(fenceFilters)) && row.defers(f, a)
+			defers := (a.Task == graph.TaskFence) == (i == 0) && row.defers(m, a)
 			if defers {
 				keys = append(keys, a.Key)
 			}

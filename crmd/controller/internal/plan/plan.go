@@ -163,6 +163,9 @@ func (m *Machine) IsDispatching() bool {
 // IsPlanning reports whether a plan is needed or being made.
 func (m *Machine) IsPlanning() bool { return m.run.busy || m.wanted.reason != "" }
 
+// AwaitsRemoteNodes reports whether the next plan follows as soon as remote nodes have answered or failed.
+func (m *Machine) AwaitsRemoteNodes() bool { return len(m.current.awaited) > 0 }
+
 // LastRun returns the number of the scheduler's last run, and the reason for it.
 func (m *Machine) LastRun() (number int, reason string) { return m.run.number, m.run.reason }
 
@@ -188,9 +191,15 @@ func (m *Machine) endDeferrals() {
 		t.hasSilentMembers = false
 		m.replan("Every member has answered or failed")
 	}
-	if t.awaitsRemotes && !m.parts.Remotes.HasAwaited() {
-		t.awaitsRemotes = false
-		m.replan("Every remote node has answered or failed")
+	remotes := m.parts.Remotes
+	for len(t.awaited) > 0 && remotes.DoubtOf(t.awaited[0]) != remote.Awaited {
+		if t.awaited = t.awaited[1:]; len(t.awaited) == 0 {
+			m.replan("Every remote node has answered or failed")
+		}
+	}
+	if i := slices.IndexFunc(t.spared, func(node string) bool { return !remotes.DefersFence(node) }); i >= 0 {
+		m.replan("Remote node has answered or failed: " + t.spared[i])
+		t.spared = nil
 	}
 }
 

@@ -21,13 +21,12 @@ type current struct {
 	source    string
 	abortedAt time.Time
 	// replanAfter is the reason for a new plan once it has ended.
-	replanAfter string
-	doubts      *evidence.Doubts
-	// unprobedRemotes are the remote nodes whose connection or container may be running unseen.
-	unprobedRemotes  map[string]bool
+	replanAfter      string
+	doubts           *evidence.Doubts
 	hasSilentMembers bool
-	awaitsRemotes    bool
-	leavesStopped    bool // a resource stays stopped
+	// awaited are the remote nodes for whose answers actions are deferred, and spared those whose fences are.
+	awaited, spared []string
+	leavesStopped   bool // a resource stays stopped
 }
 
 func (t *current) hasAction(matches func(*graph.Action) bool) bool {
@@ -50,7 +49,6 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	c.Transition++
 	unprobed := m.parts.Histories.Misjudged()
 	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter,
-		unprobedRemotes: m.findUnprobedRemotes(), awaitsRemotes: m.parts.Remotes.HasAwaited(),
 		leavesStopped: slices.ContainsFunc(in.Changes,
 			func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
 	m.reportDuplicates(in.Duplicates)
@@ -61,13 +59,18 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	bypassDeferredFences(in.Graph, m.defersFence)
 	t.doubts = evidence.Find(evidence.Sources{Cluster: c, Members: m.parts.Members, Flights: m.parts.Flights,
 		Migrations: m.parts.Migrations, Histories: m.parts.Histories, Remotes: m.parts.Remotes}, in.Graph, in.Relations)
-	t.hasSilentMembers = len(t.doubts.Silent) > 0
+	t.hasSilentMembers, t.awaited = len(t.doubts.Silent) > 0, t.doubts.Awaited
+	for _, s := range in.Graph.Synapses {
+		if m.defersFence(s.Action) {
+			t.spared = append(t.spared, s.Action.Node)
+		}
+	}
 	if len(unprobed) > 0 {
 		t.replanAfter = reasonProbed
-		in.Changes = slices.DeleteFunc(slices.Clone(in.Changes),
-			func(x incident.Change) bool { return t.doubts.Misjudges(x.Resource) })
 	}
-	if len(t.unprobedRemotes) > 0 || t.awaitsRemotes || m.parts.Histories.HasAssumed() {
+	in.Changes = slices.DeleteFunc(slices.Clone(in.Changes),
+		func(x incident.Change) bool { return t.doubts.Misjudges(x.Resource) })
+	if m.parts.Histories.HasAssumed() {
 		in.Changes = nil
 	}
 	if t.hasSilentMembers && len(in.Changes) > 0 {

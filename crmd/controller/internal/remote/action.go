@@ -93,32 +93,41 @@ func (m *Machine) releaseAll() {
 	m.delaying = make(map[string]*node)
 }
 
-// takePlan finds the unconfirmed nodes that are going to answer.
-func (m *Machine) takePlan(g *graph.Graph) {
+// intent is what the last plan does about a node.
+type intent struct {
+	isCurrent, connects, fences bool
+	// misjudges says that it takes the node for lost only because a cluster node has yet to probe the connection or the
+	// container, after a restart of crmd or a refresh.
+	misjudges bool
+	// strands says that it leaves the connection on a host which it knows not to reach the node.
+	strands bool
+}
+
+func (m *Machine) takePlan(now time.Time, in Planned) {
 	for _, n := range m.delaying {
 		n.delayed = nil
 	}
 	m.delaying = make(map[string]*node)
-	m.awaited, m.unresolved = m.ListUnconfirmed(), false
-	if len(m.awaited) == 0 {
+	if len(m.nodes) == 0 {
 		return
 	}
-	fenced, started := g.FindFenced(), make(map[string]bool)
-	for _, s := range g.Synapses {
+	fenced, tasks := in.Graph.FindFenced(), make(map[*node]string)
+	for _, s := range in.Graph.Synapses {
 		if n, _ := m.findNewHost(s.Action); n != nil {
-			started[n.Name] = true
+			tasks[n] = s.Action.Task
 		}
 	}
-	m.unresolved = m.Cluster.IsFencingEnabled() && slices.ContainsFunc(m.awaited,
-		func(name string) bool { return !fenced[name] && !started[name] && m.nodes[name].isUnknown() })
-	m.awaited = slices.DeleteFunc(m.awaited, func(name string) bool {
-		n := m.nodes[name]
-		return n == nil || fenced[name] || n.failure.recorded || !started[name] && (n.host == "" || n.Maintenance)
-	})
-}
-
-// isUnknown reports whether an unconfirmed machine has no connection, and another DC may have started anything there.
-// Nothing is started on one in maintenance, so package evidence can go by its history.
-func (n *node) isUnknown() bool {
-	return n != nil && n.Container == "" && !n.Maintenance && n.host == ""
+	for _, n := range m.nodes {
+		isCutOff := n.host != "" && slices.Contains(m.Cluster.StatusOf(n.Name).UnreachableFrom(), n.host)
+		n.plan = intent{isCurrent: !in.Outdated, connects: tasks[n] != "", fences: fenced[n.Name],
+			strands: isCutOff && tasks[n] != "migrate_to"}
+	}
+	for _, p := range m.Histories.Misjudged() {
+		if n := m.nodes[m.FindNodeOf(p.Resource)]; n != nil && !m.Has(p.Node) {
+			n.plan.misjudges = true
+		}
+	}
+	for _, n := range m.list(func(n *node) bool { return m.lacksHost(n) || n.plan.strands }) {
+		m.schedule(now, n)
+	}
 }

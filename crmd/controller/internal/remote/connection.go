@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
-	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
@@ -33,7 +32,7 @@ func (m *Machine) readHost(now time.Time, host string) {
 	for _, r := range m.Cluster.StatusOf(host).Resources() {
 		m.readConnection(host, r)
 		// A former DC has begun a move. Plans send the node's actions through the source until that has stopped.
-		if n := m.nodes[r.ID()]; n != nil && n.host == "" && r.IsConnection() && m.mayRunResources(n) &&
+		if n := m.nodes[r.ID()]; n != nil && n.host == "" && r.IsConnection() && m.isInUse(n) &&
 			r.LastResult().Task == "migrate_to" {
 			m.connect(n, host)
 		}
@@ -74,11 +73,12 @@ func (m *Machine) readConnection(host string, r *livestatus.Resource) {
 }
 
 func (m *Machine) connect(n *node, host string) {
-	if !m.mayRunResources(n) {
+	if !m.isInUse(n) {
 		n.isNew, n.confirmed = true, true
-		m.markConnected(n)
+		m.markInUse(n)
 	}
-	n.host, n.fenced, n.failure, n.silence = host, false, failure{}, silence{}
+	n.host, n.fenced, n.unseen, n.failure, n.silence = host, false, false, failure{}, silence{}
+	n.relay.isParked = false
 	m.Cluster.EditStatus(n.Name).MarkRemote(livestatus.Present, "connected")
 	m.out.Notef("remote", n.Name, "%s is connected through %s", n.Name, host)
 	m.out.Add(join.Attach{Node: n.Name, Host: host})
@@ -93,8 +93,8 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 	status.MarkRemote(livestatus.Absent, "disconnected")
 	// The history of a failed node may be empty only because of a refresh.
 	switch idle := n.confirmed && !failed && m.isIdle(n); {
-	case !m.mayRunResources(n):
-	case stopped && (idle || !m.Cluster.IsFencingEnabled()):
+	case !m.isInUse(n):
+	case stopped && (idle || !m.Cluster.IsFencingEnabled() && (failed || n.Container != "")):
 		if !failed {
 			m.out.Notef("remote", n.Name, "%s was disconnected", n.Name)
 			m.out.Record(incident.Left{Node: n.Name})
@@ -104,30 +104,24 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 		}
 		m.forget(n)
 	default:
-		n.confirmed = false // the history does not tell what became of the operations in flight
+		n.confirmed = stopped && n.confirmed && !failed && m.isSettled(n) && m.Flights.Get(n.relay.key) == nil
+		n.relay.isParked = n.confirmed
 		m.out.Add(join.Attach{Node: n.Name})
 	}
 }
 
-// isIdle reports whether nothing runs on a node. A stop that is still pending has not stopped anything yet, and
-// neither has a refresh.
-func (m *Machine) isIdle(n *node) bool {
-	if m.Histories.HasUnprobed(n.Name) {
-		return false
-	}
+// isSettled reports whether the history of a node says what it runs. A stop that is still pending has not stopped
+// anything yet, and neither has a refresh.
+func (m *Machine) isSettled(n *node) bool {
 	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
-	return !slices.ContainsFunc(m.Cluster.StatusOf(n.Name).Resources(), func(r *livestatus.Resource) bool {
-		return r.IsActive() || r.HasOp(isPending)
-	})
+	return !m.Histories.HasUnprobed(n.Name) && !slices.ContainsFunc(m.Cluster.StatusOf(n.Name).Resources(),
+		func(r *livestatus.Resource) bool { return r.HasOp(isPending) })
 }
 
-// forget drops what only holds while a node is part of the cluster.
-func (m *Machine) forget(n *node) {
-	n.confirmed = true
-	if slices.ContainsFunc(m.Flights.List(n.Name, ""), (*inflight.Action).IsProbe) { // starts may be waiting for it
-		m.out.Replan("Node left: " + n.Name)
-	}
-	m.out.Add(join.Detach{Node: n.Name}, attribute.End{Node: n.Name})
+// isIdle reports whether nothing runs on a node.
+func (m *Machine) isIdle(n *node) bool {
+	return m.isSettled(n) &&
+		!slices.ContainsFunc(m.Cluster.StatusOf(n.Name).Resources(), (*livestatus.Resource).IsActive)
 }
 
 // markDown records that nothing is left of what a node ran.
@@ -154,7 +148,7 @@ func (m *Machine) listGuestsOn(host string) (guests []*node) {
 // loseHost leaves the nodes of a lost host as they are, until their connections are started elsewhere.
 func (m *Machine) loseHost(host string) {
 	for _, n := range m.list(func(n *node) bool { return n.host == host }) {
-		n.host, n.fenced, n.silence = "", false, silence{}
+		n.host, n.fenced, n.silence, n.plan = "", false, silence{}, intent{}
 		if m.Members.Member(n.Name) != nil {
 			m.out.Add(join.Attach{Node: n.Name})
 		}
@@ -187,6 +181,9 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		in.Action != nil && !m.isActiveAnywhere(in.Event.Rsc) {
 		m.markDown(guest, "container_stopped")
 	}
+	if n != nil {
+		m.takeRelayResult(now, n, in)
+	}
 	if n == nil || !in.Event.Recorded || n.host == "" || in.Node != n.host {
 		return
 	}
@@ -215,7 +212,8 @@ func (m *Machine) markJoined(in Joined) {
 		return
 	}
 	wasNew, wasConfirmed := n.isNew, n.confirmed
-	n.isNew, n.confirmed, n.failure, n.silence = false, true, failure{}, silence{}
+	n.isNew, n.confirmed, n.failure, n.silence, n.relay = false, true, failure{}, silence{}, relay{}
+	m.recordBoot(n, in.Boot)
 	m.out.Add(attribute.Restore{Node: n.Name})
 	m.out.Record(incident.Joined{Node: n.Name, Same: in.SameSession})
 	switch {
@@ -226,55 +224,6 @@ func (m *Machine) markJoined(in Joined) {
 		m.dispatch(n, func(b Begin) bool { return b.Action.Node == n.Name })
 	case !wasConfirmed || len(n.delayed) > 0:
 		m.out.Replan("Node join: " + n.Name)
-	}
-}
-
-// configure takes the scheduler's list of nodes.
-func (m *Machine) configure(now time.Time, list []Config) {
-	listed := make(map[string]bool, len(list))
-	clear(m.guests)
-	for _, c := range list {
-		if m.Cluster.NodeID(c.Name) != 0 {
-			continue
-		}
-		listed[c.Name] = true
-		added, status := m.hasPlanned && m.nodes[c.Name] == nil, m.Cluster.StatusOf(c.Name)
-		n := m.ensure(c.Name)
-		if n.Address != c.Address {
-			m.adoptUnreachable(now, n, status.UnreachableFrom())
-		}
-		if n.Config != c {
-			n.Config = c
-			m.schedule(now, n)
-		}
-		switch {
-		case c.Container != "":
-			m.guests[c.Container] = c.Name
-		case status == nil && m.Attributes.WasDisconnected(c.Name):
-			// The status section was lost with the DC's crmd. Startup fencing is only for nodes of which nobody knows.
-			status = m.Cluster.EditStatus(c.Name)
-			status.MarkRemote(livestatus.Absent, "disconnected")
-			m.out.Replan("Remote node is known to be stopped: " + c.Name)
-		case added && status == nil && !m.mayRunResources(n):
-			// The cluster cannot have started anything there, so a wrong address must not get the machine fenced.
-			m.Cluster.EditStatus(c.Name).MarkRemote(livestatus.Absent, "added")
-			m.out.Replan("Remote node added: " + c.Name)
-		}
-		if m.Members.Member(c.Name).IsReady() && !m.mayRunResources(n) {
-			m.markConnected(n) // a former DC has deleted the mark
-		}
-		if status != nil {
-			status.SetMaintenance(c.Maintenance)
-			m.answerShutdown(n, status)
-		}
-	}
-	m.hasPlanned = true
-	for _, n := range m.list(func(n *node) bool { return !listed[n.Name] && n.host == "" }) {
-		if m.isIdle(n) {
-			m.forget(n)
-			m.Cluster.Status.Remove(m.Cluster.StatusKey(n.Name))
-			delete(m.nodes, n.Name)
-		}
 	}
 }
 
@@ -289,7 +238,7 @@ func (m *Machine) answerShutdown(n *node, status *livestatus.Node) {
 		m.out.Notef("shutdown", n.Name, "%s is leaving, and its resources stay as they are: it is in maintenance",
 			n.Name)
 		m.out.Add(effect.Send{Node: n.Name, Order: api.Order{Kind: api.OrderShutdown}})
-	case m.mayRunResources(n) && n.host != "":
+	case m.isInUse(n) && n.host != "":
 		return
 	}
 	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "delete", Name: "shutdown", Node: n.Name}})

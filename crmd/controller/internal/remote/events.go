@@ -44,13 +44,18 @@ type (
 	Joined struct {
 		Node        string
 		SameSession bool
+		Boot        string // "" from an older version
 	}
 	// Fenced is a confirmed fence of any node. It comes before the node's history is deleted.
 	Fenced struct{ Node string }
 	// Configured are the remote nodes in the scheduler's last run.
 	Configured struct{ Nodes []Config }
 	// Planned begins a new transition.
-	Planned struct{ Graph *graph.Graph }
+	Planned struct {
+		Graph *graph.Graph
+		// Outdated says that something has changed since the plan was made.
+		Outdated bool
+	}
 	// Begin is an action of the running transition for which Delays is true. Run follows, or its failure.
 	Begin struct {
 		Action *graph.Action

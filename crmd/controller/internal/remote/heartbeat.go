@@ -76,13 +76,13 @@ func (m *Machine) isWatched(n *node) bool {
 	if len(n.delayed) > 0 || !n.silence.reportedAt.IsZero() || n.host != "" && !m.Members.Member(n.Name).IsReady() {
 		return true
 	}
-	return n.needsRetry() || n.host != "" && n.failure.reason != "" && !n.failure.recorded
+	return n.needsRetry() || m.needsProbes(n) || n.host != "" && n.failure.reason != "" && !n.failure.recorded
 }
 
 // watchJoin starts the timeout of a join. The mark is set again in case another DC's deletion has overwritten it.
 func (m *Machine) watchJoin(now time.Time, name string) {
 	if n := m.nodes[name]; n != nil {
-		m.markConnected(n)
+		m.markInUse(n)
 		m.schedule(now.Add(probeInterval), n)
 	}
 }
@@ -110,6 +110,7 @@ func (m *Machine) supervise(now time.Time, n *node) {
 	}
 	m.publishReachability(now, n)
 	m.dispatchConnections(now, n)
+	m.superviseRelay(now, n)
 	m.repeatProbes(now, n)
 }
 
@@ -121,9 +122,9 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 			interval = max(interval, min(now.Sub(n.silence.since)/4, probeInterval))
 		}
 	}
-	needed := m.isSuspect(now, n) || n.needsRetry()
-	isFirst := n.awaitsProbe() && len(p.results) == 0
-	if len(p.pending) == 0 && (isFirst || (needed || n.awaitsProbe()) && !now.Before(p.began.Add(interval))) {
+	isAwaited := n.awaitsProbe() || m.needsProbes(n)
+	needed := isAwaited || m.isSuspect(now, n) || n.needsRetry()
+	if len(p.pending) == 0 && (isAwaited && len(p.results) == 0 || needed && !now.Before(p.began.Add(interval))) {
 		if n.host == "" && !m.takeProbeSlot(now, n) {
 			return
 		}

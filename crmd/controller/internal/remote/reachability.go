@@ -27,6 +27,7 @@ type probes struct {
 	round   int
 	began   time.Time
 	pending map[string]bool
+	isFresh bool      // a round of this DC has ended
 	slot    time.Time // when the next round may begin, zero if none is waiting
 	// failingSince is since when no member has reached the node.
 	failingSince time.Time
@@ -98,7 +99,8 @@ func (m *Machine) probe(now time.Time, n *node, timeout time.Duration) {
 	for _, host := range m.Members.Names() {
 		if m.Members.Member(host).IsReady() {
 			p.pending[host] = true
-			askPower := host == m.Cluster.Node && n.Container == "" && m.isSuspect(now, n) && m.Cluster.View.Grace > 0
+			askPower := host == m.Cluster.Node && n.Container == "" && m.Cluster.View.Grace > 0 &&
+				(m.isSuspect(now, n) || m.lacksHost(n) && !p.failingSince.IsZero() && !m.isLost(n))
 			m.out.Add(Probe{Via: host, Round: p.round, AskPower: askPower, RemoteProbe: api.RemoteProbe{Node: n.Name,
 				Address: cmp.Or(n.silence.address, n.Address), Timeout: timeout.Milliseconds()}})
 		}
@@ -111,6 +113,7 @@ func (m *Machine) takeProbe(now time.Time, in Probed) {
 		return
 	}
 	delete(n.probes.pending, in.Via)
+	n.probes.isFresh = n.probes.isFresh || len(n.probes.pending) == 0
 	n.probes.set(in.Via, result{in.Result, now})
 	n.silence.down = cmp.Or(in.Result.Down, n.silence.down)
 	m.supervise(now, n)
@@ -163,10 +166,6 @@ func (m *Machine) publishReachability(now time.Time, n *node) {
 	if !isNews && (len(p.pending) > 0 || len(hosts) == len(published)) {
 		return // a node that is back gets one plan, not one for each member
 	}
-	if status == nil && m.Cluster.Options().StartupFencing {
-		n.confirmed = false // nobody has seen it, which its state in the status section would hide
-		m.markConnected(n)
-	}
 	if status = m.Cluster.EditStatus(n.Name); !status.IsRemote() {
 		status.MarkRemote(livestatus.Absent, "unreachable")
 	}
@@ -183,13 +182,20 @@ func (m *Machine) publishReachability(now time.Time, n *node) {
 }
 
 // mayStillAnswer reports whether the DC waits for a node that nobody reaches, instead of having it fenced: it is
-// booting with the cluster, or its machine is alive.
+// booting with the cluster, its machine is alive, or its grace period lasts.
 func (m *Machine) mayStillAnswer(now time.Time, n *node) bool {
-	if m.Cluster.StatusOf(n.Name) == nil {
+	wait := time.Duration(m.Cluster.View.Grace) * time.Millisecond
+	switch {
+	case n.unseen:
 		return now.Before(m.Role.Since().Add(m.Cluster.BootTimeout()))
+	case n.failure.reason != "" || !m.isInUse(n) || len(m.Cluster.StatusOf(n.Name).UnreachableFrom()) > 0:
+		return false
+	case n.isAlive():
+		wait = m.grace
+	case n.probes.results[m.Cluster.Node].Down != "":
+		return false
 	}
-	return n.failure.reason == "" && m.mayRunResources(n) && n.isAlive() &&
-		len(m.Cluster.StatusOf(n.Name).UnreachableFrom()) == 0 && now.Before(n.probes.failingSince.Add(m.grace))
+	return now.Before(n.probes.failingSince.Add(wait))
 }
 
 // isAlive reports whether the node's kernel has answered a probe. A bundle's closed port proves nothing, because the

@@ -2,7 +2,8 @@
 // the node, and when it has failed. It writes their states in the status section.
 //
 // A connection is only started on a host that has just reached its node, and a node has only failed when no member
-// reaches it. A node that may be running resources is either heard from or fenced before a new DC starts anything.
+// reaches it. A node that may be running resources is connected through any member that reaches it, whatever the plan
+// says, and is only fenced on evidence.
 package remote
 
 import (
@@ -10,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
@@ -40,7 +40,11 @@ type node struct {
 	// isNew says that it has not joined since it was last stopped or fenced.
 	isNew bool
 	// fenced says that it was fenced while it was connected. That connection must end.
-	fenced  bool
+	fenced bool
+	// unseen says that this DC found no status of it, and that it has not been connected since. It may be booting.
+	unseen  bool
+	plan    intent
+	relay   relay
 	failure failure
 	silence silence
 	probes  probes
@@ -67,9 +71,7 @@ type Machine struct {
 	delaying   map[string]*node  // the nodes that may have delayed actions
 	timers     deadline.Queue[*node]
 	hasPlanned bool
-	awaited    []string
-	unresolved bool // see HasUnresolved
-	round      int
+	round      int       // numbers the rounds of probes, and the operations that no plan contains
 	lastSlot   time.Time // see takeProbeSlot
 }
 
@@ -109,7 +111,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Configured:
 		m.configure(now, in.Nodes)
 	case Planned:
-		m.takePlan(in.Graph)
+		m.takePlan(now, in)
 	case Begin:
 		m.delay(now, in)
 	case Release:
@@ -151,35 +153,13 @@ func (m *Machine) ExplainFailure(name string) string {
 	return ""
 }
 
-// ListUnconfirmed returns the remote nodes on which another DC may have started resources.
-func (m *Machine) ListUnconfirmed() []string {
-	return slices.DeleteFunc(m.Attributes.ListConnected(), func(name string) bool {
-		return m.nodes[name] != nil && m.nodes[name].confirmed
-	})
-}
-
 // IsNew reports whether a remote node has not joined since it was stopped or fenced. Its unsent results are void.
 func (m *Machine) IsNew(name string) bool { return m.nodes[name] != nil && m.nodes[name].isNew }
-
-// IsInDoubt reports whether a remote node may be running resources of which the DC cannot learn before it joins.
-func (m *Machine) IsInDoubt(name string) bool {
-	n := m.nodes[name]
-	return n != nil && m.mayRunResources(n) && (!n.confirmed || n.failure.reason != "")
-}
-
-// HasAwaited reports whether one of them, which the last plan neither fences nor ignores, has yet to join.
-func (m *Machine) HasAwaited() bool {
-	return slices.ContainsFunc(m.awaited,
-		func(name string) bool { return m.nodes[name] != nil && !m.nodes[name].confirmed })
-}
-
-// HasUnresolved reports whether the last plan neither connects nor fences a machine that may be running anything.
-func (m *Machine) HasUnresolved() bool { return m.unresolved }
 
 // Problems says why nodes that should be connected are not.
 func (m *Machine) Problems() (problems map[string]string) {
 	for name, n := range m.nodes {
-		if text := n.probes.summary; text != "" && !n.Disabled {
+		if text := n.probes.summary; text != "" && (!n.Disabled || m.isInUse(n)) {
 			if problems == nil {
 				problems = make(map[string]string)
 			}
@@ -208,16 +188,6 @@ func (m *Machine) list(matches func(*node) bool) (list []*node) {
 		list = append(list, found[name])
 	}
 	return list
-}
-
-func (m *Machine) mayRunResources(n *node) bool {
-	_, set := m.Attributes.Get(attrs.Connected, n.Name)
-	return set
-}
-
-func (m *Machine) markConnected(n *node) {
-	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "update", Name: attrs.Connected, Node: n.Name,
-		Value: "true", Private: true}})
 }
 
 func (m *Machine) token() time.Duration {

@@ -1,0 +1,88 @@
+package remote
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
+
+// ListUnconfirmed returns the remote nodes on which another DC may have started resources.
+func (m *Machine) ListUnconfirmed() []string {
+	return slices.DeleteFunc(m.Attributes.ListConnected(), func(name string) bool {
+		return m.nodes[name] != nil && m.nodes[name].confirmed
+	})
+}
+
+// Doubt is why the last plan may be wrong about what a node runs.
+type Doubt int
+
+const (
+	// NoDoubt: the status has what the node runs, or the plan fences it first.
+	NoDoubt Doubt = iota
+	// Awaited: the node will soon either answer or be lost.
+	Awaited
+	// Unfenced: it does not answer, and the plan does not fence it.
+	Unfenced
+)
+
+// DoubtOf returns the doubt about a node, NoDoubt for a cluster node.
+func (m *Machine) DoubtOf(name string) Doubt {
+	n := m.nodes[name]
+	switch {
+	case n == nil:
+		return NoDoubt
+	case n.plan.misjudges:
+		return Awaited
+	case !m.isInUse(n), n.confirmed && (!m.needsRelay(n) || !m.Cluster.MayRecover()):
+		return NoDoubt
+	case n.Maintenance:
+		return Unfenced
+	case n.plan.fences && !m.DefersFence(name), n.host != "" && n.failure.recorded:
+		return NoDoubt
+	case n.host != "", n.Container == "" && (n.plan.connects || !m.isLost(n)):
+		return Awaited
+	case n.Container == "" && m.Cluster.IsFencingEnabled():
+		return Unfenced
+	}
+	return NoDoubt
+}
+
+// ListDoubtful returns the nodes with that doubt, sorted.
+func (m *Machine) ListDoubtful(d Doubt) (names []string) {
+	for _, n := range m.list(func(n *node) bool { return m.DoubtOf(n.Name) == d }) {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// DefersFence reports whether a fence of the last plan lacks evidence. The scheduler also fences a node that is merely
+// not connected, which the DC asks instead.
+func (m *Machine) DefersFence(name string) bool {
+	n := m.nodes[name]
+	switch {
+	case n == nil:
+		return false
+	case n.plan.misjudges:
+		return true
+	case m.Members.Member(name).IsReady(): // it has reported a failure
+		return false
+	case !m.Cluster.MayRecover(): // it may belong to the other partition
+		return true
+	case n.Container != "", m.Cluster.StatusOf(name).Attribute("terminate") != "":
+		return false
+	}
+	return n.Maintenance || m.isInUse(n) && !m.isLost(n)
+}
+
+// isLost reports whether the DC has declared a node failed, or has found that no member reaches it.
+func (m *Machine) isLost(n *node) bool {
+	if n.failure.reason != "" {
+		return true
+	}
+	unreachable := m.Cluster.StatusOf(n.Name).UnreachableFrom()
+	return n.host == "" && n.probes.isFresh && len(unreachable) > 0 && len(n.probes.find(api.Reachable)) == 0 &&
+		!slices.ContainsFunc(m.Members.Names(), func(host string) bool {
+			x := m.Members.Member(host)
+			return x.IsReady() && !x.LacksRemoteNodes && !slices.Contains(unreachable, host)
+		})
+}

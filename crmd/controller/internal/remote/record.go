@@ -1,0 +1,145 @@
+package remote
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+)
+
+// The record of a node is its entry of attrs.Connected. It says "in use" from before the first action until a confirmed
+// drain or fence, and "clean" afterwards. A node without a record is unknown.
+
+func (m *Machine) isInUse(n *node) bool {
+	_, set := m.Attributes.Get(attrs.Connected, n.Name)
+	return set
+}
+
+func (m *Machine) markInUse(n *node) {
+	recorded, _ := m.Attributes.Get(attrs.Connected, n.Name)
+	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "update", Name: attrs.Connected, Node: n.Name,
+		Value: cmp.Or(n.Address, recorded, attrs.NoAddress), Private: true}})
+	if n.Address != "" {
+		m.Cluster.EditStatus(n.Name).SetRecord(n.Address, true)
+	}
+}
+
+// forget marks a node as clean, and drops what only holds while it is part of the cluster.
+func (m *Machine) forget(n *node) {
+	n.confirmed, n.unseen, n.relay = true, false, relay{}
+	if status := m.Cluster.StatusOf(n.Name); status != nil {
+		status.SetRecord(n.Address, false)
+	}
+	if slices.ContainsFunc(m.Flights.List(n.Name, ""), (*inflight.Action).IsProbe) { // starts may be waiting for it
+		m.out.Replan("Node left: " + n.Name)
+	}
+	m.out.Add(join.Detach{Node: n.Name}, attribute.End{Node: n.Name})
+}
+
+// recordBoot ends the attributes of a node that has rebooted without a fence, such as its fail counts.
+func (m *Machine) recordBoot(n *node, boot string) {
+	last, isKnown := m.Attributes.Get(attrs.Boot, n.Name)
+	if boot == "" || boot == last {
+		return
+	}
+	if isKnown {
+		m.out.Notef("remote", n.Name, "%s has rebooted", n.Name)
+		m.out.Add(attribute.End{Node: n.Name, IsInUse: true})
+		m.out.Replan("Node join: " + n.Name)
+	}
+	m.out.Add(effect.SetAttribute{
+		Update: api.AttrUpdate{Op: "update", Name: attrs.Boot, Node: n.Name, Value: boot, Private: true}})
+}
+
+// configure takes the scheduler's list of nodes, and adds those that only have a record.
+func (m *Machine) configure(now time.Time, list []Config) {
+	listed := make(map[string]bool, len(list))
+	for _, c := range list {
+		listed[c.Name] = true
+	}
+	for _, e := range m.Attributes.ListDurable() {
+		if !e.Deleted && !listed[e.Node] {
+			list = append(slices.Clip(list), Config{Name: e.Node, Address: e.Value, Disabled: true})
+			listed[e.Node] = true
+		}
+	}
+	clear(m.guests)
+	for _, c := range list {
+		if m.Cluster.NodeID(c.Name) == 0 {
+			m.configureNode(now, c)
+		}
+	}
+	m.hasPlanned = true
+	for _, n := range m.list(func(n *node) bool { return !listed[n.Name] && n.host == "" }) {
+		if m.isIdle(n) {
+			m.forget(n)
+			m.Cluster.Status.Remove(m.Cluster.StatusKey(n.Name))
+			delete(m.nodes, n.Name)
+		}
+	}
+}
+
+func (m *Machine) configureNode(now time.Time, c Config) {
+	isAdded, status := m.hasPlanned && m.nodes[c.Name] == nil, m.Cluster.StatusOf(c.Name)
+	n, recorded := m.ensure(c.Name), m.Attributes.Entry(attrs.Connected, c.Name).Value
+	if c.Container != "" {
+		m.guests[c.Container] = c.Name
+	} else if c.Address == "" && recorded != attrs.NoAddress { // its connection was deleted
+		c.Address = cmp.Or(recorded, n.Address)
+	}
+	if n.Address != c.Address {
+		m.adoptUnreachable(now, n, status.UnreachableFrom())
+	}
+	if n.Config != c {
+		n.Config = c
+		m.schedule(now, n)
+	}
+	if status == nil && c.Container == "" {
+		m.restoreStatus(n, isAdded)
+		return
+	}
+	// A former DC may have deleted the record, and an older one has left out the address.
+	isInUse := m.isInUse(n) || m.Members.Member(c.Name).IsReady()
+	if !isInUse && c.Address != "" && !m.isIdle(n) { // either the record or the status is outdated
+		isInUse, n.confirmed = true, false
+	}
+	if c.Address != "" && status.SetRecord(c.Address, isInUse) {
+		m.out.Replan("Record of a remote node changed: " + c.Name)
+	}
+	if isInUse && recorded != cmp.Or(c.Address, attrs.NoAddress) {
+		m.markInUse(n)
+	}
+	if status != nil {
+		status.SetMaintenance(c.Maintenance)
+		m.answerShutdown(n, status)
+	}
+}
+
+// restoreStatus gives a machine that has no status the one that follows from its record.
+func (m *Machine) restoreStatus(n *node, isAdded bool) {
+	c, isColdStart := m.Cluster, !m.hasPlanned && !m.Members.RemembersAny()
+	// Without a majority, the members that are absent may have connected it since.
+	isClean := m.Attributes.WasDisconnected(n.Name) && (!isColdStart || 2*len(c.View.Members) > len(c.View.Nodes))
+	status := c.EditStatus(n.Name)
+	status.MarkRemote(livestatus.Absent, "record")
+	status.SetMaintenance(n.Maintenance)
+	m.out.Replan("Remote node without a status: " + n.Name)
+	switch isInUse := m.isInUse(n); {
+	case isClean:
+		status.SetRecord(n.Address, false)
+	case !isInUse && isAdded, !c.Options().StartupFencing && (!isInUse || isColdStart):
+		// A wrong address must not get a new machine fenced, nor after a restart. A deletion needs an entry.
+		m.markInUse(n)
+		m.forget(n)
+	default:
+		n.confirmed, n.unseen, n.isNew = false, true, isColdStart || !isInUse
+		m.markInUse(n)
+	}
+}

@@ -1,0 +1,131 @@
+package remote
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+)
+
+// A machine that is in use needs a connection, even if the plan gives it none: the connection is disabled, deleted,
+// unmanaged, banned or blocked. The DC then starts it by itself, and the next plan drains the node or leaves it alone.
+
+// relay has the DC's own operations of a connection.
+type relay struct {
+	key      string // of the one in flight
+	failures int
+	// isParked says that a plan has stopped the connection, and left unmanaged resources running.
+	isParked bool
+}
+
+const (
+	relayTimeout = 5 * time.Second
+	// maxRelayFailures is after how many failed starts a node that answers probes counts as failed.
+	maxRelayFailures = 3
+	// firstRelayAction is above the action numbers of plans and migrations.
+	firstRelayAction = 4 * inflight.KeyRange
+)
+
+func (m *Machine) lacksHost(n *node) bool { return n.Address != "" && n.host == "" && m.isInUse(n) }
+
+func (m *Machine) needsRelay(n *node) bool {
+	switch {
+	case !m.lacksHost(n) || n.plan.connects:
+		return false
+	case n.plan.fences:
+		return m.DefersFence(n.Name)
+	}
+	return !n.relay.isParked || !n.confirmed
+}
+
+// needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds.
+func (m *Machine) needsProbes(n *node) bool {
+	return m.needsRelay(n) || m.lacksHost(n) && n.plan.fences
+}
+
+// mayRelay reports whether no other partition and no other operation can be using a connection.
+func (m *Machine) mayRelay(n *node) bool {
+	c := m.Cluster
+	if !n.plan.isCurrent || n.plan.misjudges || !c.MayRecover() || m.Flights.IsFencing(n.Name) ||
+		len(m.Members.ListSilent()) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(c.View.Nodes, func(x api.ConfiguredNode) bool {
+		return c.IsUnclean(x.Name) && c.StatusOf(x.Name).State().Expected != livestatus.Down ||
+			len(m.Flights.List(x.Name, n.Name)) > 0
+	})
+}
+
+// superviseRelay stops a connection that does not work, and starts one on a member that has just reached the node.
+func (m *Machine) superviseRelay(now time.Time, n *node) {
+	if m.lacksHost(n) && m.isLost(n) && !n.Maintenance && !m.Cluster.IsFencingEnabled() {
+		m.markDown(n, "unreachable")
+		m.out.Replan("Node failure: " + n.Name)
+		return
+	}
+	reaching := slices.DeleteFunc(n.probes.find(api.Reachable), func(host string) bool {
+		return host == n.host || !n.probes.hasReached(now, host) || !m.Members.Member(host).IsReady()
+	})
+	isStranded := n.plan.strands && n.failure.reason == "" && m.isSilent(now, n)
+	if len(reaching) == 0 || !isStranded && !m.needsRelay(n) || !m.mayRelay(n) {
+		return
+	}
+	for _, x := range m.Cluster.View.Nodes {
+		switch status := m.Cluster.StatusOf(x.Name); {
+		case !status.Resource(n.Name).IsActive():
+		case m.Members.Member(x.Name) == nil: // a connection cannot be left running
+			status.DeleteResource(n.Name)
+		default:
+			m.launch(now, n, "stop", x.Name)
+			return
+		}
+	}
+	if n.host == "" {
+		n.confirmed = false
+		m.launch(now, n, "start", reaching[n.relay.failures%len(reaching)])
+	}
+}
+
+func (m *Machine) launch(now time.Time, n *node, task, host string) {
+	m.round++
+	c := m.Cluster
+	key := lrm.Key{Action: firstRelayAction + m.round%inflight.KeyRange, Transition: c.Transition, UUID: c.UUID}
+	n.relay.key = key.String()
+	timeout := relayTimeout.Milliseconds()
+	a := inflight.Unplanned(host, api.Order{Kind: api.OrderOp, Key: n.relay.key, Rsc: n.Name, Class: "ocf",
+		Provider: "pacemaker", Type: "remote", Task: task, Timeout: timeout, FeatureSet: c.FeatureSet,
+		Params: m.readParams(n), Meta: map[string]string{"timeout": strconv.FormatInt(timeout, 10)}})
+	a.Since = now
+	m.out.Add(inflight.Launch{Action: a, Text: fmt.Sprintf("%s on %s, because %s may be running resources",
+		lrm.OpKey(n.Name, task, 0), host, n.Name)})
+}
+
+// readParams returns the configured parameters, so that no later plan restarts the connection for a difference.
+func (m *Machine) readParams(n *node) map[string]string {
+	config, params := m.Cluster.Effective(), make(map[string]string)
+	r := config.Resource(n.Name)
+	if r == nil {
+		params["server"], params["port"], _ = net.SplitHostPort(n.Address) // a probe has just used it
+		return params
+	}
+	for _, p := range r.Params(config.DefaultNode()) {
+		params[p.Name] = p.Value
+	}
+	return params
+}
+
+func (m *Machine) takeRelayResult(now time.Time, n *node, in Result) {
+	if in.Event.Key != n.relay.key || in.OK || in.Event.Cancelled {
+		return
+	}
+	if n.relay.failures++; n.relay.failures >= maxRelayFailures && n.failure.reason == "" {
+		n.failure.reason = "it cannot be connected: " + in.Event.Op.ExitReason
+		m.schedule(now, n)
+	}
+}
