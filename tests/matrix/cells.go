@@ -47,8 +47,12 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
 		return false
+	case c.event.has(onRemote) && !c.cluster.remote:
+		return false
+	case c.cluster.remote && (c.event.has(slowBMCs) || c.state.name == "slow-promote"):
+		return false
 	}
-	return !peer || !c.cluster.qdevice && !c.event.has(holdfastOnly)
+	return !peer || !c.cluster.qdevice && !c.cluster.remote && !c.event.has(holdfastOnly)
 }
 
 // listCells returns the applicable cells, ordered by the hash of their names. That order mixes the rows, and a new
@@ -74,7 +78,7 @@ func listCells(peer bool) []cell {
 // coverageClass names the group of cells of which the standard selection needs one.
 func (c cell) coverageClass() string {
 	switch {
-	case c.cluster.large:
+	case c.cluster.large, c.cluster.remote && c.state.name != "healthy" && !c.event.has(onRemote):
 		return c.cluster.name + " " + c.state.name
 	case c.state.name == "healthy":
 		return c.String()

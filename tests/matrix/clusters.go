@@ -6,6 +6,8 @@ type cluster struct {
 	name    string
 	nodes   int
 	qdevice bool
+	// remote adds a remote node, which runs the primary. The owner hosts its connection.
+	remote bool
 	// large clusters get a smaller share of the standard selection.
 	large bool
 }
@@ -14,6 +16,7 @@ var clusters = []cluster{
 	{name: "two", nodes: 2},
 	{name: "qdevice", nodes: 2, qdevice: true},
 	{name: "three", nodes: 3},
+	{name: "remote", nodes: 3, remote: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -27,6 +27,7 @@ const (
 	needsAll                       // needs all nodes to run the daemons
 	holdfastOnly                   // has no counterpart in the lab's Pacemaker
 	slowBMCs                       // fencing goes through slow Redfish BMCs on the cluster network
+	onRemote                       // acts on the remote node
 	snapshots                      // needs a snapshot of each state disk
 )
 
@@ -73,6 +74,15 @@ var events = append(expandTargets([]event{
 	{"bmc", "-pause-3s", pauseNode(short), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-15s", pauseNode(long), slowBMCs | holdfastOnly | onOther},
 	{"restore", "-all-but-dc", restoreOthers, snapshots | needsPair},
+	{"remote", "-power-cut", cyclePower(offFor), onRemote},
+	{"remote", "-pause-3s", pauseNode(short), onRemote},
+	{"remote", "-pause-15s", pauseNode(long), onRemote},
+	{"remote", "-partition-3s", isolateNode(short), onRemote},
+	{"remote", "-partition-15s", isolateNode(long), onRemote},
+	{"remote", "-kill", killRemoteDaemon, onRemote},
+	{"connection", "-path", cutPathFromOwner, onRemote},
+	{"connection", "-disable", disableConnection, onRemote},
+	{"connection", "-delete-blackout", deleteConnectionInBlackout, onRemote},
 	{"refresh", "", func(r *rig, n *lab.Node) { r.administer(n, "resource refresh") }, 0},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},

@@ -36,6 +36,7 @@ type rig struct {
 	lab     *lab.Cluster
 	nodes   []*lab.Node
 	arbiter *lab.Node // the quorum device's machine, or nil
+	remote  *lab.Node // or nil
 	bmcs    map[*lab.Node]*bmc.Redfish
 	// dc and owner are the DC and the services' node before the state is entered.
 	dc, owner *lab.Node

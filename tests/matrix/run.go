@@ -67,6 +67,9 @@ func (r *rig) pickTarget(e event) *lab.Node {
 	if !slices.Contains(running, dc) {
 		dc = r.dc
 	}
+	if e.has(onRemote) {
+		return r.remote
+	}
 	if e.has(onOther) {
 		return running[slices.IndexFunc(running, func(n *lab.Node) bool { return n != dc })]
 	}
@@ -93,6 +96,9 @@ func (r *rig) injectEvent(c cell) {
 	r.logf("injecting the event on %s", target.Name)
 	c.event.inject(r, target)
 	end := r.readClock() + cmp.Or(c.state.dwell, defaultDwell)
+	if target == r.remote {
+		target = r.dc
+	}
 	r.writeMarker(target)
 	r.sleep(end - r.readClock())
 	r.await("no operation is held", func() bool { return !slices.ContainsFunc(r.gates, fileExists) })

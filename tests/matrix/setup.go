@@ -1,6 +1,7 @@
 package matrix
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"log/slog"
@@ -58,12 +59,15 @@ func (r *rig) createMachines(c cell) {
 		o.Bare++
 		o.Sections += fmt.Sprintf("[quorum.device]\nmodel = \"net\"\n[quorum.device.net]\nhost = \"n%d\"\n", o.Nodes+1)
 	}
-	if c.event.has(slowBMCs) {
+	if c.event.has(slowBMCs) || c.cluster.remote {
 		o.Bare++
 	}
 	made, err := holdfast.New(o)
 	r.must(err)
 	r.lab, r.nodes = made.Cluster, made.Nodes()
+	if c.cluster.remote {
+		r.remote = made.Bare()[0]
+	}
 	if c.cluster.qdevice {
 		r.arbiter = made.Bare()[0]
 		r.must(r.arbiter.WriteFile("/etc/lab-boot", []byte(arbiterBoot), 0o755))
@@ -96,6 +100,10 @@ func (r *rig) formCluster(c cell) {
 			r.owner = n
 		}
 	}
+	if r.remote != nil {
+		r.joinRemoteNode()
+		names = append(names, r.remote.Name)
+	}
 	devices := power.XML(names...)
 	if c.event.has(slowBMCs) {
 		devices = r.startBMCs()
@@ -107,6 +115,9 @@ func (r *rig) formCluster(c cell) {
 	r.mustRun(r.dc, "cibadmin --modify -o configuration -X '"+fmt.Sprintf(workloadXML, &scores, devices,
 		r.stack.addressAgent, r.lab.Net.Float(0), monitorInterval.Milliseconds(), monitorInterval.Milliseconds()-500,
 		fmt.Sprintf(preferenceXML, r.owner.Name))+"'")
+	if r.remote != nil {
+		r.mustRun(r.dc, r.formatAddRemote())
+	}
 	r.awaitServicesOn(r.owner)
 }
 
@@ -160,10 +171,11 @@ func (r *rig) moveServices(n *lab.Node) {
 
 // awaitServicesOn also proves that each observer sees its subject.
 func (r *rig) awaitServicesOn(n *lab.Node) {
-	want := []string{n.Name}
+	want, primary := []string{n.Name}, []string{cmp.Or(r.remote, n).Name}
 	r.await("the services run on "+n.Name, func() bool {
 		return slices.Equal(r.witness.listHolders(writerRole), want) &&
-			slices.Equal(r.witness.listHolders(primaryRole), want) && slices.Equal(r.filterAddressHolders(want), want)
+			slices.Equal(r.witness.listHolders(primaryRole), primary) &&
+			slices.Equal(r.filterAddressHolders(want), want)
 	})
 	r.awaitService()
 	r.awaitIdle()

@@ -63,6 +63,9 @@ func (r *rig) isSettled() bool {
 		slices.ContainsFunc(nodes, func(n *lab.Node) bool { return !v.findNode(n.Name).Online }) {
 		return false
 	}
+	if r.remote != nil && !v.findNode(r.remote.Name).Online {
+		return false
+	}
 	out, _ := r.runScript(nodes[0], "crmadmin -S "+v.DC.Name, commandTimeout)
 	return strings.Contains(out, "S_IDLE")
 }

@@ -1,0 +1,51 @@
+package matrix
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
+	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
+)
+
+const remoteXML = `<configuration><nodes><node id="%[1]s" uname="%[1]s" type="remote">
+<instance_attributes id="nodes-%[1]s"><nvpair id="nodes-%[1]s-master-db" name="master-db" value="1000"/>
+</instance_attributes></node></nodes><resources>%[2]s</resources><constraints>
+<rsc_location id="prefer-host" rsc="%[1]s" node="%[3]s" score="100"/></constraints></configuration>`
+
+// joinRemoteNode must come before the connection is added.
+func (r *rig) joinRemoteNode() {
+	r.powerCuts = append(r.powerCuts, boot{r.remote.Name, r.remote.Boot()})
+	r.must(holdfast.JoinRemote(r.ctx, r.dc, r.remote))
+}
+
+func (r *rig) formatAddRemote() string {
+	return "cibadmin --modify -o configuration -X '" +
+		fmt.Sprintf(remoteXML, r.remote.Name, holdfast.ConnectionXML(r.remote), r.owner.Name) + "'"
+}
+
+func killRemoteDaemon(r *rig, n *lab.Node) { r.signalProcess(n, "holdfast-remote", syscall.SIGKILL) }
+
+// cutPathFromOwner leaves the other cluster nodes their paths to the remote node.
+func cutPathFromOwner(r *rig, n *lab.Node) {
+	loss := fabric.Impairment{Loss: 1}
+	r.must(errors.Join(r.lab.Net.Impair(n.ID, r.owner.ID, 0, loss), r.lab.Net.Impair(r.owner.ID, n.ID, 0, loss)))
+	r.sleep(long)
+	r.must(r.lab.Net.Heal())
+}
+
+func disableConnection(r *rig, n *lab.Node) {
+	r.administer(r.findDC(r.dc), "resource disable "+n.Name)
+	r.atRecovery("crm_resource -r " + n.Name + " --meta -d target-role")
+}
+
+// deleteConnectionInBlackout cuts the power of all cluster nodes before they can have drained the remote node.
+func deleteConnectionInBlackout(r *rig, n *lab.Node) {
+	r.tryRun(r.dc, `cibadmin --delete -X '<rsc_location id="prefer-host"/>'`)
+	r.tryRun(r.dc, `cibadmin --delete -X '<primitive id="`+n.Name+`"/>'`)
+	cycleAllPower(func(_, _ *lab.Node) bool { return true })(r, r.dc)
+	r.sleep(long)
+	r.atRecovery(r.formatAddRemote())
+}
