@@ -27,8 +27,8 @@ func TestTicketLosses(t *testing.T) {
 	const dependents = `<rsc_order id="a" first="cl" first-action="promote" then="A" then-action="start"/>
 <rsc_order id="b" first="cl" then="B"/>`
 	for name, c := range map[string]struct{ constraints, want string }{
-		"a group":           {ticket("g", ""), "stop g3 < stop g2 < stop g1"},
-		"a part of a group": {ticket("g2", "") + `<rsc_order id="o" first="g" then="A"/>`, "stop A < stop g3 < stop g2"},
+		"a group":  {ticket("g", ""), "stop g3 < stop g2 < stop g1"},
+		"a member": {ticket("g2", "") + `<rsc_order id="o" first="g" then="A"/>`, "stop A < stop g3 < stop g2"},
 		"mandatory constraints": {ticket("A", "") + `<rsc_order id="o" first="A" then="B"/>` +
 			`<rsc_colocation id="c" rsc="C" with-rsc="B" score="INFINITY"/>`, "stop B, stop C < stop A"},
 		"optional constraints": {ticket("A", "") + `<rsc_order id="o" first="A" then="B" kind="Optional"/>` +
@@ -40,8 +40,8 @@ func TestTicketLosses(t *testing.T) {
 		"a cycle": {ticket("A", "") + `<rsc_order id="o" first="A" then="B"/><rsc_order id="r" first="B" then="A"/>`,
 			"stop B < stop A"},
 	} {
-		doc, err := sketch.Read(txtar.Parse([]byte("Tickets.\n-- nodes --\nn1\nn2\n-- resources --\n" + ticketResources +
-			"\n-- constraints --\n" + c.constraints + "\n")))
+		doc, err := sketch.Read(txtar.Parse([]byte("Tickets.\n-- nodes --\nn1\nn2\n-- resources --\n" +
+			ticketResources + "\n-- constraints --\n" + c.constraints + "\n")))
 		if err != nil {
 			t.Fatal(err)
 		}

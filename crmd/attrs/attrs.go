@@ -188,6 +188,9 @@ func (a *Attrs) change(now time.Time, at *attribute, name, node string, u api.At
 	a.counter = max(a.counter+1, uint64(max(0, now.UnixMilli())))
 	e := Entry{Name: name, Node: node, Value: value, Deleted: deleted, Version: Version{a.counter, a.local},
 		Set: at.set, Dampen: at.dampen.Milliseconds(), Private: at.private, Incarnation: a.incarnations[node]}
+	if name == Connected {
+		e.Version.Counter = a.versionRecord(old, deleted)
+	}
 	a.store(now, at, e)
 	return &e
 }

@@ -15,6 +15,16 @@ const NoAddress = "true"
 // Boot is a private attribute of a remote node: the boot ID to which its other attributes belong.
 const Boot = "#boot"
 
+// versionRecord returns the counter for a change of Connected. A deletion only outranks the value that it deletes, so a
+// partition that drains a node cannot undo what another one has recorded since.
+func (a *Attrs) versionRecord(old *Entry, isDeletion bool) uint64 {
+	if isDeletion {
+		return old.Version.Counter + 1
+	}
+	a.counter++
+	return a.counter
+}
+
 // ListDurable returns the entries that have to outlast a boot, sorted by node.
 func (a *Attrs) ListDurable() (entries []Entry) {
 	if at := a.byName[Connected]; at != nil {

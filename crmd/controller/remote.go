@@ -21,6 +21,8 @@ type RemoteNode struct {
 	Disabled bool
 	// Maintenance says that the cluster must not react to the loss of the node.
 	Maintenance bool
+	// Disconnected says that the scheduler does not count on the connection.
+	Disconnected bool
 }
 
 // RemoteSilent is the report of a connection's host that remote nodes do not answer its heartbeats.

@@ -147,6 +147,10 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 			op.Origin = lrm.OriginPromoted
 		}
 		e.last = set(r.Resource.ID + "_last_0")
+		// A failure that no operation has caused may share its call ID with the recovery, and has to stay the older.
+		if f := e.lastFailure; f != nil && f.CallID == op.CallID && f.Key != op.Key && op.LastRCChange > 0 {
+			f.LastRCChange = min(f.LastRCChange, op.LastRCChange-1)
+		}
 		if op.Task != "monitor" && !lrm.Reloads(r.Op.Task) {
 			e.recurring = nil // they end with whatever changes the resource's state
 		}

@@ -181,3 +181,13 @@ func TestRecord_FailureIsNewestAfterTheClockWasSetBack(t *testing.T) {
 		}
 	}
 }
+
+func TestRecord_FailureIsOlderThanAStopWithItsCallID(t *testing.T) {
+	h, failure, stop := New("n1"), result("asyncmon", 0, 1, 0), result("stop", 0, 0, 0)
+	failure.Op.LastRCChange, stop.Op.LastRCChange = 100, 100
+	h.Record(failure)
+	h.Record(stop)
+	if at := h.Element("d1").Find("lrm_rsc_op", "d1_last_failure_0").Get("last-rc-change"); at != "99" {
+		t.Errorf("the failure is at %s, and the stop at 100", at)
+	}
+}

@@ -24,6 +24,7 @@ func listRemoteNodes(r *sched.Result) (list []controller.RemoteNode) {
 		role, _ := c.TargetRole()
 		x := controller.RemoteNode{Name: n.Name, InBundle: c.Bundled(), Disabled: role == model.Stopped || c.Orphan,
 			Maintenance: r.Model.State.Node(n).Maintenance || !r.Model.State.Rsc(c).Managed}
+		x.Disconnected = isDisconnected(r.Model.State, n)
 		switch {
 		case c.Container != nil:
 			x.Container = c.Container.ID
@@ -35,6 +36,12 @@ func listRemoteNodes(r *sched.Result) (list []controller.RemoteNode) {
 		list = append(list, x)
 	}
 	return list
+}
+
+func isDisconnected(s *model.State, n *model.Node) bool {
+	connection := s.Rsc(n.Connection)
+	return !s.Node(n).Online || s.Node(n).Unseen || connection.Failed ||
+		slices.ContainsFunc(connection.Running, func(host *model.Node) bool { return s.Node(host).Unclean })
 }
 
 // listLeaseSteps returns by ticket what a remote node has to do when that is lost.

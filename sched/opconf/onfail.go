@@ -96,6 +96,8 @@ func (v *Resolver) Response(r *model.Resource, c *Conf, task string, managed boo
 	switch {
 	case unset && r.Container != nil:
 		out.OnFail = model.FailRestartContainer
+	case active && !managed && r.Relayed: // a failure from before its last start must not take the node offline
+		out.OnFail = model.FailRecover
 	case active && !managed:
 		out = Response{model.FailStop, model.Stopped}
 	case active && unset:

@@ -15,8 +15,9 @@ const remoteXML = `<configuration><nodes><node id="%[1]s" uname="%[1]s" type="re
 </instance_attributes></node></nodes><resources>%[2]s</resources><constraints>
 <rsc_location id="prefer-host" rsc="%[1]s" node="%[3]s" score="100"/></constraints></configuration>`
 
-// joinRemoteNode must come before the connection is added.
+// joinRemoteNode sets the lab's last machine up as the remote node.
 func (r *rig) joinRemoteNode() {
+	r.remote = r.lab.Nodes()[len(r.nodes)]
 	r.powerCuts = append(r.powerCuts, boot{r.remote.Name, r.remote.Boot()})
 	r.must(holdfast.JoinRemote(r.ctx, r.dc, r.remote))
 }

@@ -65,9 +65,6 @@ func (r *rig) createMachines(c cell) {
 	made, err := holdfast.New(o)
 	r.must(err)
 	r.lab, r.nodes = made.Cluster, made.Nodes()
-	if c.cluster.remote {
-		r.remote = made.Bare()[0]
-	}
 	if c.cluster.qdevice {
 		r.arbiter = made.Bare()[0]
 		r.must(r.arbiter.WriteFile("/etc/lab-boot", []byte(arbiterBoot), 0o755))
@@ -100,7 +97,7 @@ func (r *rig) formCluster(c cell) {
 			r.owner = n
 		}
 	}
-	if r.remote != nil {
+	if c.cluster.remote {
 		r.joinRemoteNode()
 		names = append(names, r.remote.Name)
 	}

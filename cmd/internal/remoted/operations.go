@@ -38,7 +38,7 @@ func (d *Daemon) perform(outputs []worker.Output) {
 		case worker.Unregister:
 			d.exec.Unregister(o.Rsc)
 		case worker.Reset:
-			d.log.Error("resetting this machine: a resource has outlived its ticket, and cannot be stopped", "rsc", o.Rsc)
+			d.log.Error("resetting this machine: cannot stop a resource whose ticket has expired", "rsc", o.Rsc)
 			d.cfg.Reset()
 		case worker.Leave:
 			d.log.Info("left the resources running, because this node is in maintenance")

@@ -157,8 +157,8 @@ func (d *Doubts) Concerns(node string) bool {
 // Misjudges reports whether the plan's change of a resource is probably only a result of a missing history.
 func (d *Doubts) Misjudges(resource string) bool {
 	component := d.plan.componentOf(resource)
-	return d.awaitsRemote(resource) || (d.misjudged[component] || len(d.misjudged) > 0 && d.plan.Rebalanced[component]) &&
-		!d.plan.forcedResources[livestatus.TrimInstance(resource)]
+	isMisjudged := d.misjudged[component] || len(d.misjudged) > 0 && d.plan.Rebalanced[component]
+	return d.awaitsRemote(resource) || isMisjudged && !d.plan.forcedResources[livestatus.TrimInstance(resource)]
 }
 
 // announcedTask is the task that a pre-notification announces, or else the action's own. Both wait for the same.

@@ -119,15 +119,25 @@ func (m *Machine) takePlan(now time.Time, in Planned) {
 	}
 	for _, n := range m.nodes {
 		isCutOff := n.host != "" && slices.Contains(m.Cluster.StatusOf(n.Name).UnreachableFrom(), n.host)
-		n.plan = intent{isCurrent: !in.Outdated, connects: tasks[n] != "", fences: fenced[n.Name],
-			strands: isCutOff && tasks[n] != "migrate_to"}
+		// A start may be ordered after an operation in flight on the node, which needs the connection to end.
+		n.plan = intent{isCurrent: !in.Outdated, fences: fenced[n.Name], strands: isCutOff && tasks[n] != "migrate_to",
+			connects: tasks[n] != "" && len(m.Flights.List(n.Name, "")) == 0}
+		if !n.plan.fences {
+			n.sparedSince = time.Time{}
+		}
 	}
 	for _, p := range m.Histories.Misjudged() {
 		if n := m.nodes[m.FindNodeOf(p.Resource)]; n != nil && !m.Has(p.Node) {
 			n.plan.misjudges = true
 		}
 	}
-	for _, n := range m.list(func(n *node) bool { return m.lacksHost(n) || n.plan.strands }) {
+	for _, n := range m.list(func(n *node) bool { return n.plan.fences && n.plan.isCurrent && n.Address != "" }) {
+		if !m.isInUse(n) { // either its record or the status is outdated
+			n.confirmed = false
+			m.markInUse(n)
+		}
+	}
+	for _, n := range m.list(func(n *node) bool { return m.lacksHost(n) || n.plan.strands || n.plan.fences }) {
 		m.schedule(now, n)
 	}
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"regexp"
 	"slices"
 	"time"
 
@@ -180,6 +181,12 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	if guest := m.nodes[m.guests[in.Event.Rsc]]; guest != nil && in.OK && op.Task == "stop" && in.Event.Recorded &&
 		in.Action != nil && !m.isActiveAnywhere(in.Event.Rsc) {
 		m.markDown(guest, "container_stopped")
+		if guest.containerFailed { // which is why its connection has, on whichever hosts were tried
+			guest.containerFailed = false
+			m.out.Add(attribute.ClearFailures{Resources: regexp.QuoteMeta(guest.Name)})
+		}
+	} else if guest != nil && !in.OK && in.Event.Recorded && op.IntervalMs > 0 {
+		guest.containerFailed = true
 	}
 	if n != nil {
 		m.takeRelayResult(now, n, in)

@@ -2,8 +2,11 @@ package remote
 
 import (
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 )
 
 // ListUnconfirmed returns the remote nodes on which another DC may have started resources.
@@ -59,19 +62,40 @@ func (m *Machine) ListDoubtful(d Doubt) (names []string) {
 // not connected, which the DC asks instead.
 func (m *Machine) DefersFence(name string) bool {
 	n := m.nodes[name]
-	switch {
-	case n == nil:
-		return false
-	case n.plan.misjudges:
-		return true
-	case m.Members.Member(name).IsReady(): // it has reported a failure
-		return false
-	case !m.Cluster.MayRecover(): // it may belong to the other partition
-		return true
-	case n.Container != "", m.Cluster.StatusOf(name).Attribute("terminate") != "":
+	if n == nil {
 		return false
 	}
-	return n.Maintenance || m.isInUse(n) && !m.isLost(n)
+	switch status, isJoined := m.Cluster.StatusOf(name), m.Members.Member(name).IsReady(); {
+	case n.plan.misjudges, !isJoined && !m.Cluster.MayRecover(): // it may belong to the other partition
+		return true
+	case n.Container != "", status.Attribute("terminate") != "":
+		return false
+	case n.Maintenance:
+		return true
+	case isJoined && !n.Disconnected: // it has reported a failure
+		return false
+	default:
+		return !m.isLost(n) && !slices.ContainsFunc(status.Resources(), hasFailedStop)
+	}
+}
+
+// limitDeferral lets a fence go ahead that the plans keep although the node has joined, as with a reconnect_interval.
+// Every start waits for it.
+func (m *Machine) limitDeferral(now time.Time, n *node) {
+	switch {
+	case !n.plan.fences || n.plan.misjudges || n.Maintenance || !m.Cluster.MayRecover() || !m.DefersFence(n.Name):
+		n.sparedSince = time.Time{}
+	case !m.Members.Member(n.Name).IsReady():
+	case n.sparedSince.IsZero():
+		n.sparedSince = now
+	case now.Sub(n.sparedSince) >= m.grace:
+		n.failure.reason = "its connection has failed, and cannot be recovered without a fence"
+	}
+}
+
+func hasFailedStop(r *livestatus.Resource) bool {
+	op := r.Last()
+	return op != nil && op.Task == "stop" && op.Status != lrm.Pending && op.Failed()
 }
 
 // isLost reports whether the DC has declared a node failed, or has found that no member reaches it.
@@ -81,8 +105,8 @@ func (m *Machine) isLost(n *node) bool {
 	}
 	unreachable := m.Cluster.StatusOf(n.Name).UnreachableFrom()
 	return n.host == "" && n.probes.isFresh && len(unreachable) > 0 && len(n.probes.find(api.Reachable)) == 0 &&
-		!slices.ContainsFunc(m.Members.Names(), func(host string) bool {
-			x := m.Members.Member(host)
-			return x.IsReady() && !x.LacksRemoteNodes && !slices.Contains(unreachable, host)
-		})
+		!hasUnheard(m.Members) && !slices.ContainsFunc(m.Members.Names(), func(host string) bool {
+		x := m.Members.Member(host)
+		return x.IsReady() && !x.LacksRemoteNodes && !slices.Contains(unreachable, host)
+	})
 }

@@ -20,6 +20,8 @@ type Config struct {
 	Disabled bool
 	// Maintenance says that the cluster must not react to the loss of the node.
 	Maintenance bool
+	// Disconnected says that the scheduler does not count on the connection.
+	Disconnected bool
 }
 
 // Input is an event for the machine.

@@ -76,10 +76,11 @@ func (m *Machine) isWatched(n *node) bool {
 	if len(n.delayed) > 0 || !n.silence.reportedAt.IsZero() || n.host != "" && !m.Members.Member(n.Name).IsReady() {
 		return true
 	}
-	return n.needsRetry() || m.needsProbes(n) || n.host != "" && n.failure.reason != "" && !n.failure.recorded
+	return n.needsRetry() || m.needsProbes(n) || n.plan.fences ||
+		n.host != "" && n.failure.reason != "" && !n.failure.recorded
 }
 
-// watchJoin starts the timeout of a join. The mark is set again in case another DC's deletion has overwritten it.
+// watchJoin starts the timeout of a join, and renews the record that the members have to store first.
 func (m *Machine) watchJoin(now time.Time, name string) {
 	if n := m.nodes[name]; n != nil {
 		m.markInUse(n)
@@ -108,6 +109,7 @@ func (m *Machine) supervise(now time.Time, n *node) {
 		f.orderedAt = now
 		m.orderFailure(now, n)
 	}
+	m.limitDeferral(now, n)
 	m.publishReachability(now, n)
 	m.dispatchConnections(now, n)
 	m.superviseRelay(now, n)
@@ -188,7 +190,7 @@ func (m *Machine) judge(now time.Time, n *node) {
 	if !n.silence.since.IsZero() {
 		loss.LastHeard = n.silence.since.UnixMilli()
 	}
-	n.failure.reason = loss.Reason
+	n.failure.reason, n.failure.isInquorate = loss.Reason, !m.Cluster.MayRecover()
 	m.out.Warnf("lost", n.Name, "%s lost: %s", n.Name, loss.Reason)
 	m.out.Record(loss)
 	m.out.Trigger(api.CauseNodeLost, n.Name, n.Name+" was lost")

@@ -22,10 +22,16 @@ func (m *Machine) isInUse(n *node) bool {
 	return set
 }
 
+// markInUse also gives the record of an unconfirmed node a new version, because an absent DC may have deleted the
+// present one. A minority does not, so that its own deletion stays below the majority's version.
 func (m *Machine) markInUse(n *node) {
 	recorded, _ := m.Attributes.Get(attrs.Connected, n.Name)
-	m.out.Add(effect.SetAttribute{Update: api.AttrUpdate{Op: "update", Name: attrs.Connected, Node: n.Name,
-		Value: cmp.Or(n.Address, recorded, attrs.NoAddress), Private: true}})
+	u := api.AttrUpdate{Op: "update", Name: attrs.Connected, Node: n.Name, Private: true, Dampen: -1,
+		Value: cmp.Or(n.Address, recorded, attrs.NoAddress)}
+	if !n.confirmed && m.Cluster.MayRecover() {
+		u.Op = "update-both"
+	}
+	m.out.Add(effect.SetAttribute{Update: u})
 	if n.Address != "" {
 		m.Cluster.EditStatus(n.Name).SetRecord(n.Address, true)
 	}
@@ -107,9 +113,6 @@ func (m *Machine) configureNode(now time.Time, c Config) {
 	}
 	// A former DC may have deleted the record, and an older one has left out the address.
 	isInUse := m.isInUse(n) || m.Members.Member(c.Name).IsReady()
-	if !isInUse && c.Address != "" && !m.isIdle(n) { // either the record or the status is outdated
-		isInUse, n.confirmed = true, false
-	}
 	if c.Address != "" && status.SetRecord(c.Address, isInUse) {
 		m.out.Replan("Record of a remote node changed: " + c.Name)
 	}

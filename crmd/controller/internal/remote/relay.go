@@ -36,12 +36,12 @@ func (m *Machine) lacksHost(n *node) bool { return n.Address != "" && n.host == 
 
 func (m *Machine) needsRelay(n *node) bool {
 	switch {
-	case !m.lacksHost(n) || n.plan.connects:
+	case !m.lacksHost(n):
 		return false
-	case n.plan.fences:
+	case n.plan.fences: // a start of the connection waits for that
 		return m.DefersFence(n.Name)
 	}
-	return !n.relay.isParked || !n.confirmed
+	return !n.plan.connects && (!n.relay.isParked || !n.confirmed)
 }
 
 // needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds.
@@ -53,7 +53,7 @@ func (m *Machine) needsProbes(n *node) bool {
 func (m *Machine) mayRelay(n *node) bool {
 	c := m.Cluster
 	if !n.plan.isCurrent || n.plan.misjudges || !c.MayRecover() || m.Flights.IsFencing(n.Name) ||
-		len(m.Members.ListSilent()) > 0 {
+		hasUnheard(m.Members) {
 		return false
 	}
 	return !slices.ContainsFunc(c.View.Nodes, func(x api.ConfiguredNode) bool {

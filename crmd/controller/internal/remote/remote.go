@@ -42,14 +42,18 @@ type node struct {
 	// fenced says that it was fenced while it was connected. That connection must end.
 	fenced bool
 	// unseen says that this DC found no status of it, and that it has not been connected since. It may be booting.
-	unseen  bool
-	plan    intent
-	relay   relay
-	failure failure
-	silence silence
-	probes  probes
-	delayed []Begin
-	wakeAt  time.Time // zero without a timer
+	unseen bool
+	// containerFailed says that the monitor of a guest's container has, and that the container has yet to be stopped.
+	containerFailed bool
+	plan            intent
+	relay           relay
+	// sparedSince is when it first joined although every plan since has fenced it, zero otherwise.
+	sparedSince time.Time
+	failure     failure
+	silence     silence
+	probes      probes
+	delayed     []Begin
+	wakeAt      time.Time // zero without a timer
 }
 
 // failure is the verdict that a node has failed.
@@ -57,6 +61,8 @@ type failure struct {
 	reason    string    // "" if there is none
 	orderedAt time.Time // when the host was last told to record it
 	recorded  bool
+	// isInquorate says that only a minority has probed. The verdict ends when members are added.
+	isInquorate bool
 }
 
 // Machine is the DC's list of remote nodes. It is empty on other nodes.
@@ -90,7 +96,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.round = round
 	case Rejoin:
 		for _, n := range m.nodes {
-			n.confirmed = false
+			if n.confirmed = false; n.failure.isInquorate {
+				n.failure = failure{}
+			}
 		}
 	case HostJoined:
 		m.readHost(now, in.Node)
