@@ -16,6 +16,8 @@ const (
 	AttrAddress = "remote_address"
 	// AttrInUse is true while such a node may be running resources. It then outlasts the deletion of its connection.
 	AttrInUse = "in_use"
+	// AttrDrain is true while such a node has to be drained, although its connection is enabled.
+	AttrDrain = "drain"
 )
 
 // IsConnectionAgent reports whether an agent is ocf:pacemaker:remote, which connects a remote or guest node.

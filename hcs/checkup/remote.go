@@ -19,6 +19,9 @@ func (c *checker) checkRemoteNode(n *state.Node) bool {
 			n.Name+" -n "+api.DeniedWriteAttribute+" -D", "%s node %s was denied a write to %s", n.Kind, n.Name, what)
 	}
 	switch {
+	case n.Remote.InUse && !n.Online && !n.Unclean:
+		c.add(Attention, "on "+n.Name+": systemctl status holdfast-remote; if it is off: hcs stonith confirm "+n.Name,
+			"remote node %s is not connected, and may still be running resources", n.Name)
 	case n.State == "standby", n.State == "online", n.State == "unclean" && n.Kind == "remote":
 		return false
 	case n.State == "maintenance": // an unmanaged connection has a line of its own

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
@@ -17,6 +18,8 @@ type Remote struct {
 	Bundle string `json:"bundle,omitempty"`
 	// Disabled is set if the connection, or the container, has target-role=Stopped.
 	Disabled bool `json:"disabled,omitempty"`
+	// InUse is set for a remote node from its connection until it is drained or fenced.
+	InUse bool `json:"in_use,omitempty"`
 }
 
 // Replica is one container of a bundle.
@@ -34,7 +37,7 @@ func (r *reader) remote(n *model.Node) *Remote {
 	if !n.IsRemoteType() {
 		return nil
 	}
-	out, connection := &Remote{}, n.Connection
+	out, connection := &Remote{InUse: n.State.Get(lrm.AttrInUse) == "true"}, n.Connection
 	if connection == nil {
 		return out
 	}

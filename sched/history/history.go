@@ -128,7 +128,7 @@ func (r *reader) finish() {
 			continue
 		}
 		st := r.st.Node(n)
-		if st.Shutdown && n.Connection != nil {
+		if st.Shutdown = st.Shutdown || n.State.Get(lrm.AttrDrain) == "true"; st.Shutdown && n.Connection != nil {
 			r.st.Rsc(n.Connection).NextRole = model.Stopped
 		}
 		if !st.Unpacked {

@@ -40,15 +40,13 @@ func (c *Cluster) sampleReachability() {
 		if dc == nil || !dc.machine.Leads() || dc.view == nil || !dc.view.Quorum.Quorate {
 			continue
 		}
-		members := slices.DeleteFunc(slices.Clone(c.nodes), func(m *node) bool {
-			return m.crm == nil || m.crm.stands() || !dc.view.Has(m.id) || m != n && !c.connects(n, m)
-		})
+		members := c.listWorkingMembers(dc)
 		isIdle := dc.machine.State() == "S_IDLE"
 		for _, r := range c.remotes.all {
 			c.checkDetection(dc, r, isIdle && len(members) == c.size)
 			c.checkRecovery(dc, r, members, isIdle)
 			switch {
-			case !slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable }):
+			case !r.isReachedBy(members):
 				r.justifyFence()
 			case isIdle && !r.faultAt.IsZero() && c.now().Sub(r.faultAt) > faultMemory &&
 				dc.machine.Takes(r.name, r.session()) && c.isManaged(r) && len(dc.machine.FenceFailures()) == 0:
@@ -56,6 +54,16 @@ func (c *Cluster) sampleReachability() {
 			}
 		}
 	}
+}
+
+func (c *Cluster) listWorkingMembers(dc *crm) []*node {
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(m *node) bool {
+		return m.crm == nil || m.crm.stands() || !dc.view.Has(m.id) || m != dc.n && !c.connects(dc.n, m)
+	})
+}
+
+func (r *remoteNode) isReachedBy(members []*node) bool {
+	return slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable })
 }
 
 // checkDetection checks that an undisturbed cluster notices in time that a remote machine has lost power.
@@ -74,7 +82,7 @@ func (c *Cluster) checkDetection(dc *crm, r *remoteNode, isUndisturbed bool) {
 // Deferring all starts would be safe, but it is an outage.
 func (c *Cluster) checkRecovery(dc *crm, r *remoteNode, members []*node, isIdle bool) {
 	isBusy := slices.ContainsFunc(c.agents.services, func(s *service) bool { return s.n == r.node && !s.proven })
-	isReached := slices.ContainsFunc(members, func(m *node) bool { return r.answer(m) == api.Reachable })
+	isReached := r.isReachedBy(members)
 	isJoined := isReached && dc.machine.Takes(r.name, r.session())
 	canFence := len(dc.machine.FenceFailures()) == 0 && !c.now().Before(c.supply.slowUntil)
 	canAsk := isReached && len(members) == c.size // in maintenance, a lost host is not fenced either
@@ -106,7 +114,7 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, r.name)
 	case r.container != "":
 		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)
-	case c.remotes.guarded || r.faultAt.IsZero():
+	case c.remotes.guarded || r.faultAt.IsZero() && r.isReachedBy(c.listWorkingMembers(dc)):
 		c.fail("%s has %s fenced, which a member reaches", dc.n.name, r.name)
 	}
 }
@@ -157,7 +165,9 @@ func (c *Cluster) findUnsettledRemote(dc *crm) string {
 		}
 	}
 	for _, r := range c.site.resources {
-		if on := c.agents.where(r.id); r.home != "" && !slices.Equal(on, []string{r.home}) {
+		// A stop that has failed bans a resource until a fence or a cleanup, and the fence may have failed too.
+		failedStops, _ := dc.machine.Attrs("fail-count-"+r.id+"#stop_0", r.home)
+		if on := c.agents.where(r.id); r.home != "" && len(failedStops) == 0 && !slices.Equal(on, []string{r.home}) {
 			return fmt.Sprintf("%s is on %v, and prefers %s", r.id, on, r.home)
 		}
 	}

@@ -59,9 +59,16 @@ func TestRemoteNode_IsAskedInsteadOfFenced(t *testing.T) {
 	w.Power.Behave(host.Name, power.Behaviour{})
 	w.run(w.member(), "crm_standby -v off -N "+others[0].Name+"; crm_attribute -n maintenance -D -N "+others[1].Name)
 
-	// The connection is deleted in maintenance, so nothing is drained before the power fails.
 	w.Must(host.PowerOn(w.Ctx))
 	w.Must(w.WaitMembers(w.Ctx, w.Nodes(), w.Nodes()))
+
+	// The address is mistyped.
+	w.run(w.Idle(), "crm_resource -r n4 -p server -v "+w.Net.Float(0).String())
+	w.awaitServices("members")
+	w.run(w.Idle(), "crm_resource -r n4 -p server -v "+w.remote.Addr(0).String())
+	w.awaitServices("n4")
+
+	// The connection is deleted in maintenance, so nothing is drained before the power fails.
 	w.run(w.Idle(), `crm_attribute -n maintenance-mode -v true && cibadmin --delete -X '<primitive id="n4"/>'`)
 	w.cutMembers()
 	w.Must(w.PowerOnAll(w.Ctx))

@@ -81,6 +81,16 @@ func (m *Machine) ListSilent() []string {
 	})
 }
 
+// HasUnheard reports whether a member has yet to answer or be fenced.
+func (m *Machine) HasUnheard() bool {
+	for _, x := range m.members {
+		if m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
+			return true
+		}
+	}
+	return len(m.ListSilent()) > 0
+}
+
 // minorityFactor lengthens the grace period of an acting DC that reaches fewer than half of the members. It is probably
 // the one that is cut off, and the others have to fence first.
 const minorityFactor = 3

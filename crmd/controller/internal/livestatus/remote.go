@@ -23,15 +23,20 @@ func (n *Node) MarkRemote(presence Presence, origin string) {
 }
 
 // SetRecord shows the durable record of a remote node to the scheduler, and reports whether that has changed.
-func (n *Node) SetRecord(address string, isInUse bool) bool {
+func (n *Node) SetRecord(address string, isInUse, drains bool) bool {
 	before := n.source
 	n.setProperty(lrm.AttrAddress, address)
-	if isInUse {
-		n.setProperty(lrm.AttrInUse, "true")
-	} else {
-		n.setProperty(lrm.AttrInUse, "")
-	}
+	n.setFlag(lrm.AttrInUse, isInUse)
+	n.setFlag(lrm.AttrDrain, drains)
 	return n.source != before
+}
+
+func (n *Node) setFlag(name string, isSet bool) {
+	if isSet {
+		n.setProperty(name, "true")
+	} else {
+		n.setProperty(name, "")
+	}
 }
 
 // SetFenceTime records when a remote node was fenced.

@@ -79,6 +79,22 @@ func (m *Machine) DefersFence(name string) bool {
 	}
 }
 
+// resolveLoss has the next plan recover from the loss of a node without a host, if the status would not make it.
+func (m *Machine) resolveLoss(now time.Time, n *node) {
+	switch {
+	case !m.lacksHost(n) || n.Maintenance || !m.isLost(n):
+		return
+	case n.failure.reason == "" && m.revertAddress(now, n):
+	case !m.Cluster.IsFencingEnabled():
+		m.markDown(n, "unreachable")
+	case n.confirmed && !m.isSettled(n):
+		n.confirmed = false
+	default:
+		return
+	}
+	m.out.Replan("Node failure: " + n.Name)
+}
+
 // limitDeferral lets a fence go ahead that the plans keep although the node has joined, as with a reconnect_interval.
 // Every start waits for it.
 func (m *Machine) limitDeferral(now time.Time, n *node) {
@@ -105,7 +121,7 @@ func (m *Machine) isLost(n *node) bool {
 	}
 	unreachable := m.Cluster.StatusOf(n.Name).UnreachableFrom()
 	return n.host == "" && n.probes.isFresh && len(unreachable) > 0 && len(n.probes.find(api.Reachable)) == 0 &&
-		!hasUnheard(m.Members) && !slices.ContainsFunc(m.Members.Names(), func(host string) bool {
+		!m.Members.HasUnheard() && !slices.ContainsFunc(m.Members.Names(), func(host string) bool {
 		x := m.Members.Member(host)
 		return x.IsReady() && !x.LacksRemoteNodes && !slices.Contains(unreachable, host)
 	})

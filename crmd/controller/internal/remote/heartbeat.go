@@ -112,6 +112,7 @@ func (m *Machine) supervise(now time.Time, n *node) {
 	m.limitDeferral(now, n)
 	m.publishReachability(now, n)
 	m.dispatchConnections(now, n)
+	m.resolveLoss(now, n)
 	m.superviseRelay(now, n)
 	m.repeatProbes(now, n)
 }
@@ -171,6 +172,8 @@ func (m *Machine) judge(now time.Time, n *node) {
 	switch silent := m.isSilent(now, n); {
 	case silent && n.hasGrace(&m.Cluster.View):
 		return
+	case silent && n.silence.down == "" && m.Members.HasUnheard() && now.Sub(n.silence.since) < m.grace:
+		return // that member may reach it
 	case silent && len(p.listFailures()) > 0 && p.coversAll(m.Members) && !n.isAlive():
 		length := n.silence.length().Truncate(m.token())
 		if loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", length, p.describe()); n.silence.down != "" {

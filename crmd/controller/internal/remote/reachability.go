@@ -54,19 +54,12 @@ func (p *probes) isComplete() bool {
 	return true
 }
 
-// coversAll is like isComplete, but also counts the members that have joined since the last round began, and those that
-// every start waits for anyway.
+// coversAll is like isComplete, but also counts the members that have joined since the last round began.
 func (p *probes) coversAll(members *join.Machine) bool {
-	isMissing := func(host string) bool {
+	return p.isComplete() && !slices.ContainsFunc(members.Names(), func(host string) bool {
 		x := members.Member(host)
 		return x.IsReady() && p.results[host].Reachability == "" && (p.pending[host] || x.Since().After(p.began))
-	}
-	return p.isComplete() && !hasUnheard(members) && !slices.ContainsFunc(members.Names(), isMissing)
-}
-
-// hasUnheard reports whether a member has to answer or be fenced before anything starts.
-func hasUnheard(members *join.Machine) bool {
-	return len(members.ListSilent())+len(members.ListUnclean()) > 0
+	})
 }
 
 func (p *probes) forgetSuccesses() {

@@ -33,20 +33,38 @@ func (m *Machine) markInUse(n *node) {
 	}
 	m.out.Add(effect.SetAttribute{Update: u})
 	if n.Address != "" {
-		m.Cluster.EditStatus(n.Name).SetRecord(n.Address, true)
+		m.Cluster.EditStatus(n.Name).SetRecord(n.Address, true, n.badAddress != "")
 	}
 }
 
 // forget marks a node as clean, and drops what only holds while it is part of the cluster.
 func (m *Machine) forget(n *node) {
-	n.confirmed, n.unseen, n.relay = true, false, relay{}
+	if n.badAddress != "" {
+		m.out.Replan("Node left: " + n.Name)
+	}
+	n.confirmed, n.unseen, n.relay, n.badAddress = true, false, relay{}, ""
 	if status := m.Cluster.StatusOf(n.Name); status != nil {
-		status.SetRecord(n.Address, false)
+		status.SetRecord(n.Address, false, false)
 	}
 	if slices.ContainsFunc(m.Flights.List(n.Name, ""), (*inflight.Action).IsProbe) { // starts may be waiting for it
 		m.out.Replan("Node left: " + n.Name)
 	}
 	m.out.Add(join.Detach{Node: n.Name}, attribute.End{Node: n.Name})
+}
+
+// revertAddress drains a node through the address at which it last joined, because nobody reaches the configured one.
+// It reports whether they differ.
+func (m *Machine) revertAddress(now time.Time, n *node) bool {
+	recorded, _ := m.Attributes.Get(attrs.Connected, n.Name)
+	if recorded == n.Address || recorded == attrs.NoAddress {
+		return false
+	}
+	m.out.Warnf("remote", n.Name, "cannot reach %s at %s: draining it through %s", n.Name, n.Address, recorded)
+	n.badAddress, n.Address, n.probes, n.plan = n.Address, recorded, probes{}, intent{}
+	m.Cluster.EditStatus(n.Name).SetUnreachableFrom(nil)
+	m.markInUse(n)
+	m.schedule(now, n)
+	return true
 }
 
 // recordBoot ends the attributes of a node that has rebooted without a fence, such as its fail counts.
@@ -100,6 +118,11 @@ func (m *Machine) configureNode(now time.Time, c Config) {
 	} else if c.Address == "" && recorded != attrs.NoAddress { // its connection was deleted
 		c.Address = cmp.Or(recorded, n.Address)
 	}
+	if c.Address == n.badAddress && c.Address != "" {
+		c.Address, c.Disabled = n.Address, true
+	} else {
+		n.badAddress = ""
+	}
 	if n.Address != c.Address {
 		m.adoptUnreachable(now, n, status.UnreachableFrom())
 	}
@@ -113,10 +136,10 @@ func (m *Machine) configureNode(now time.Time, c Config) {
 	}
 	// A former DC may have deleted the record, and an older one has left out the address.
 	isInUse := m.isInUse(n) || m.Members.Member(c.Name).IsReady()
-	if c.Address != "" && status.SetRecord(c.Address, isInUse) {
+	if c.Address != "" && status.SetRecord(c.Address, isInUse, n.badAddress != "") {
 		m.out.Replan("Record of a remote node changed: " + c.Name)
 	}
-	if isInUse && recorded != cmp.Or(c.Address, attrs.NoAddress) {
+	if isInUse && (recorded == "" || recorded == attrs.NoAddress && c.Address != "") {
 		m.markInUse(n)
 	}
 	if status != nil {
@@ -136,13 +159,15 @@ func (m *Machine) restoreStatus(n *node, isAdded bool) {
 	m.out.Replan("Remote node without a status: " + n.Name)
 	switch isInUse := m.isInUse(n); {
 	case isClean:
-		status.SetRecord(n.Address, false)
+		status.SetRecord(n.Address, false, false)
 	case !isInUse && isAdded, !c.Options().StartupFencing && (!isInUse || isColdStart):
 		// A wrong address must not get a new machine fenced, nor after a restart. A deletion needs an entry.
 		m.markInUse(n)
 		m.forget(n)
 	default:
 		n.confirmed, n.unseen, n.isNew = false, true, isColdStart || !isInUse
-		m.markInUse(n)
+		if status.SetRecord(n.Address, true, false); !isInUse {
+			m.markInUse(n)
+		}
 	}
 }

@@ -53,7 +53,7 @@ func (m *Machine) needsProbes(n *node) bool {
 func (m *Machine) mayRelay(n *node) bool {
 	c := m.Cluster
 	if !n.plan.isCurrent || n.plan.misjudges || !c.MayRecover() || m.Flights.IsFencing(n.Name) ||
-		hasUnheard(m.Members) {
+		m.Members.HasUnheard() {
 		return false
 	}
 	return !slices.ContainsFunc(c.View.Nodes, func(x api.ConfiguredNode) bool {
@@ -64,9 +64,9 @@ func (m *Machine) mayRelay(n *node) bool {
 
 // superviseRelay stops a connection that does not work, and starts one on a member that has just reached the node.
 func (m *Machine) superviseRelay(now time.Time, n *node) {
-	if m.lacksHost(n) && m.isLost(n) && !n.Maintenance && !m.Cluster.IsFencingEnabled() {
-		m.markDown(n, "unreachable")
-		m.out.Replan("Node failure: " + n.Name)
+	isJoined := n.Address != "" && n.host != "" && m.Members.Member(n.Name).IsReady()
+	if isJoined && n.plan.fences && !n.Maintenance && m.DefersFence(n.Name) && m.mayRelay(n) {
+		m.launch(now, n, "stop", n.host) // it has outlived a failure, which the history keeps until then
 		return
 	}
 	reaching := slices.DeleteFunc(n.probes.find(api.Reachable), func(host string) bool {
@@ -96,7 +96,7 @@ func (m *Machine) launch(now time.Time, n *node, task, host string) {
 	m.round++
 	c := m.Cluster
 	key := lrm.Key{Action: firstRelayAction + m.round%inflight.KeyRange, Transition: c.Transition, UUID: c.UUID}
-	n.relay.key = key.String()
+	n.relay.key, n.plan.isCurrent = key.String(), false // the result causes a new plan
 	timeout := relayTimeout.Milliseconds()
 	a := inflight.Unplanned(host, api.Order{Kind: api.OrderOp, Key: n.relay.key, Rsc: n.Name, Class: "ocf",
 		Provider: "pacemaker", Type: "remote", Task: task, Timeout: timeout, FeatureSet: c.FeatureSet,
@@ -110,7 +110,7 @@ func (m *Machine) launch(now time.Time, n *node, task, host string) {
 func (m *Machine) readParams(n *node) map[string]string {
 	config, params := m.Cluster.Effective(), make(map[string]string)
 	r := config.Resource(n.Name)
-	if r == nil {
+	if r == nil || n.badAddress != "" {
 		params["server"], params["port"], _ = net.SplitHostPort(n.Address) // a probe has just used it
 		return params
 	}

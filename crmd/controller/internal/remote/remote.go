@@ -47,6 +47,8 @@ type node struct {
 	containerFailed bool
 	plan            intent
 	relay           relay
+	// badAddress is the configured address while Address is the recorded one, "" otherwise.
+	badAddress string
 	// sparedSince is when it first joined although every plan since has fenced it, zero otherwise.
 	sparedSince time.Time
 	failure     failure
