@@ -36,6 +36,8 @@ func (m *Machine) DoubtOf(name string) Doubt {
 		return NoDoubt
 	case n.plan.misjudges:
 		return Awaited
+	case n.isShadowed && m.isInUse(n):
+		return Unfenced
 	case !m.isInUse(n), n.confirmed && (!m.needsRelay(n) || !m.Cluster.MayRecover()):
 		return NoDoubt
 	case n.Maintenance:

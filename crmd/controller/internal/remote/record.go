@@ -88,6 +88,7 @@ func (m *Machine) configure(now time.Time, list []Config) {
 	for _, c := range list {
 		listed[c.Name] = true
 	}
+	scheduled := len(list)
 	for _, e := range m.Attributes.ListDurable() {
 		if !e.Deleted && !listed[e.Node] {
 			list = append(slices.Clip(list), Config{Name: e.Node, Address: e.Value, Disabled: true})
@@ -95,9 +96,10 @@ func (m *Machine) configure(now time.Time, list []Config) {
 		}
 	}
 	clear(m.guests)
-	for _, c := range list {
+	for i, c := range list {
 		if m.Cluster.NodeID(c.Name) == 0 {
 			m.configureNode(now, c)
+			m.nodes[c.Name].isShadowed = i >= scheduled && m.Cluster.Effective().Resource(c.Name) != nil
 		}
 	}
 	m.hasPlanned = true

@@ -32,7 +32,9 @@ const (
 	firstRelayAction = 4 * inflight.KeyRange
 )
 
-func (m *Machine) lacksHost(n *node) bool { return n.Address != "" && n.host == "" && m.isInUse(n) }
+func (m *Machine) lacksHost(n *node) bool {
+	return n.Address != "" && n.host == "" && !n.isShadowed && m.isInUse(n)
+}
 
 func (m *Machine) needsRelay(n *node) bool {
 	switch {

@@ -47,6 +47,8 @@ type node struct {
 	containerFailed bool
 	plan            intent
 	relay           relay
+	// isShadowed says that it is in use, and that another resource has taken the id of its connection.
+	isShadowed bool
 	// badAddress is the configured address while Address is the recorded one, "" otherwise.
 	badAddress string
 	// sparedSince is when it first joined although every plan since has fenced it, zero otherwise.
@@ -169,7 +171,11 @@ func (m *Machine) IsNew(name string) bool { return m.nodes[name] != nil && m.nod
 // Problems says why nodes that should be connected are not.
 func (m *Machine) Problems() (problems map[string]string) {
 	for name, n := range m.nodes {
-		if text := n.probes.summary; text != "" && (!n.Disabled || m.isInUse(n)) {
+		text := n.probes.summary
+		if n.isShadowed {
+			text = "it cannot be drained while another resource has the id of its connection"
+		}
+		if text != "" && (!n.Disabled || m.isInUse(n)) {
 			if problems == nil {
 				problems = make(map[string]string)
 			}

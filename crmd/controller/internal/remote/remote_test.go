@@ -230,6 +230,29 @@ func TestNewDC_KnowsOfACleanStopWithoutTheStatusSection(t *testing.T) {
 	}
 }
 
+func TestDeletedConnection_IsStartedUnlessItsIDIsTaken(t *testing.T) {
+	for _, isTaken := range []bool{false, true} {
+		d := newConnected(far)
+		if isTaken {
+			d.Config = cibxml.New("cib").Append(cibxml.New("configuration").Append(cibxml.New("resources").Append(
+				cibxml.New("primitive", "id", "far", "class", "ocf", "provider", "pacemaker", "type", "Dummy"))))
+		}
+		d.EditStatus("n2").DeleteResource("far")
+		d.step(remote.Reset{})
+		d.step(remote.Configured{})
+		d.step(remote.Planned{Graph: &graph.Graph{}})
+		d.wait(0)
+		d.answer(api.Silent, api.Silent, api.Reachable)
+		isStart := func(o effect.Output) bool {
+			l, ok := o.(inflight.Launch)
+			return ok && l.Action.Node == "n3" && l.Action.Task == "start" && l.Action.Order.Params["server"] == "far"
+		}
+		if slices.ContainsFunc(d.outputs, isStart) == isTaken || d.DoubtOf("far") == remote.NoDoubt {
+			t.Errorf("id taken: %t; the doubt is %d, after %v", isTaken, d.DoubtOf("far"), d.outputs)
+		}
+	}
+}
+
 func TestDisconnect_DuringAStopLeavesTheNodeUnconfirmed(t *testing.T) {
 	d := newConnected(far)
 	d.EditStatus("far").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id", "db")).WithOp(
