@@ -66,13 +66,12 @@ const (
 	hostOnlyProbes     mistake = "only the host of a connection probes its remote node"
 	blindConnection    mistake = "a probe of a remote node always succeeds"
 	unreportedRestart  mistake = "holdfast-remote does not report that it has restarted"
-	droppedConnections mistake = "a crmd that restarts drops its connections"
 	volatileRecords    mistake = "the records of remote nodes end with a boot"
 	unreportedSilence  mistake = "a host does not report that a remote node is silent"
 )
 
 var remoteMistakes = []mistake{unannounced, ignoredUnconfirmed, hostOnlyProbes, blindConnection, unreportedRestart,
-	droppedConnections, unreportedSilence, volatileRecords}
+	unreportedSilence, volatileRecords}
 
 var mistakes = []mistake{
 	earlyProof, failedProof, eternalProof, oldView, falseQuorum, forgottenFlights, presentStop, forgottenStart, blindProbe,

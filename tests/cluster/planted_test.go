@@ -11,11 +11,11 @@ const plantedSeeds = 500
 
 // searchStart is the seed that last found a rare mistake. The search starts there and wraps around, so an outdated
 // entry only costs time.
-var searchStart = map[mistake]uint64{presentStop: 13, droppedConnections: 167}
+var searchStart = map[mistake]uint64{presentStop: 13, volatileRecords: 11}
 
 // TestPlanted plants mistakes and looks for them. `make planted` looks for all of them, and shows what is seen of each.
 func TestPlanted(t *testing.T) {
-	some := []mistake{earlyProof, presentStop, lostFailure, skippedPreVote, needlessElection, droppedConnections}
+	some := []mistake{earlyProof, presentStop, lostFailure, skippedPreVote, needlessElection, volatileRecords}
 	if os.Getenv("SIMULATE_PLANTED") != "" {
 		some = slices.Concat(mistakes, remoteMistakes)
 	}

@@ -156,7 +156,7 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	}
 	victim := c.node(call.Target)
 	lying := c.now().Before(c.supply.liesUntil)
-	var ended []*service // on a remote node, which may boot faster than a slow switch answers
+	var ended []*service // the node may boot faster than a slow switch answers
 	isolates := victim.remote != nil && c.site.isolates
 	c.net.At(took/2, func() { // the switch does what it was told, also when nobody waits any more
 		if isolates {
@@ -166,7 +166,10 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 		if call.Action == "off" && !lying || call.Action == "reboot" {
 			if victim.cut(call.Action + " by " + f.n.name); victim.remote != nil {
 				victim.cutAt = c.now() // a boot that was in progress starts again
-				ended = slices.DeleteFunc(slices.Clone(c.agents.services), func(s *service) bool { return s.n != victim })
+			}
+			if victim.remote != nil || call.Action == "reboot" {
+				ended = slices.DeleteFunc(slices.Clone(c.agents.services),
+					func(s *service) bool { return !s.n.isOn(victim) })
 			}
 		}
 		if call.Action == "on" || call.Action == "reboot" {

@@ -36,9 +36,6 @@ const (
 
 func (d *crm) resumeConnections() {
 	d.host.runs = make(map[int]bool)
-	if d.n.c.mistake == droppedConnections {
-		d.n.hosted = nil
-	}
 	for _, r := range d.n.hosted {
 		d.openConnection(r).heard = d.n.c.now()
 	}
