@@ -49,6 +49,8 @@ type Departed struct {
 	LastHeard int64 `json:"last_heard"`
 	// BrokenPath is set if gossip showed that the node was alive when it was lost.
 	BrokenPath BrokenPath `json:"broken_path,omitzero" older:"omit"`
+	// KeptOut is set if the lost incarnation has been heard again, and cannot return before it is fenced.
+	KeptOut bool `json:"kept_out,omitempty" older:"omit"`
 }
 
 // BrokenPath says that a node did not answer From, but answered an indirect probe through Via.

@@ -146,7 +146,7 @@ func (e *Engine) View(now time.Time) *api.View {
 				d.LastHeard = heard.UnixMilli()
 			}
 			if how == api.DepartureLost {
-				d.Code = e.member.LossCode(i)
+				d.Code, d.KeptOut = e.member.LossCode(i), e.member.IsKeptOut(i)
 				d.BrokenPath = e.peers[i].relayed.path
 			}
 			v.Departed = append(v.Departed, d)

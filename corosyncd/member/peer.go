@@ -66,8 +66,9 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 		m.changed() // others wait to see that it is heard here
 	}
 	m.learn(r)
-	if r.Incarnation == p.gone.incarnation && m.shutOut(p) && p.backNoted != r.Incarnation {
+	if r.Incarnation == p.gone.incarnation && m.shutOut(p) && p.backNoted != r.Incarnation && !r.Leaving {
 		p.backNoted = r.Incarnation
+		m.out = append(m.out, Amended{})
 		m.note(true, m.name(r.From)+" is reachable again but was not fenced: it stays out of the cluster until it "+
 			"is fenced or its corosyncd is restarted")
 	}
@@ -189,6 +190,12 @@ func (m *Machine) RestoreDown(i int, d api.Departed) {
 	} else {
 		p.fenced = max(p.fenced, d.Incarnation)
 	}
+}
+
+// IsKeptOut reports whether a lost node has been heard again, and has to be fenced before it can return.
+func (m *Machine) IsKeptOut(i int) bool {
+	p := &m.peers[i]
+	return m.shutOut(p) && p.backNoted == p.gone.incarnation
 }
 
 // LossCode classifies the reason of a node that Departed reports as lost.

@@ -21,9 +21,10 @@ func (m *Machine) markDeparted(d api.Departed) {
 	if clean {
 		m.out.Add(Ended{d.Name, d.Incarnation})
 	}
-	// It had ended, has come back since, and was lost again by others. They keep it out until it is fenced.
+	// It counts as down, but has come back since or never left. The others keep it out until it is fenced.
+	isKeptOut := d.KeptOut && !m.incarnations.IsDown(d) && m.incarnations.FenceOf(d.Name, d.Incarnation) == nil
 	returned := d.How == api.DepartureLost && was.Presence == livestatus.Absent && was.Expected == livestatus.Down &&
-		m.incarnations.HasReturned(d)
+		(isKeptOut || m.incarnations.HasReturned(d))
 	if was.Presence == livestatus.Absent && !returned {
 		return
 	}
