@@ -48,7 +48,9 @@ func (m *Machine) routePlan(o effect.Output) bool {
 	case plan.Expired:
 		tell[inflight.Input](m, m.flights, inflight.Expired(o))
 	case plan.Finished:
-		tell[plan.Input](m, m.plans, o)
+		if tell[plan.Input](m, m.plans, o); !m.plans.IsPlanning() {
+			tell[remote.Input](m, m.remotes, remote.Finished{})
+		}
 	default:
 		return false
 	}

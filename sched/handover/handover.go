@@ -48,6 +48,9 @@ func GivenUp(r *sched.Result, counts func(Place) bool) Given {
 			if x := h.Rsc; x == nil || x.Kind != model.Primitive || x.FenceDevice || x.Orphan && x.Parent != nil || !counts(at) { // a clone may have fewer instances now
 				continue
 			}
+			if h.Rsc.Connection { // its id says which node it is for, whatever its parameters are
+				continue
+			}
 			for _, o := range h.Ops {
 				t := thing{agentOf(h.XML), n, o.XML.Get("op-digest")}
 				if o.IntervalMs != 0 || t.digest == "" || slices.Contains(g.places[t], at) || !h.Rsc.Orphan && conf.Compare(h.Rsc, o, n, "") == opconf.Same {

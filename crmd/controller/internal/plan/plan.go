@@ -50,7 +50,8 @@ type run struct {
 	reason  string
 	stale   int             // how many results in a row were outdated when they came
 	changed map[string]bool // the resources with a result since it began
-	// progressed says that one of them was not from a recurring monitor, which a plan may start again and again.
+	// progressed says that one of them was not from an operation that plans may repeat: a recurring monitor, or the
+	// stop of a connection whose source was lost in a move.
 	progressed bool
 }
 

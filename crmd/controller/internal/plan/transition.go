@@ -158,7 +158,8 @@ func (m *Machine) stepEngine(now time.Time, in transition.Input) {
 func (m *Machine) takeResult(now time.Time, in Result) {
 	a, ev, c := in.Action, in.Event, m.parts.Cluster
 	m.run.changed[ev.Rsc] = true
-	m.run.progressed = m.run.progressed || ev.Op.IntervalMs == 0
+	mayRepeat := ev.Op.IntervalMs > 0 || ev.Op.Task == "stop" && m.parts.Remotes.Has(ev.Rsc)
+	m.run.progressed = m.run.progressed || !mayRepeat
 	switch key, err := lrm.ParseKey(ev.Key); {
 	case a.BelongsTo(c.Transition) && m.current.engine != nil:
 		if ev.Cancelled && !in.OK {
@@ -196,7 +197,7 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 			"dependencies", c.Transition, s.Incomplete)
 	}
 	// Progress may have broken the cycle. Without any, the same plan would come again.
-	m.noLiveMigration = deadlocked && !progressed &&
+	m.noLiveMigration = deadlocked && !progressed && !m.noLiveMigration &&
 		t.hasAction(func(a *graph.Action) bool { return a.Task == "migrate_to" })
 	if fenceBackoff := !m.parts.Fences.RetryAt().IsZero(); !fenceBackoff {
 		if deadlocked && (m.noLiveMigration || progressed) {

@@ -43,9 +43,9 @@ func (m *Machine) readHost(now time.Time, host string) {
 	}
 }
 
-func (m *Machine) isActiveAnywhere(resource string) bool {
+func (m *Machine) isActiveElsewhere(resource, node string) bool {
 	for _, n := range m.Cluster.Status.Nodes() {
-		if n.Resource(resource).IsActive() {
+		if n.Key().Name != node && n.Resource(resource).IsActive() {
 			return true
 		}
 	}
@@ -140,9 +140,11 @@ func (m *Machine) markDown(n *node, origin string) {
 	}
 }
 
+// listGuestsOn leaves out a guest whose container is also active on another node. This history may be outdated.
 func (m *Machine) listGuestsOn(host string) (guests []*node) {
 	for _, r := range m.Cluster.StatusOf(host).Resources() {
-		if n := m.nodes[m.guests[r.ID()]]; n != nil && n.Name != host && r.IsActive() {
+		n := m.nodes[m.guests[r.ID()]]
+		if n != nil && n.Name != host && r.IsActive() && !m.isActiveElsewhere(r.ID(), host) {
 			guests = append(guests, n)
 		}
 	}
@@ -182,7 +184,7 @@ func (m *Machine) takeFence(now time.Time, name string) {
 func (m *Machine) takeResult(now time.Time, in Result) {
 	n, op := m.nodes[in.Event.Rsc], in.Event.Op
 	if guest := m.nodes[m.guests[in.Event.Rsc]]; guest != nil && in.OK && op.Task == "stop" && in.Event.Recorded &&
-		in.Action != nil && !m.isActiveAnywhere(in.Event.Rsc) {
+		in.Action != nil && !m.isActiveElsewhere(in.Event.Rsc, "") {
 		m.markDown(guest, "container_stopped")
 		if guest.containerFailed { // which is why its connection has, on whichever hosts were tried
 			guest.containerFailed = false

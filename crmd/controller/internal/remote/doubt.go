@@ -67,14 +67,15 @@ func (m *Machine) DefersFence(name string) bool {
 	if n == nil {
 		return false
 	}
-	switch status, isJoined := m.Cluster.StatusOf(name), m.Members.Member(name).IsReady(); {
+	isJoined := m.Members.Member(name).IsReady() && !n.Disconnected && n.failure.reason == ""
+	switch status := m.Cluster.StatusOf(name); {
 	case n.plan.misjudges, !isJoined && !m.Cluster.MayRecover(): // it may belong to the other partition
 		return true
 	case n.Container != "", status.Attribute("terminate") != "":
 		return false
 	case n.Maintenance:
 		return true
-	case isJoined && !n.Disconnected: // it has reported a failure
+	case isJoined: // it has reported a failure
 		return false
 	default:
 		return !m.isLost(n) && !slices.ContainsFunc(status.Resources(), hasFailedStop)

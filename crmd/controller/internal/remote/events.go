@@ -63,6 +63,8 @@ type (
 		Action *graph.Action
 		Waited time.Duration
 	}
+	// Finished says that the transition has ended, and that no other is going to follow.
+	Finished struct{}
 	// Release fails the delayed actions, because their transition was aborted.
 	Release struct{}
 	// Silence is the report of a connection's host.
@@ -106,6 +108,7 @@ func (Fenced) input()     {}
 func (Configured) input() {}
 func (Planned) input()    {}
 func (Begin) input()      {}
+func (Finished) input()   {}
 func (Release) input()    {}
 func (Silence) input()    {}
 func (Probed) input()     {}

@@ -126,6 +126,11 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.takePlan(now, in)
 	case Begin:
 		m.delay(now, in)
+	case Finished:
+		for _, n := range m.list(func(n *node) bool { return n.plan.connects && m.lacksHost(n) }) {
+			n.plan.connects, n.relay.isParked = false, false // its start was blocked, or part of a cycle
+			m.schedule(now, n)
+		}
 	case Release:
 		m.releaseAll()
 	case Silence:
