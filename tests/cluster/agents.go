@@ -203,8 +203,8 @@ func (a *agents) end(r *agentRun, how fault) {
 	if r.op.Task != "monitor" || out.RC != lrm.RCOK && out.RC != lrm.RCPromoted {
 		a.c.note("%s: %s of %s: %s", r.d.n.name, r.op.Task, r.op.Rsc, out.RC)
 	}
-	if x := r.d.n.remote; x != nil && r.op.Task == "stop" && out.RC != lrm.RCOK {
-		x.justifyFence()
+	if x := r.d.n.remote; x != nil && r.op.Task == "stop" {
+		x.noteStop(r.op.Rsc, out.RC == lrm.RCOK)
 	}
 	if r.op.Task == "start" {
 		a.botched[r.op.Rsc] = out.RC != lrm.RCOK

@@ -32,6 +32,13 @@ func (r *remoteNode) session() string {
 
 func (r *remoteNode) justifyFence() { r.faultAt = r.c.now() }
 
+func (r *remoteNode) noteStop(rsc string, ok bool) {
+	if r.failedStops = slices.DeleteFunc(r.failedStops, func(x string) bool { return x == rsc }); !ok {
+		r.failedStops = append(r.failedStops, rsc)
+		r.justifyFence()
+	}
+}
+
 // sampleReachability notes which remote nodes no member of a quorate partition reaches.
 func (c *Cluster) sampleReachability() {
 	c.net.At(sampleInterval, c.sampleReachability)
@@ -46,7 +53,7 @@ func (c *Cluster) sampleReachability() {
 			c.checkDetection(dc, r, isIdle && len(members) == c.size)
 			c.checkRecovery(dc, r, members, isIdle)
 			switch {
-			case !r.isReachedBy(members):
+			case !r.isReachedBy(members), len(r.failedStops) > 0:
 				r.justifyFence()
 			case isIdle && !r.faultAt.IsZero() && c.now().Sub(r.faultAt) > faultMemory &&
 				dc.machine.Takes(r.name, r.session()) && c.isManaged(r) && len(dc.machine.FenceFailures()) == 0:

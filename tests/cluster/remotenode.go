@@ -33,6 +33,8 @@ type remoteNode struct {
 	isolated, switchedOff bool
 	// faultAt is when there last was a reason to fence it, zero if the cluster has got over that.
 	faultAt time.Time
+	// failedStops are the resources whose last stop has failed, since its last boot or fence.
+	failedStops []string
 	// lastSession is the last session of its daemon that a DC has accepted.
 	lastSession string
 	// unnoticed is how long an idle DC has counted it as online although it has no power.
@@ -81,7 +83,7 @@ func (r *remoteNode) powerOn() {
 		return
 	}
 	r.power, r.paused, r.halted, r.run = true, r.host != nil && r.host.paused, false, make(map[string]worker.Started)
-	r.boots++
+	r.boots, r.failedStops = r.boots+1, nil
 	r.c.note("%s boots", r.name)
 	r.startDaemon()
 }
@@ -121,7 +123,7 @@ func (r *remoteNode) isolate(action string) {
 		return
 	}
 	r.c.note("%s is isolated", r.name)
-	r.isolated = true
+	r.isolated, r.failedStops = true, nil
 	for _, s := range r.c.agents.services {
 		s.proven = s.proven || s.n == r.node
 	}

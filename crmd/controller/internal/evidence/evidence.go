@@ -131,7 +131,7 @@ func (d *Doubts) awaitsRemote(resource string) bool {
 }
 
 // mayRunUnfenced reports whether such a node lacks a result for a resource. The scheduler accounts for any result, but
-// takes a missing or pending one for "stopped". The results of a remote node only count in maintenance, during which no
+// takes a missing or pending one for "stopped". A remote machine's results only count in maintenance, during which no
 // other DC can have started anything. A guest has none for what it cannot run, nor has a machine for the resource
 // inside a bundle.
 func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
@@ -141,7 +141,7 @@ func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 	remotes := d.from.Remotes
 	return slices.ContainsFunc(d.unfenced, func(node string) bool {
 		config, last := remotes.ConfigOf(node), d.from.Cluster.StatusOf(node).Resource(a.Resource.ID).Last()
-		if last != nil && (config.Maintenance || !remotes.Has(node)) {
+		if last != nil && (config.Maintenance || config.Address == "") {
 			return last.Status == lrm.Pending
 		}
 		return config.Container == "" && !remotes.ConfigOf(a.Node).InBundle && d.plan.reaches(a.Resource.ID, node)

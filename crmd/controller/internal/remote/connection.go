@@ -130,6 +130,9 @@ func (m *Machine) isIdle(n *node) bool {
 
 // markDown records that nothing is left of what a node ran.
 func (m *Machine) markDown(n *node, origin string) {
+	if n.Container != "" && m.DoubtOf(n.Name) == Unfenced {
+		m.out.Replan("Guest node stopped: " + n.Name)
+	}
 	status := m.Cluster.EditStatus(n.Name)
 	status.MarkRemote(livestatus.Absent, origin)
 	status.DropContents()

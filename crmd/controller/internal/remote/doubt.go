@@ -38,6 +38,8 @@ func (m *Machine) DoubtOf(name string) Doubt {
 		return Awaited
 	case n.isShadowed && m.isInUse(n):
 		return Unfenced
+	case n.Container != "" && n.failure.reason != "" && !m.isSettled(n): // the scheduler takes a pending stop for done
+		return Unfenced
 	case !m.isInUse(n), n.confirmed && (!m.needsRelay(n) || !m.Cluster.MayRecover()):
 		return NoDoubt
 	case n.Maintenance:
