@@ -26,6 +26,8 @@ type RemoteProbe struct {
 	Node    string `json:"node"`
 	Address string `json:"address"` // host:port
 	Timeout int64  `json:"timeout"` // ms
+	// ChecksDisk also asks whether the cluster node could store that the remote node is in use.
+	ChecksDisk bool `json:"checks_disk,omitempty" older:"omit"`
 }
 
 // RemoteProbeResult answers a RemoteProbe.
@@ -34,6 +36,8 @@ type RemoteProbeResult struct {
 	Error        string       `json:"error,omitempty"`
 	// Down is the evidence of a fence device, as in DownNode. Only the DC's own result has it.
 	Down string `json:"down,omitempty" older:"omit"`
+	// DiskFailed answers ChecksDisk.
+	DiskFailed bool `json:"disk_failed,omitempty" older:"omit"`
 }
 
 // RemoteSilence tells the DC that a remote node does not answer the heartbeats of its connection's host. The host

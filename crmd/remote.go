@@ -61,7 +61,7 @@ var (
 		}}
 	routeRemoteProbe = peerRoute[api.RemoteProbe, api.RemoteProbeResult]{"/peer/v1/remote/probe",
 		func(r *remoteNodes, ctx context.Context, _ string, in api.RemoteProbe) (api.RemoteProbeResult, error) {
-			return r.host.Probe(ctx, in), nil
+			return r.answerProbe(ctx, in), nil
 		}}
 	routeRemoteFail = peerRoute[api.FailRequest, noReply]{"/peer/v1/remote/fail",
 		func(r *remoteNodes, ctx context.Context, _ string, in api.FailRequest) (noReply, error) {
@@ -217,6 +217,18 @@ func (r *remoteNodes) probe(o controller.ProbeRemote) {
 		result.Down = down
 		r.control.report(controller.RemoteProbed{Node: o.Probe.Node, Via: o.Via, Round: o.Round, Result: result})
 	})
+}
+
+func (r *remoteNodes) answerProbe(ctx context.Context, in api.RemoteProbe) api.RemoteProbeResult {
+	var checking sync.WaitGroup
+	diskFailed := false
+	if in.ChecksDisk {
+		checking.Go(func() { diskFailed = !r.records.checkDisk(ctx) })
+	}
+	result := r.host.Probe(ctx, in)
+	checking.Wait()
+	result.DiskFailed = diskFailed
+	return result
 }
 
 func (r *remoteNodes) isRemote(node string) bool {

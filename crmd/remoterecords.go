@@ -53,15 +53,23 @@ func (r *remoteRecords) save() {
 	}
 }
 
-// recordTimeout bounds the wait for the disk. A node that could not join because of it would be fenced.
+// recordTimeout bounds the wait for the disk.
 const recordTimeout = time.Second
 
-// await returns when every record that the loop has been given is on disk, or the disk has failed. Any goroutine may
-// call it.
+// await returns when every record that the loop has been given is on disk, or the disk has failed: a node in use that
+// could not join would be fenced. Any goroutine may call it.
 func (r *remoteRecords) await(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	if r.control.calls.Do(ctx, func(time.Time) { r.save() }) == nil {
 		r.files.Await(ctx, remoterecord.FileName)
 	}
+}
+
+// checkDisk writes the file again, and reports whether that has worked in time. Any goroutine may call it.
+func (r *remoteRecords) checkDisk(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
+	defer cancel()
+	rewrite := func(time.Time) { r.files.Save(remoterecord.FileName, remoterecord.Encode(r.saved)) }
+	return r.control.calls.Do(ctx, rewrite) == nil && r.files.Await(ctx, remoterecord.FileName)
 }

@@ -30,13 +30,14 @@ type Writer struct {
 	pending map[string]*[]byte
 	// saves counts the calls of Save, and attempted those whose content Flush has tried to write.
 	saves, attempted uint64
-	flushed          chan struct{} // closed at the end of the next Flush
+	written          map[string]uint64 // attempted, as of each file's last success
+	flushed          chan struct{}     // closed at the end of the next Flush
 }
 
 // New returns a Writer of files with that mode. The directory is created when it is needed.
 func New(dir string, mode os.FileMode, log *slog.Logger) *Writer {
 	return &Writer{dir: dir, mode: mode, log: log, wake: make(chan struct{}, 1), failed: map[string]bool{},
-		pending: map[string]*[]byte{}, flushed: make(chan struct{})}
+		pending: map[string]*[]byte{}, written: map[string]uint64{}, flushed: make(chan struct{})}
 }
 
 // Path returns the location of a file.
@@ -64,11 +65,13 @@ func (w *Writer) SaveJSON(name string, v any) {
 	w.Save(name, data)
 }
 
-// Await returns when the content that a file has been given so far is on disk or has failed to be, or when ctx ends.
-func (w *Writer) Await(ctx context.Context, name string) {
+// Await reports whether the content that a file has been given so far is on disk. It waits for one attempt, or until
+// ctx ends.
+func (w *Writer) Await(ctx context.Context, name string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for saves := w.saves; w.pending[name] != nil && w.attempted < saves && ctx.Err() == nil; w.mu.Lock() {
+	saves := w.saves
+	for ; w.pending[name] != nil && w.attempted < saves && ctx.Err() == nil; w.mu.Lock() {
 		flushed := w.flushed
 		w.mu.Unlock()
 		select {
@@ -76,6 +79,7 @@ func (w *Writer) Await(ctx context.Context, name string) {
 		case <-ctx.Done():
 		}
 	}
+	return w.pending[name] == nil || w.written[name] >= saves
 }
 
 // Run writes queued files until ctx ends, and then those that are left.
@@ -114,7 +118,7 @@ func (w *Writer) Flush() bool {
 		}
 		delete(w.failed, name)
 		w.mu.Lock()
-		if w.pending[name] == data {
+		if w.written[name] = saves; w.pending[name] == data {
 			delete(w.pending, name)
 		}
 		w.mu.Unlock()

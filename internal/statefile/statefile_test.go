@@ -50,7 +50,9 @@ func TestWriter_AwaitReturnsAfterTheAttempt(t *testing.T) {
 			}
 			w.Flush()
 			<-hasReturned
-			w.Await(t.Context(), "file") // a failed write is not awaited again
+			if w.Await(t.Context(), "file") == isBroken { // a failed write is not awaited again
+				t.Errorf("with a broken disk (%t), the answer is the same", isBroken)
+			}
 		})
 	}
 }

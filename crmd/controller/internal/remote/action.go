@@ -53,7 +53,7 @@ func (m *Machine) delay(now time.Time, in Begin) {
 // dispatchConnections starts a connection whose host has just reached the node. It waits for a fence that is in
 // flight, whose confirmation would otherwise delete what has been started since.
 func (m *Machine) dispatchConnections(now time.Time, n *node) {
-	if len(n.delayed) == 0 || m.Flights.IsFencing(n.Name) {
+	if len(n.delayed) == 0 || m.Flights.IsFencing(n.Name) || !m.canStoreRecord(n) {
 		return
 	}
 	m.dispatch(n, func(b Begin) bool {

@@ -127,7 +127,8 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 	}
 	isAwaited := n.awaitsProbe() || m.needsProbes(n)
 	needed := isAwaited || m.isSuspect(now, n) || n.needsRetry()
-	if len(p.pending) == 0 && (isAwaited && len(p.results) == 0 || needed && !now.Before(p.began.Add(interval))) {
+	isFirst := isAwaited && len(p.results) == 0 || n.awaitsProbe() && !p.checksDisk && !m.isInUse(n)
+	if len(p.pending) == 0 && (isFirst || needed && !now.Before(p.began.Add(interval))) {
 		if n.host == "" && !m.takeProbeSlot(now, n) {
 			return
 		}

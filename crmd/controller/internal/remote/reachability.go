@@ -27,8 +27,10 @@ type probes struct {
 	round   int
 	began   time.Time
 	pending map[string]bool
-	isFresh bool      // a round of this DC has ended
-	slot    time.Time // when the next round may begin, zero if none is waiting
+	// checksDisk says that it has asked about the members' disks, and diskFailed that too many have failed.
+	checksDisk, diskFailed bool
+	isFresh                bool      // a round of this DC has ended
+	slot                   time.Time // when the next round may begin, zero if none is waiting
 	// failingSince is since when no member has reached the node.
 	failingSince time.Time
 	summary      string // of the failures, for people
@@ -94,6 +96,7 @@ func (m *Machine) probe(now time.Time, n *node, timeout time.Duration) {
 	m.round++
 	p := &n.probes
 	p.round, p.began, p.pending = m.round, now, make(map[string]bool)
+	p.checksDisk = !m.isInUse(n) && (n.awaitsProbe() || p.diskFailed)
 	p.forgetSuccesses()
 	maps.DeleteFunc(p.results, func(host string, _ result) bool { return m.Members.Member(host) == nil })
 	for _, host := range m.Members.Names() {
@@ -102,7 +105,8 @@ func (m *Machine) probe(now time.Time, n *node, timeout time.Duration) {
 			askPower := host == m.Cluster.Node && n.Container == "" && m.Cluster.View.Grace > 0 &&
 				(m.isSuspect(now, n) || m.lacksHost(n) && !p.failingSince.IsZero() && !m.isLost(n))
 			m.out.Add(Probe{Via: host, Round: p.round, AskPower: askPower, RemoteProbe: api.RemoteProbe{Node: n.Name,
-				Address: cmp.Or(n.silence.address, n.Address), Timeout: timeout.Milliseconds()}})
+				Address: cmp.Or(n.silence.address, n.Address), Timeout: timeout.Milliseconds(),
+				ChecksDisk: p.checksDisk}})
 		}
 	}
 }
@@ -116,6 +120,7 @@ func (m *Machine) takeProbe(now time.Time, in Probed) {
 	n.probes.isFresh = n.probes.isFresh || len(n.probes.pending) == 0
 	n.probes.set(in.Via, result{in.Result, now})
 	n.silence.down = cmp.Or(in.Result.Down, n.silence.down)
+	m.applyDiskFailures(n)
 	m.supervise(now, n)
 }
 
@@ -146,6 +151,9 @@ func (m *Machine) adoptUnreachable(now time.Time, n *node, hosts []string) {
 // publishReachability tells the scheduler, through the status section, where the connection cannot run.
 func (m *Machine) publishReachability(now time.Time, n *node) {
 	p, status := &n.probes, m.Cluster.StatusOf(n.Name)
+	if p.diskFailed && len(p.pending) > 0 {
+		return // the hosts that reach it count only if the disks work again
+	}
 	hosts, reached := p.listFailures(), len(p.find(api.Reachable)) > 0
 	p.summary = p.describe()
 	if reached || len(hosts) == 0 {

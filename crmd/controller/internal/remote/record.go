@@ -52,6 +52,40 @@ func (m *Machine) forget(n *node) {
 	m.out.Add(join.Detach{Node: n.Name}, attribute.End{Node: n.Name})
 }
 
+// canStoreRecord reports whether enough members could store that a clean node is in use. Otherwise a majority would
+// take it for clean after a power loss.
+func (m *Machine) canStoreRecord(n *node) bool {
+	p, working := &n.probes, 0
+	if m.isInUse(n) {
+		return true
+	}
+	for host, r := range p.results {
+		if !p.pending[host] && r.Reachability != "" && !r.DiskFailed {
+			working++
+		}
+	}
+	return p.checksDisk && (2*working >= len(m.Cluster.View.Nodes) || working == len(m.Members.Names()))
+}
+
+// applyDiskFailures keeps the connection of a clean node stopped while its record cannot be stored.
+func (m *Machine) applyDiskFailures(n *node) {
+	p := &n.probes
+	if !p.checksDisk {
+		return
+	}
+	if m.canStoreRecord(n) {
+		p.diskFailed = false
+	} else if len(p.pending) == 0 {
+		p.diskFailed = true
+	}
+	for _, host := range p.find(api.Reachable) {
+		if p.diskFailed && len(p.pending) == 0 {
+			p.set(host, result{api.RemoteProbeResult{Reachability: api.Refused,
+				Error: "too few cluster nodes can write to their state directory"}, p.results[host].at})
+		}
+	}
+}
+
 // revertAddress drains a node through the address at which it last joined, because nobody reaches the configured one.
 // It reports whether they differ.
 func (m *Machine) revertAddress(now time.Time, n *node) bool {

@@ -253,6 +253,25 @@ func TestDeletedConnection_IsStartedUnlessItsIDIsTaken(t *testing.T) {
 	}
 }
 
+func TestCleanNode_IsConnectedOnlyIfItsRecordCanBeStored(t *testing.T) {
+	d := newConnected(far)
+	d.record("n2", "stop")
+	d.step(remote.Begin{Action: &graph.Action{ID: 1, Kind: graph.Resource, Task: "start", Node: "n2",
+		Resource: &graph.Primitive{ID: "far", Class: "ocf", Provider: "pacemaker", Type: "remote"}}})
+	for _, failed := range []int{2, 2, 1} {
+		round := d.round
+		for i, m := range d.View.Members {
+			d.step(remote.Probed{Node: "far", Via: m.Name, Round: round,
+				Result: api.RemoteProbeResult{Reachability: api.Reachable, DiskFailed: i < failed}})
+		}
+		if banned := d.StatusOf("far").UnreachableFrom(); has[remote.Run](d) != (failed == 1) ||
+			(len(banned) == 3) != (failed == 2) {
+			t.Fatalf("with %d failed disks, it is banned from %v after %v", failed, banned, d.outputs)
+		}
+		d.wait(time.Second)
+	}
+}
+
 func TestDisconnect_DuringAStopLeavesTheNodeUnconfirmed(t *testing.T) {
 	d := newConnected(far)
 	d.EditStatus("far").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id", "db")).WithOp(
