@@ -84,7 +84,8 @@ func (m *Machine) ListSilent() []string {
 // HasUnheard reports whether a member has yet to answer or be fenced.
 func (m *Machine) HasUnheard() bool {
 	for _, x := range m.members {
-		if m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
+		isStarting := m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan))
+		if isStarting || m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
 			return true
 		}
 	}

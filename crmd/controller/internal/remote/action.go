@@ -99,6 +99,8 @@ type intent struct {
 	// misjudges says that it takes the node for lost only because a cluster node has yet to probe the connection or the
 	// container, after a restart of crmd or a refresh.
 	misjudges bool
+	// hasStalled says that it has ended without its start of the connection, which was blocked or part of a cycle.
+	hasStalled bool
 	// strands says that it leaves the connection on a host which it knows not to reach the node.
 	strands bool
 }

@@ -209,6 +209,10 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	if in.OK || livestatus.IsProbe(op) {
 		return
 	}
+	if op.Task == "start" && n.Container == "" { // a refresh has taken it for done; another host may reach the node
+		m.disconnect(n, false)
+		return
+	}
 	if n.failure.reason == "" {
 		n.failure.reason = "its connection has failed: " + op.ExitReason
 	}

@@ -43,7 +43,7 @@ func (m *Machine) needsRelay(n *node) bool {
 	case n.plan.fences: // a start of the connection waits for that
 		return m.DefersFence(n.Name)
 	}
-	return !n.plan.connects && (!n.relay.isParked || !n.confirmed)
+	return n.plan.hasStalled || !n.plan.connects && (!n.relay.isParked || !n.confirmed)
 }
 
 // needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds.

@@ -128,7 +128,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.delay(now, in)
 	case Finished:
 		for _, n := range m.list(func(n *node) bool { return n.plan.connects && m.lacksHost(n) }) {
-			n.plan.connects, n.relay.isParked = false, false // its start was blocked, or part of a cycle
+			n.plan.hasStalled = true
 			m.schedule(now, n)
 		}
 	case Release:
