@@ -43,9 +43,11 @@ func (r *remoteRecords) save() {
 	}
 	r.revision = r.control.machine.OwnRevision()
 	var records []remoterecord.Record
-	for _, e := range r.control.machine.RemoteRecords() {
-		records = append(records,
-			remoterecord.Record{Node: e.Node, InUseAt: e.Value, Counter: e.Version.Counter, Writer: e.Version.Writer})
+	for _, e := range r.control.machine.OwnAttrs() {
+		if e.IsDurable() {
+			records = append(records, remoterecord.Record{Node: e.Node, InUseAt: e.Value,
+				Counter: e.Version.Counter, Writer: e.Version.Writer})
+		}
 	}
 	if !slices.Equal(records, r.saved) {
 		r.saved = records

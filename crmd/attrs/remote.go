@@ -29,13 +29,16 @@ func (a *Attrs) versionRecord(old *Entry, isDeletion bool) uint64 {
 func (a *Attrs) ListDurable() (entries []Entry) {
 	if at := a.byName[Connected]; at != nil {
 		for _, e := range at.sorted {
-			if e.Value != NoAddress {
+			if e.IsDurable() {
 				entries = append(entries, *e)
 			}
 		}
 	}
 	return entries
 }
+
+// IsDurable reports whether an entry outlasts a boot. It then says that a remote node is in use, or that it is clean.
+func (e Entry) IsDurable() bool { return e.Name == Connected && e.Value != NoAddress }
 
 // isRemote reports whether a node has ever been connected as a remote node.
 func (a *Attrs) isRemote(node string) bool {

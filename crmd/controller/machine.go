@@ -197,7 +197,9 @@ func (m *Machine) advance() {
 		tell[plan.Input](m, m.plans, plan.Wake{})
 		tell[plan.Input](m, m.plans, plan.ReportIdle{})
 		tell[voters.Input](m, m.voters, voters.Wake{})
-		m.renewRemoteLeases()
+		for _, node := range m.renewals.TakeDue(m.now, func(n string) bool { return m.members.Member(n).IsReady() }) {
+			m.send(node, api.Order{}) // every message renews the leases
+		}
 	}
 	m.documents.Count()
 }

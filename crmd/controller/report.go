@@ -75,9 +75,6 @@ func (m *Machine) AttrsFor(dc string) []attrs.Entry { return m.attributes.Store.
 // OwnAttrs are the attributes of this node that outlast a restart of its crmd.
 func (m *Machine) OwnAttrs() []attrs.Entry { return m.attributes.Store.Own() }
 
-// RemoteRecords are those of them that outlast a boot: which remote nodes are in use, and which are clean.
-func (m *Machine) RemoteRecords() []attrs.Entry { return m.attributes.Store.ListDurable() }
-
 // OwnRevision changes with them.
 func (m *Machine) OwnRevision() uint64 { return m.attributes.Store.OwnRevision() }
 

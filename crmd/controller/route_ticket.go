@@ -3,7 +3,6 @@ package controller
 import (
 	"time"
 
-	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ticket"
 )
 
@@ -32,12 +31,6 @@ func (m *Machine) enforceLeases() {
 	m.tickets.Amend(m.cluster.Status)
 	for _, o := range outputs {
 		m.route(o)
-	}
-}
-
-func (m *Machine) renewRemoteLeases() {
-	for _, node := range m.renewals.TakeDue(m.now, func(node string) bool { return m.members.Member(node).IsReady() }) {
-		m.send(node, api.Order{})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 	"github.com/holdfast-ha/holdfast/crmd/orders"
@@ -111,7 +112,8 @@ func (d *crm) step(in controller.Input) {
 	if revision := d.machine.OwnRevision(); revision != d.savedAttrs {
 		d.n.attrs, d.savedAttrs = d.machine.OwnAttrs(), revision
 		if d.n.c.mistake != volatileRecords {
-			d.n.records = d.machine.RemoteRecords()
+			isVolatile := func(e attrs.Entry) bool { return !e.IsDurable() }
+			d.n.records = slices.DeleteFunc(slices.Clone(d.n.attrs), isVolatile)
 		}
 	}
 	d.n.met, d.n.tickets = d.machine.Met(), d.machine.Tickets()

@@ -18,11 +18,11 @@ func IsConnectionAction(a *graph.Action) bool {
 
 // findNewHost returns the node that an action connects, and from where. Guests are left out: their connections retry
 // until the container has booted.
-func (m *Machine) findNewHost(a *graph.Action) (n *node, host string) {
+func (t *table) findNewHost(a *graph.Action) (n *node, host string) {
 	if !IsConnectionAction(a) {
 		return nil, ""
 	}
-	switch n = m.nodes[a.Resource.ID]; {
+	switch n = t.nodes[a.Resource.ID]; {
 	case n == nil || n.Container != "":
 	case a.Task == "start":
 		return n, a.Node
@@ -34,11 +34,11 @@ func (m *Machine) findNewHost(a *graph.Action) (n *node, host string) {
 
 // Delays reports whether an action has to wait: one on a remote node until that has joined, and the start of a
 // connection until its host has reached the node.
-func (m *Machine) Delays(a *graph.Action) bool {
-	if n, _ := m.findNewHost(a); n != nil {
+func (t *table) Delays(a *graph.Action) bool {
+	if n, _ := t.findNewHost(a); n != nil {
 		return true
 	}
-	return m.nodes[a.Node] != nil && !m.Members.Member(a.Node).IsReady()
+	return t.nodes[a.Node] != nil && !t.Members.Member(a.Node).IsReady()
 }
 
 func (m *Machine) delay(now time.Time, in Begin) {
@@ -67,6 +67,9 @@ func (n *node) awaitsProbe() bool {
 }
 
 func (m *Machine) dispatch(n *node, isDue func(Begin) bool) {
+	if m.hadQuorum && !m.Cluster.MayRecover() {
+		return // the plan is void
+	}
 	n.delayed = slices.DeleteFunc(n.delayed, func(b Begin) bool {
 		due := isDue(b)
 		if due {
@@ -109,7 +112,7 @@ func (m *Machine) takePlan(now time.Time, in Planned) {
 	for _, n := range m.delaying {
 		n.delayed = nil
 	}
-	m.delaying = make(map[string]*node)
+	m.delaying, m.hadQuorum = make(map[string]*node), m.Cluster.MayRecover()
 	if len(m.nodes) == 0 {
 		return
 	}

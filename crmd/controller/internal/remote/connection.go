@@ -43,8 +43,8 @@ func (m *Machine) readHost(now time.Time, host string) {
 	}
 }
 
-func (m *Machine) isActiveElsewhere(resource, node string) bool {
-	for _, n := range m.Cluster.Status.Nodes() {
+func (t *table) isActiveElsewhere(resource, node string) bool {
+	for _, n := range t.Cluster.Status.Nodes() {
 		if n.Key().Name != node && n.Resource(resource).IsActive() {
 			return true
 		}
@@ -116,16 +116,16 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 
 // isSettled reports whether the history of a node says what it runs. A stop that is still pending has not stopped
 // anything yet, and neither has a refresh.
-func (m *Machine) isSettled(n *node) bool {
+func (t *table) isSettled(n *node) bool {
 	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
-	return !m.Histories.HasUnprobed(n.Name) && !slices.ContainsFunc(m.Cluster.StatusOf(n.Name).Resources(),
+	return !t.Histories.HasUnprobed(n.Name) && !slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(),
 		func(r *livestatus.Resource) bool { return r.HasOp(isPending) })
 }
 
 // isIdle reports whether nothing runs on a node.
-func (m *Machine) isIdle(n *node) bool {
-	return m.isSettled(n) &&
-		!slices.ContainsFunc(m.Cluster.StatusOf(n.Name).Resources(), (*livestatus.Resource).IsActive)
+func (t *table) isIdle(n *node) bool {
+	return t.isSettled(n) &&
+		!slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(), (*livestatus.Resource).IsActive)
 }
 
 // markDown records that nothing is left of what a node ran.
@@ -144,10 +144,10 @@ func (m *Machine) markDown(n *node, origin string) {
 }
 
 // listGuestsOn leaves out a guest whose container is also active on another node. This history may be outdated.
-func (m *Machine) listGuestsOn(host string) (guests []*node) {
-	for _, r := range m.Cluster.StatusOf(host).Resources() {
-		n := m.nodes[m.guests[r.ID()]]
-		if n != nil && n.Name != host && r.IsActive() && !m.isActiveElsewhere(r.ID(), host) {
+func (t *table) listGuestsOn(host string) (guests []*node) {
+	for _, r := range t.Cluster.StatusOf(host).Resources() {
+		n := t.nodes[t.guests[r.ID()]]
+		if n != nil && n.Name != host && r.IsActive() && !t.isActiveElsewhere(r.ID(), host) {
 			guests = append(guests, n)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 // ListUnconfirmed returns the remote nodes on which another DC may have started resources.
-func (m *Machine) ListUnconfirmed() []string {
-	return slices.DeleteFunc(m.Attributes.ListConnected(), func(name string) bool {
-		return m.nodes[name] != nil && m.nodes[name].confirmed
+func (t *table) ListUnconfirmed() []string {
+	return slices.DeleteFunc(t.Attributes.ListConnected(), func(name string) bool {
+		return t.nodes[name] != nil && t.nodes[name].confirmed
 	})
 }
 
@@ -29,34 +29,34 @@ const (
 )
 
 // DoubtOf returns the doubt about a node, NoDoubt for a cluster node.
-func (m *Machine) DoubtOf(name string) Doubt {
-	n := m.nodes[name]
+func (t *table) DoubtOf(name string) Doubt {
+	n := t.nodes[name]
 	switch {
 	case n == nil:
 		return NoDoubt
 	case n.plan.misjudges:
 		return Awaited
-	case n.isShadowed && m.isInUse(n):
+	case n.isShadowed && t.isInUse(n):
 		return Unfenced
-	case n.Container != "" && n.failure.reason != "" && !m.isSettled(n): // the scheduler takes a pending stop for done
+	case n.Container != "" && n.failure.reason != "" && !t.isSettled(n): // the scheduler takes a pending stop for done
 		return Unfenced
-	case !m.isInUse(n), n.confirmed && (!m.needsRelay(n) || !m.Cluster.MayRecover()):
+	case !t.isInUse(n), n.confirmed && (!t.needsRelay(n) || !t.Cluster.MayRecover()):
 		return NoDoubt
 	case n.Maintenance:
 		return Unfenced
-	case n.plan.fences && !m.DefersFence(name), n.host != "" && n.failure.recorded:
+	case n.plan.fences && !t.DefersFence(name), n.host != "" && n.failure.recorded:
 		return NoDoubt
-	case n.host != "", n.Container == "" && (n.plan.connects || !m.isLost(n)):
+	case n.host != "", n.Container == "" && (n.plan.connects || !t.isLost(n)):
 		return Awaited
-	case n.Container == "" && m.Cluster.IsFencingEnabled():
+	case n.Container == "" && t.Cluster.IsFencingEnabled():
 		return Unfenced
 	}
 	return NoDoubt
 }
 
 // ListDoubtful returns the nodes with that doubt, sorted.
-func (m *Machine) ListDoubtful(d Doubt) (names []string) {
-	for _, n := range m.list(func(n *node) bool { return m.DoubtOf(n.Name) == d }) {
+func (t *table) ListDoubtful(d Doubt) (names []string) {
+	for _, n := range t.list(func(n *node) bool { return t.DoubtOf(n.Name) == d }) {
 		names = append(names, n.Name)
 	}
 	return names
@@ -64,14 +64,14 @@ func (m *Machine) ListDoubtful(d Doubt) (names []string) {
 
 // DefersFence reports whether a fence of the last plan lacks evidence. The scheduler also fences a node that is merely
 // not connected, which the DC asks instead.
-func (m *Machine) DefersFence(name string) bool {
-	n := m.nodes[name]
+func (t *table) DefersFence(name string) bool {
+	n := t.nodes[name]
 	if n == nil {
 		return false
 	}
-	isJoined := m.Members.Member(name).IsReady() && !n.Disconnected && n.failure.reason == ""
-	switch status := m.Cluster.StatusOf(name); {
-	case n.plan.misjudges, !isJoined && !m.Cluster.MayRecover(): // it may belong to the other partition
+	isJoined := t.Members.Member(name).IsReady() && !n.Disconnected && n.failure.reason == ""
+	switch status := t.Cluster.StatusOf(name); {
+	case n.plan.misjudges, !isJoined && !t.Cluster.MayRecover(): // it may belong to the other partition
 		return true
 	case n.Container != "", status.Attribute("terminate") != "":
 		return false
@@ -80,7 +80,7 @@ func (m *Machine) DefersFence(name string) bool {
 	case isJoined: // it has reported a failure
 		return false
 	default:
-		return !m.isLost(n) && !slices.ContainsFunc(status.Resources(), hasFailedStop)
+		return !t.isLost(n) && !slices.ContainsFunc(status.Resources(), hasFailedStop)
 	}
 }
 
@@ -120,14 +120,14 @@ func hasFailedStop(r *livestatus.Resource) bool {
 }
 
 // isLost reports whether the DC has declared a node failed, or has found that no member reaches it.
-func (m *Machine) isLost(n *node) bool {
+func (t *table) isLost(n *node) bool {
 	if n.failure.reason != "" {
 		return true
 	}
-	unreachable := m.Cluster.StatusOf(n.Name).UnreachableFrom()
+	unreachable := t.Cluster.StatusOf(n.Name).UnreachableFrom()
 	return n.host == "" && n.probes.isFresh && len(unreachable) > 0 && len(n.probes.find(api.Reachable)) == 0 &&
-		!m.Members.HasUnheard() && !slices.ContainsFunc(m.Members.Names(), func(host string) bool {
-		x := m.Members.Member(host)
+		!t.Members.HasUnheard() && !slices.ContainsFunc(t.Members.Names(), func(host string) bool {
+		x := t.Members.Member(host)
 		return x.IsReady() && !x.LacksRemoteNodes && !slices.Contains(unreachable, host)
 	})
 }

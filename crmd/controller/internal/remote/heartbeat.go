@@ -62,21 +62,21 @@ func (n *node) hasGrace(v *api.View) bool {
 		!(n.InBundle && len(n.probes.find(api.Refused)) > 0)
 }
 
-func (m *Machine) isSuspect(now time.Time, n *node) bool {
-	return !n.silence.reportedAt.IsZero() && now.Sub(n.silence.reportedAt) < max(m.token()/2, minSilenceExpiry)
+func (t *table) isSuspect(now time.Time, n *node) bool {
+	return !n.silence.reportedAt.IsZero() && now.Sub(n.silence.reportedAt) < max(t.token()/2, minSilenceExpiry)
 }
 
 // isSilent reports whether the host has heard nothing from a node for a whole token.
-func (m *Machine) isSilent(now time.Time, n *node) bool {
-	return m.isSuspect(now, n) && n.silence.length() >= m.token()
+func (t *table) isSilent(now time.Time, n *node) bool {
+	return t.isSuspect(now, n) && n.silence.length() >= t.token()
 }
 
 // isWatched reports whether anything about a node depends on the time. Nothing does while it is connected and answers.
-func (m *Machine) isWatched(n *node) bool {
-	if len(n.delayed) > 0 || !n.silence.reportedAt.IsZero() || n.host != "" && !m.Members.Member(n.Name).IsReady() {
+func (t *table) isWatched(n *node) bool {
+	if len(n.delayed) > 0 || !n.silence.reportedAt.IsZero() || n.host != "" && !t.Members.Member(n.Name).IsReady() {
 		return true
 	}
-	return n.needsRetry() || m.needsProbes(n) || n.plan.fences ||
+	return n.needsRetry() || t.needsProbes(n) || n.plan.fences ||
 		n.host != "" && n.failure.reason != "" && !n.failure.recorded
 }
 

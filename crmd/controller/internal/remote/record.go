@@ -17,8 +17,8 @@ import (
 // The record of a node is its entry of attrs.Connected. It says "in use" from before the first action until a confirmed
 // drain or fence, and "clean" afterwards. A node without a record is unknown.
 
-func (m *Machine) isInUse(n *node) bool {
-	_, set := m.Attributes.Get(attrs.Connected, n.Name)
+func (t *table) isInUse(n *node) bool {
+	_, set := t.Attributes.Get(attrs.Connected, n.Name)
 	return set
 }
 
@@ -54,9 +54,9 @@ func (m *Machine) forget(n *node) {
 
 // canStoreRecord reports whether enough members could store that a clean node is in use. Otherwise a majority would
 // take it for clean after a power loss.
-func (m *Machine) canStoreRecord(n *node) bool {
+func (t *table) canStoreRecord(n *node) bool {
 	p, working := &n.probes, 0
-	if m.isInUse(n) {
+	if t.isInUse(n) {
 		return true
 	}
 	for host, r := range p.results {
@@ -64,7 +64,7 @@ func (m *Machine) canStoreRecord(n *node) bool {
 			working++
 		}
 	}
-	return p.checksDisk && (2*working >= len(m.Cluster.View.Nodes) || working == len(m.Members.Names()))
+	return p.checksDisk && (2*working >= len(t.Cluster.View.Nodes) || working == len(t.Members.Names()))
 }
 
 // applyDiskFailures keeps the connection of a clean node stopped while its record cannot be stored.

@@ -2,9 +2,9 @@ package remote
 
 import (
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -32,35 +32,35 @@ const (
 	firstRelayAction = 4 * inflight.KeyRange
 )
 
-func (m *Machine) lacksHost(n *node) bool {
-	return n.Address != "" && n.host == "" && !n.isShadowed && m.isInUse(n)
+func (t *table) lacksHost(n *node) bool {
+	return n.Address != "" && n.host == "" && !n.isShadowed && t.isInUse(n)
 }
 
-func (m *Machine) needsRelay(n *node) bool {
+func (t *table) needsRelay(n *node) bool {
 	switch {
-	case !m.lacksHost(n):
+	case !t.lacksHost(n):
 		return false
 	case n.plan.fences: // a start of the connection waits for that
-		return m.DefersFence(n.Name)
+		return t.DefersFence(n.Name)
 	}
 	return n.plan.hasStalled || !n.plan.connects && (!n.relay.isParked || !n.confirmed)
 }
 
 // needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds.
-func (m *Machine) needsProbes(n *node) bool {
-	return m.needsRelay(n) || m.lacksHost(n) && n.plan.fences
+func (t *table) needsProbes(n *node) bool {
+	return t.needsRelay(n) || t.lacksHost(n) && n.plan.fences
 }
 
 // mayRelay reports whether no other partition and no other operation can be using a connection.
-func (m *Machine) mayRelay(n *node) bool {
-	c := m.Cluster
-	if !n.plan.isCurrent || n.plan.misjudges || !c.MayRecover() || m.Flights.IsFencing(n.Name) ||
-		m.Members.HasUnheard() {
+func (t *table) mayRelay(n *node) bool {
+	c := t.Cluster
+	if !n.plan.isCurrent || n.plan.misjudges || !c.MayRecover() || t.Flights.IsFencing(n.Name) ||
+		t.Members.HasUnheard() {
 		return false
 	}
 	return !slices.ContainsFunc(c.View.Nodes, func(x api.ConfiguredNode) bool {
 		return c.IsUnclean(x.Name) && c.StatusOf(x.Name).State().Expected != livestatus.Down ||
-			len(m.Flights.List(x.Name, n.Name)) > 0
+			len(t.Flights.List(x.Name, n.Name)) > 0
 	})
 }
 
@@ -109,11 +109,12 @@ func (m *Machine) launch(now time.Time, n *node, task, host string) {
 }
 
 // readParams returns the configured parameters, so that no later plan restarts the connection for a difference.
-func (m *Machine) readParams(n *node) map[string]string {
-	config, params := m.Cluster.Effective(), make(map[string]string)
+func (t *table) readParams(n *node) map[string]string {
+	config, params := t.Cluster.Effective(), make(map[string]string)
 	r := config.Resource(n.Name)
 	if r == nil || n.badAddress != "" {
-		params["server"], params["port"], _ = net.SplitHostPort(n.Address) // a probe has just used it
+		colon := strings.LastIndexByte(n.Address, ':') // a probe has just reached HOST:PORT
+		params["server"], params["port"] = strings.Trim(n.Address[:max(colon, 0)], "[]"), n.Address[colon+1:]
 		return params
 	}
 	for _, p := range r.Params(config.DefaultNode()) {

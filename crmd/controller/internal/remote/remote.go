@@ -7,8 +7,6 @@
 package remote
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
@@ -69,26 +67,25 @@ type failure struct {
 	isInquorate bool
 }
 
-// Machine is the DC's list of remote nodes. It is empty on other nodes.
+// Machine supervises the remote nodes on the DC. It is empty on other nodes.
 type Machine struct {
-	Parts
+	table
 	// grace is how long a machine that is alive may take to answer, because it stalls or its daemon restarts.
 	grace time.Duration
 	out   effect.List
 
-	nodes      map[string]*node
-	guests     map[string]string // by container
-	delaying   map[string]*node  // the nodes that may have delayed actions
+	delaying   map[string]*node // the nodes that may have delayed actions
 	timers     deadline.Queue[*node]
 	hasPlanned bool
+	hadQuorum  bool      // when the last plan was made
 	round      int       // numbers the rounds of probes, and the operations that no plan contains
 	lastSlot   time.Time // see takeProbeSlot
 }
 
 // New returns a machine without nodes.
 func New(parts Parts, grace time.Duration) *Machine {
-	return &Machine{Parts: parts, grace: grace, nodes: make(map[string]*node), guests: make(map[string]string),
-		delaying: make(map[string]*node)}
+	return &Machine{table: table{Parts: parts, nodes: make(map[string]*node), guests: make(map[string]string)},
+		grace: grace, delaying: make(map[string]*node)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -141,76 +138,4 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.expireTimers(now)
 	}
 	return m.out.Take()
-}
-
-// Has reports whether a node is a remote or guest node.
-func (m *Machine) Has(name string) bool { return m.nodes[name] != nil }
-
-// FindNodeOf returns the node whose connection or container a resource is, "" for any other resource.
-func (m *Machine) FindNodeOf(resource string) string {
-	if m.Has(resource) {
-		return resource
-	}
-	return m.guests[resource]
-}
-
-// ConfigOf returns a remote node as the last plan has read it, the zero value for any other node.
-func (m *Machine) ConfigOf(name string) Config {
-	if n := m.nodes[name]; n != nil {
-		return n.Config
-	}
-	return Config{}
-}
-
-// ExplainFailure says why a remote node has failed, "" if it has not.
-func (m *Machine) ExplainFailure(name string) string {
-	if n := m.nodes[name]; n != nil {
-		return n.failure.reason
-	}
-	return ""
-}
-
-// IsNew reports whether a remote node has not joined since it was stopped or fenced. Its unsent results are void.
-func (m *Machine) IsNew(name string) bool { return m.nodes[name] != nil && m.nodes[name].isNew }
-
-// Problems says why nodes that should be connected are not.
-func (m *Machine) Problems() (problems map[string]string) {
-	for name, n := range m.nodes {
-		text := n.probes.summary
-		if n.isShadowed {
-			text = "it cannot be drained while another resource has the id of its connection"
-		}
-		if text != "" && (!n.Disabled || m.isInUse(n)) {
-			if problems == nil {
-				problems = make(map[string]string)
-			}
-			problems[name] = text
-		}
-	}
-	return problems
-}
-
-func (m *Machine) ensure(name string) *node {
-	if m.nodes[name] == nil {
-		m.nodes[name] = &node{Config: Config{Name: name}}
-	}
-	return m.nodes[name]
-}
-
-// list returns the nodes that satisfy a condition, sorted by name.
-func (m *Machine) list(matches func(*node) bool) (list []*node) {
-	found := make(map[string]*node)
-	for name, n := range m.nodes {
-		if matches(n) {
-			found[name] = n
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(found)) {
-		list = append(list, found[name])
-	}
-	return list
-}
-
-func (m *Machine) token() time.Duration {
-	return time.Duration(m.Cluster.View.Token) * time.Millisecond
 }
