@@ -59,14 +59,7 @@ func TestDaemon_AHungFileSystemIsToldAndHoldsUpNothing(t *testing.T) {
 	goroutines, kernel := runtime.NumGoroutine(), threads(t)
 	time.Sleep(watched) // the harness samples every 100 ms
 	// Monitors come and go meanwhile; what waited for the disk would be one more with each probe and each look.
-	fewest := runtime.NumGoroutine()
-	for range 20 { // a leak never shrinks, unlike a backlog of monitors
-		time.Sleep(25 * time.Millisecond)
-		fewest = min(fewest, runtime.NumGoroutine())
-	}
-	if more := fewest - goroutines; more > 10 {
-		t.Errorf("%d more goroutines after %s", more, watched)
-	}
+	c.until("at most 10 more goroutines than before", func() bool { return runtime.NumGoroutine()-goroutines <= 10 })
 	if more := threads(t) - kernel; more > 10 {
 		t.Errorf("%d more threads after %s", more, watched)
 	}
