@@ -16,7 +16,7 @@ func TestCleanup_AmidRecoveryKeepsMonitoring(t *testing.T) {
 	w := start(t, 3, 1)
 	for range trial.Runs(5) {
 		starts := len(w.starts(t, "j1"))
-		at := w.Node(w.Running(w.Ctx)["j1"])
+		at := w.WaitRunning("j1")
 		state, err := at.Path("/run/lab-state/j1")
 		w.Must(err)
 		if err := os.Remove(state); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -28,6 +28,5 @@ func TestCleanup_AmidRecoveryKeepsMonitoring(t *testing.T) {
 		_, err = w.Node("n1").Exec(w.Ctx, "crm_resource", "--cleanup", "-r", "j1")
 		w.Must(err)
 		w.Idle()
-		w.Until("j1 is known to run", func(ctx context.Context) (bool, error) { return w.Running(ctx)["j1"] != "", nil })
 	}
 }

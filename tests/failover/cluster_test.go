@@ -44,7 +44,7 @@ func (w *world) lose(n *lab.Node) {
 
 func TestPowerCut_ServiceMovesWithAFenceInBetween(t *testing.T) {
 	w := start(t, 3, 1)
-	victim := w.Node(w.Running(w.Ctx)["j1"])
+	victim := w.WaitRunning("j1")
 	w.lose(victim)
 	w.Until("j1 runs elsewhere", func(ctx context.Context) (bool, error) {
 		at := w.Running(ctx)["j1"]

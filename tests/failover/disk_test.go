@@ -40,7 +40,7 @@ func TestDiskFull_TheClusterKeepsServingAndLosesNothing(t *testing.T) {
 	})
 	t.Log(failure)
 	committed := w.option("stonith-timeout")
-	victim := w.Node(w.Running(w.Ctx)["j1"])
+	victim := w.WaitRunning("j1")
 	w.lose(victim)
 	w.Until("j1 fails over although nothing can be written", func(ctx context.Context) (bool, error) {
 		at := w.Running(ctx)["j1"]
@@ -73,7 +73,7 @@ func TestDiskFull_CommandsThatAreTypedThereWork(t *testing.T) {
 	w.Modify("crm_config", `<crm_config><cluster_property_set id="large"><nvpair id="large-x" name="x" value="`+strings.Repeat("x", 256<<10)+`"/></cluster_property_set></crm_config>`)
 	_, err = holdfast.CIB(w.Ctx, dc, api.CIBRequest{Op: "delete", XPath: "//*[@id='large']"})
 	w.Must(err)
-	to := trial.Others(w.Nodes(), w.Node(w.Running(w.Ctx)["j1"]))[0]
+	to := trial.Others(w.Nodes(), w.WaitRunning("j1"))[0]
 	if out, err := full.Exec(w.Ctx, "hcs", "resource", "move", "j1", to.Name, "--wait=120"); err != nil || !strings.Contains(out, "Moved j1") {
 		t.Errorf("%s%v", out, err)
 	}

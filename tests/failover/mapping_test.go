@@ -23,7 +23,7 @@ func (w *world) prints(n *lab.Node, command, text string) {
 
 func TestFence_ThatLeavesAMemberRunningFailsAndStartsNothing(t *testing.T) {
 	w := start(t, 3, 1)
-	victim := w.Node(w.Running(w.Ctx)["j1"])
+	victim := w.WaitRunning("j1")
 	other := trial.Others(w.Nodes(), victim)[0]
 	fence := "hcs stonith fence " + victim.Name + " --yes"
 	w.Power.Behave(victim.Name, power.Behaviour{Lie: true})

@@ -79,7 +79,7 @@ func TestLinks_ANodeBehindASmallMTUKeepsWorking(t *testing.T) {
 func TestFullRun_FailsNoOperationAndRaisesAnAlarm(t *testing.T) {
 	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 2},
 		Before: "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"}, 1)
-	n := w.Node(w.Running(w.Ctx)["j1"])
+	n := w.WaitRunning("j1")
 	w.sh(n, "mount -o remount,size=16m /run")
 	// An agent that runs while /run fills up frees its ledger entry afterwards, which leaves space for the next one.
 	w.prints(n, "cat /dev/zero >>/run/full; hcs alarms", "agents.shortage")
@@ -166,7 +166,7 @@ func TestApply_LeavesWhatAgentsKeepInTheCIB(t *testing.T) {
 func TestReadOnlyFileSystems_FailNoOperation(t *testing.T) {
 	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 2},
 		Before: "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"}, 1)
-	n := w.Node(w.Running(w.Ctx)["j1"])
+	n := w.WaitRunning("j1")
 	// A file system with files open for writing cannot be remounted, so a read-only bind mount covers it.
 	w.sh(n, "for dir in /run /var/lib/holdfast /tmp; do mount --rbind $dir $dir; mount -o remount,bind,ro $dir; done; "+
 		"! touch /run/holdfast/probe")

@@ -59,7 +59,7 @@ func TestPause_OfTheOwnerLeadsToOneFence(t *testing.T) {
 	for round := range trial.Runs(2) {
 		w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 3}, Totem: "stall_grace = 0"}, 1)
 		w.Power.Behave("", power.Behaviour{Delay: 2 * time.Second})
-		victim := w.Node(w.Running(w.Ctx)["j1"])
+		victim := w.WaitRunning("j1")
 		if round%2 == 1 { // and the owner may be the DC too
 			victim = w.Idle()
 		}
@@ -102,7 +102,7 @@ func TestPause_OfCorosyncdAloneStopsItsNode(t *testing.T) {
 	const delay, token = 5 * time.Second, time.Second
 	w.Power.Behave("", power.Behaviour{Delay: delay})
 	for round := range trial.Runs(2) {
-		victim := w.Node(w.Running(w.Ctx)["j1"])
+		victim := w.WaitRunning("j1")
 		if round%2 == 1 {
 			victim = w.Idle()
 		}

@@ -33,7 +33,7 @@ func TestGuardsAlone_FenceLostNodesAndMembers(t *testing.T) {
 			}
 			return true, nil
 		})
-		victim := w.Node(w.Running(w.Ctx)["j1"])
+		victim := w.WaitRunning("j1")
 		others := trial.Others(w.Nodes(), victim)
 		if how == "lost" {
 			w.Must(victim.PowerOff())

@@ -102,12 +102,14 @@ func (c *Cluster) WaitMembers(ctx context.Context, nodes, members []*lab.Node) e
 	return nil
 }
 
-// WaitIdle waits until all nodes that are on agree on a DC, and this DC is idle and can write. It returns the DC.
+// WaitIdle waits until all nodes that are on agree on a DC and on the CIB's version, and this DC is idle and can write.
+// Any node can be asked for the result then. It returns the DC.
 func (c *Cluster) WaitIdle(ctx context.Context) (*lab.Node, error) {
 	var dc string
 	err := Poll(ctx, "the cluster is idle", formTimeout, func(ctx context.Context) (bool, error) {
 		dc = ""
 		var idle bool
+		var version string
 		for _, n := range c.Nodes() {
 			if !n.Powered() {
 				continue
@@ -119,7 +121,10 @@ func (c *Cluster) WaitIdle(ctx context.Context) (*lab.Node, error) {
 			if s.DC == "" || dc != "" && s.DC != dc || s.ReadOnly != "" || len(s.Unreachable) > 0 {
 				return false, fmt.Errorf("%s: state %s, DC %q, read-only %q, unreachable %v", n.Name, s.State, s.DC, s.ReadOnly, s.Unreachable)
 			}
-			dc = s.DC
+			if version != "" && s.CIBVersion != version {
+				return false, fmt.Errorf("%s has the CIB %s, and another node %s", n.Name, s.CIBVersion, version)
+			}
+			dc, version = s.DC, s.CIBVersion
 			idle = idle || s.State == "S_IDLE"
 		}
 		return idle, errors.New("the DC is not idle")

@@ -119,6 +119,18 @@ func (x *Trial) Running(ctx context.Context) map[string]string {
 	return at
 }
 
+// WaitRunning waits until the status shows a resource as running, and returns its node. A node's copy of the status
+// lags behind the DC's, so one that has shown the resource may not show it at the next query.
+func (x *Trial) WaitRunning(resource string) *lab.Node {
+	x.T.Helper()
+	var name string
+	x.Until(resource+" is known to run", func(ctx context.Context) (bool, error) {
+		name = x.Running(ctx)[resource]
+		return name != "", nil
+	})
+	return x.Node(name)
+}
+
 // Firewall lets only heartbeats through between a node and the others, until the network is healed.
 func (x *Trial) Firewall(n *lab.Node) {
 	x.T.Helper()
