@@ -67,10 +67,15 @@ func buildBaseline(commit string) error {
 // forEachBaseline runs a test for each baseline, if the tests that need one were asked for.
 func forEachBaseline(t *testing.T, test func(t *testing.T, baseline string)) {
 	t.Helper()
-	if os.Getenv(enabledEnv) == "" {
-		t.Skip("part of make upgrade")
-	}
+	requireBaselines(t)
 	for _, commit := range baselines {
 		t.Run(commit, func(t *testing.T) { test(t, commit) })
+	}
+}
+
+func requireBaselines(t *testing.T) {
+	t.Helper()
+	if os.Getenv(enabledEnv) == "" {
+		t.Skip("part of make upgrade")
 	}
 }

@@ -19,10 +19,11 @@ type world struct{ *trial.Trial }
 var joins = regexp.MustCompile(`--token (\S+) --ca-hash (\S+)`)
 
 // machines are on, and members of nothing yet.
-func machines(t *testing.T, nodes int, software *lab.Layer) *world {
+func machines(t *testing.T, nodes, bare int, software *lab.Layer) *world {
 	t.Helper()
-	all := lab.Start(t, lab.Options{Nodes: nodes, Links: 2, Software: software})
-	w := &world{&trial.Trial{Cluster: holdfast.Of(all), T: t, Ctx: t.Context()}}
+	all := lab.Start(t, lab.Options{Nodes: nodes + bare, Links: 2, Software: software,
+		Command: []string{"sh", "-c", holdfast.BareBoot}})
+	w := &world{&trial.Trial{Cluster: holdfast.Of(all, nodes), T: t, Ctx: t.Context()}}
 	w.Must(all.PowerOnAll(w.Ctx))
 	return w
 }
@@ -30,11 +31,17 @@ func machines(t *testing.T, nodes int, software *lab.Layer) *world {
 // form makes a cluster as the README does: init on one machine, join on the others.
 func form(t *testing.T, baseline string, nodes int) *world {
 	t.Helper()
+	return formWithBare(t, baseline, nodes, 0)
+}
+
+// formWithBare also starts machines that do not join.
+func formWithBare(t *testing.T, baseline string, nodes, bare int) *world {
+	t.Helper()
 	software, err := holdfast.Versions(baseline, map[string]string{baseline: baselineDir(baseline)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := machines(t, nodes, software)
+	w := machines(t, nodes, bare, software)
 	n1 := w.Node("n1")
 	said := w.sh(n1, fmt.Sprintf("hcs cluster init shop n1=%s,%s", n1.Addr(0), n1.Addr(1)))
 	for _, n := range w.Nodes()[1:] {

@@ -190,7 +190,7 @@ func TestTestdata_OpensWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := machines(t, 2, software)
+	w := machines(t, 2, 0, software)
 	raw, err := os.ReadFile("testdata/memory.json")
 	w.Must(err)
 	var was memory

@@ -77,9 +77,9 @@ func New(o Options) (*Cluster, error) {
 	return c, nil
 }
 
-// Of returns a cluster that an administrator makes on machines of the lab. Each of them is a member.
-func Of(machines *lab.Cluster) *Cluster {
-	return &Cluster{Cluster: machines, members: len(machines.Nodes())}
+// Of returns a cluster that an administrator makes on machines of the lab. The first ones are its members.
+func Of(machines *lab.Cluster, members int) *Cluster {
+	return &Cluster{Cluster: machines, members: members}
 }
 
 // fill sets the software and the command of the nodes.
@@ -100,9 +100,12 @@ func (o *Options) fill() error {
 	return nil
 }
 
+// BareBoot is the script that a machine runs if it is not a member.
+const BareBoot = `[ -x /etc/lab-boot ] && exec /etc/lab-boot; exec sleep infinity`
+
 // supervise returns a script that runs another script and then keeps the daemons running.
 const supervise = `mkdir -p /run/holdfast
-[ -e /etc/holdfast/cluster.toml ] || { [ -x /etc/lab-boot ] && exec /etc/lab-boot; exec sleep infinity; }
+[ -e /etc/holdfast/cluster.toml ] || { ` + BareBoot + `; }
 eval "$1"; shift
 for d in "$@"; do while :; do [ -e /run/lab-halted ] || { $d; echo "$d ended with $?"; }; sleep 0.2; done & done; wait`
 
