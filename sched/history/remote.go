@@ -40,13 +40,16 @@ func (r *reader) applyReachability(n *model.Node) {
 	}
 }
 
-// hasOwnMigration reports whether Holdfast has recorded a live migration of a resource. Pacemaker's histories keep
-// Pacemaker's plans.
+// hasOwnMigration reports whether Holdfast has recorded a live migration of a resource, and no failure since.
+// Pacemaker's histories keep Pacemaker's plans.
 func (r *reader) hasOwnMigration(resource string) bool {
-	isOwn := func(o *model.Op) bool { return o.XML.Get("crm-debug-origin") == lrm.OriginMigration }
 	return slices.ContainsFunc(r.states, func(s *nodeState) bool {
 		return slices.ContainsFunc(s.records, func(h *model.History) bool {
-			return h.ID == resource && slices.ContainsFunc(h.Ops, isOwn)
+			return h.ID == resource && slices.ContainsFunc(h.Ops, func(move *model.Op) bool {
+				hasFailedSince := func(o *model.Op) bool { return o.Task == "asyncmon" && o.CallID > move.CallID }
+				return move.XML.Get("crm-debug-origin") == lrm.OriginMigration &&
+					!slices.ContainsFunc(h.Ops, hasFailedSince)
+			})
 		})
 	})
 }
