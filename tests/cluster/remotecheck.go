@@ -114,10 +114,17 @@ func (c *Cluster) isManaged(r *remoteNode) bool {
 		c.configured(r.name+"-is-managed") != "false"
 }
 
-// checkRemoteFence checks that a DC may have a remote node fenced.
+// isMemberOf reports whether the node has joined a DC. Like a cluster node that dies, it stays a member until its
+// death can have been detected.
+func (r *remoteNode) isMemberOf(dc *crm) bool {
+	return dc.machine.Takes(r.name, r.session()) ||
+		dc.machine.Takes(r.name, r.endedSession) && r.c.now().Sub(r.endedAt) <= token
+}
+
+// checkRemoteFence checks that a DC may have a remote node fenced. Without quorum that is only a member.
 func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 	switch {
-	case !dc.received.Quorum.Quorate && !dc.machine.Takes(r.name, r.session()):
+	case !dc.received.Quorum.Quorate && !r.isMemberOf(dc):
 		c.fail("%s has %s fenced without quorum", dc.n.name, r.name)
 	case r.container != "":
 		c.fail("%s asks the power switch to fence the guest %s", dc.n.name, r.name)

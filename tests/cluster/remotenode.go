@@ -37,6 +37,9 @@ type remoteNode struct {
 	failedStops []string
 	// lastSession is the last session of its daemon that a DC has accepted.
 	lastSession string
+	// endedSession is the session with which its daemon last ended, at endedAt.
+	endedSession string
+	endedAt      time.Time
 	// unnoticed is how long an idle DC has counted it as online although it has no power.
 	unnoticed time.Duration
 	// abandoned is how long an idle DC has neither connected nor fenced it, and unresolved how long any DC has not.
@@ -90,6 +93,7 @@ func (r *remoteNode) powerOn() {
 
 func (r *remoteNode) endDaemon() {
 	if r.daemon != nil {
+		r.endedSession, r.endedAt = r.session(), r.c.now()
 		r.daemon.over, r.daemon = true, nil
 		r.c.agents.killed(r.node)
 	}
