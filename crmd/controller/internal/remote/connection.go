@@ -75,7 +75,9 @@ func (m *Machine) readConnection(host string, r *livestatus.Resource) {
 
 func (m *Machine) connect(n *node, host string) {
 	if !m.isInUse(n) {
-		n.isNew, n.confirmed = true, true
+		// If another DC has drained it, the plan may count on resources that have stopped since.
+		isEmpty := len(m.Cluster.StatusOf(n.Name).ListActive()) == 0
+		n.isNew, n.confirmed = isEmpty, isEmpty
 		m.markInUse(n)
 	}
 	n.host, n.fenced, n.unseen, n.failure, n.silence = host, false, false, failure{}, silence{}
