@@ -226,7 +226,8 @@ func EnvironWithin(pid int, name string, wait time.Duration) (string, bool, erro
 // find looks for a variable. While a process starts another program, its environment is empty or incomplete, so it is read again.
 func find(pid int, name string, wait time.Duration, read func() ([]byte, error)) (string, bool, error) {
 	until := time.Now().Add(wait)
-	for again := false; ; again = true {
+	var previous []byte
+	for {
 		raw, err := read()
 		if err != nil {
 			return "", false, err
@@ -236,18 +237,20 @@ func find(pid int, name string, wait time.Duration, read func() ([]byte, error))
 		}
 		p, err := Read(pid)
 		sleeps := err != nil || p.Gone() || p.State == 'S' || p.State == 'I' // it is not about to start a program
-		if sleeps || len(raw) > 0 && again || time.Until(until) < 2*time.Millisecond {
+		if sleeps || len(raw) > 0 && bytes.Equal(raw, previous) || time.Until(until) < 2*time.Millisecond {
 			return "", false, nil
 		}
+		previous = raw
 		time.Sleep(time.Millisecond)
 	}
 }
 
 func environ(pid int) string { return "/proc/" + strconv.Itoa(pid) + "/environ" }
 
-// variable finds a variable in an environment in the kernel's format.
+// variable finds a variable in an environment in the kernel's format. An exec can cut the last entry short, so one
+// without its terminator is ignored.
 func variable(raw []byte, name string) (string, bool) {
-	for v := range bytes.SplitSeq(raw, []byte{0}) {
+	for v := range bytes.SplitSeq(raw[:bytes.LastIndexByte(raw, 0)+1], []byte{0}) {
 		if val, ok := bytes.CutPrefix(v, []byte(name+"=")); ok {
 			return string(val), true
 		}

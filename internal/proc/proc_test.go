@@ -96,6 +96,15 @@ func TestTree_DescendantsWithTheirState(t *testing.T) {
 	}
 }
 
+func TestVariable_IgnoresATruncatedEntry(t *testing.T) {
+	if got, ok := variable([]byte("A=1\x00MARK=her"), "MARK"); ok {
+		t.Errorf("found %q", got)
+	}
+	if got, _ := variable([]byte("A=1\x00MARK=here\x00B"), "MARK"); got != "here" {
+		t.Errorf("found %q", got)
+	}
+}
+
 // A process that starts another program keeps its environment, which the kernel hides for a moment.
 func TestEnviron_IsThereWhileAProgramIsReplaced(t *testing.T) {
 	script := filepath.Join(t.TempDir(), "again")
