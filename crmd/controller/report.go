@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
@@ -112,6 +113,8 @@ func (m *Machine) State() string {
 		return "S_POLICY_ENGINE"
 	case m.plans.AwaitsRemoteNodes():
 		return "S_INTEGRATION"
+	case m.flights.Has(func(a *inflight.Action) bool { return a.ChangesState() && m.members.Member(a.Node).IsReady() }):
+		return "S_TRANSITION_ENGINE" // the last plan has no use for the result, for example in maintenance
 	}
 	return "S_IDLE"
 }
