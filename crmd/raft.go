@@ -121,6 +121,9 @@ const (
 func (r *raft) perform(o controller.Output) {
 	switch o := o.(type) {
 	case controller.Campaign:
+		if st := r.store.Status(); o.IsOutdated(st.Leader, st.Term) {
+			return
+		}
 		stand := r.store.Campaign
 		if o.Ask {
 			stand = r.store.Stand

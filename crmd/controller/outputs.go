@@ -16,7 +16,15 @@ type Output interface{ output() }
 
 // Campaign asks raft to elect this node now, because the leader is gone. With Ask there may be one that this node has not heard of. It is not
 // deposed.
-type Campaign struct{ Ask bool }
+type Campaign struct {
+	Ask bool
+	// Term is the raft term that the controller knew.
+	Term uint64
+}
+
+// IsOutdated reports whether raft has a new leader that the controller has yet to be told of, as after a pause. The
+// campaign must be dropped then.
+func (c Campaign) IsOutdated(leader string, term uint64) bool { return leader != "" && term > c.Term }
 
 // AskProgress asks the members how much of the log they have.
 type AskProgress struct{ Nodes []string }

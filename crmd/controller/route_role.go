@@ -22,7 +22,7 @@ import (
 func (m *Machine) routeRole(o effect.Output) bool {
 	switch o := o.(type) {
 	case election.Campaign:
-		m.emit(Campaign{Ask: o.PreVote})
+		m.emit(Campaign{Ask: o.PreVote, Term: m.cluster.Raft.Term})
 	case election.AskPositions:
 		m.emit(AskProgress(o))
 	case election.Elected:

@@ -21,6 +21,9 @@ func (r *raft) perform(o controller.Output) {
 	always := func() bool { return true }
 	switch o := o.(type) {
 	case controller.Campaign:
+		if o.IsOutdated(r.leader, r.disk.term) {
+			return
+		}
 		preVote := o.Ask && r.n.c.mistake != skippedPreVote
 		r.stand(preVote, !preVote)
 	case controller.AddLearner:
