@@ -44,9 +44,11 @@ type Send struct {
 	Earlier []api.Order
 }
 
-// Orders is what the node has to get in one request, so that the order cannot overtake an earlier one.
+// Orders is what the node has to get in one request, so that the order cannot overtake an earlier one. It names
+// the session, because a retry may reach a daemon that has restarted since.
 func (s Send) Orders(dc string) api.Orders {
-	return api.Orders{DC: dc, Generation: s.Generation, Orders: append(slices.Clip(s.Earlier), s.Order)}
+	return api.Orders{DC: dc, Generation: s.Generation, Session: s.Session,
+		Orders: append(slices.Clip(s.Earlier), s.Order)}
 }
 
 // Plan runs the scheduler on a document; Planned answers.
