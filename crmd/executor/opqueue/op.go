@@ -37,6 +37,12 @@ func (o Op) Key() string { return lrm.OpKey(o.Rsc, o.Task, o.IntervalMs) }
 // Recurring operations run until they are cancelled.
 func (o Op) Recurring() bool { return o.IntervalMs > 0 }
 
+// isConnecting reports whether an operation opens the connection to a remote node. It changes nothing while it waits,
+// which over a broken path lasts for its whole timeout. So a stop need not wait for it.
+func (o Op) isConnecting() bool {
+	return lrm.IsConnectionAgent(o.Class, o.Provider, o.Type) && (o.Task == "start" || o.Task == "migrate_from")
+}
+
 // sameWork reports whether two operations do the same with the same parameters.
 func (o Op) sameWork(p Op) bool {
 	return o.Class == p.Class && o.Provider == p.Provider && o.Type == p.Type && o.Instance == p.Instance &&

@@ -184,6 +184,21 @@ func TestQueue_StopTakesBackRecurringOperations(t *testing.T) {
 	}
 }
 
+func TestQueue_StopCancelsOnlyTheStartOfAConnection(t *testing.T) {
+	s, start := newScript(t), op("a", "start", 0)
+	s.step(Submit{start})
+	s.step(Submit{op("a", "stop", 0)})
+	s.want("0 accepted 1", "0 begin a_start_0", "0 accepted 2")
+
+	s = newScript(t)
+	start.Class, start.Provider, start.Type = "ocf", "pacemaker", "remote"
+	s.step(Submit{start})
+	s.step(Submit{op("a", "stop", 0)})
+	s.done("a_start_0", lrm.RCError)
+	s.want("0 accepted 1", "0 begin a_start_0", "0 accepted 2", "0 kill",
+		"0 report 1 a_start_0 Cancelled rc 0 cancelled", "0 begin a_stop_0")
+}
+
 func TestQueue_EqualRecurringIsMerged(t *testing.T) {
 	t.Run("waiting: runs now", func(t *testing.T) {
 		s := newScript(t)

@@ -19,7 +19,7 @@ func (q *Queue) submit(now time.Time, op Op) {
 	q.calls++
 	q.emit(Accepted{CallID: q.calls})
 	if op.Task == "stop" {
-		q.drop(now, r, func(o *operation) bool { return o.op.Recurring() })
+		q.drop(now, r, func(o *operation) bool { return o.op.Recurring() || o.op.isConnecting() })
 	}
 	if op.Recurring() && q.merge(now, r, op) {
 		return
