@@ -143,6 +143,8 @@ func TestTLS_CardsThatKnowOnlyTheRSAKeyExchange(t *testing.T) {
 func TestCertificates_PinnedSignedOrNotTrusted(t *testing.T) {
 	c := newCard(t, bmc.Faults{})
 	c.SessionsOnly = true // so that logins can be counted
+	// The first handshake would load the system's CAs, which on a busy machine outlasts the login timeout.
+	_, _ = x509.SystemCertPool()
 	want(t, run(t, c, device.Status, "ssl_fingerprint", ""), lrm.Error, 1, "not signed by a trusted CA", "pin it with ssl_fingerprint", "ssl_ca")
 	want(t, run(t, c, device.Status, "ssl_fingerprint", "", "ssl_insecure", "1"), lrm.Done, 0)
 	file := filepath.Join(t.TempDir(), "ca.pem")
