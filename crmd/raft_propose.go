@@ -131,9 +131,11 @@ func (r *raft) takeProposal(w http.ResponseWriter, req *http.Request) {
 	finish(w, nil, err)
 }
 
-// isNotLeader reports whether nothing was done because another node has to be asked.
+// isNotLeader reports whether nothing was done because another node has to be asked, or because raft is restarting, as
+// it does for a new token. The request may be repeated.
 func isNotLeader(err error) bool {
 	var nl *store.NotLeader
 	var e *ipc.Error
-	return errors.As(err, &nl) || errors.Is(err, controller.ErrNotDC) || errors.As(err, &e) && e.Code == api.CodeNotConnected
+	return errors.As(err, &nl) || errors.Is(err, controller.ErrNotDC) || errors.Is(err, store.ErrStopped) ||
+		errors.As(err, &e) && e.Code == api.CodeNotConnected
 }
