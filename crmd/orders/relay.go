@@ -23,6 +23,7 @@ func (q *RelayQueues) Put(c RelayCall) *RelayCall {
 	if q.calls == nil {
 		q.calls = make(map[string][]*RelayCall)
 	}
+	c.Orders.Session = c.Session // the host holds a call until it has a link, which may be to a restarted daemon
 	queue := q.calls[c.Node]
 	if len(queue) > 1 {
 		last := queue[len(queue)-1]
