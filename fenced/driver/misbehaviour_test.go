@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/bmc"
 )
 
-// timeout is what every fence of the matrix may take.
-// The rows that have to end by themselves get longTimeout, so that a loaded machine does not change their result.
+// A fence that is expected to run out of time gets timeout. One that has to end by itself gets longTimeout, so that a
+// loaded machine does not change its result.
 const timeout, longTimeout = 6 * time.Second, time.Minute
 
 // misbehaviour is a row of the matrix. A fence of the card's machine must end within the timeout, succeed only
