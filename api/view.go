@@ -132,6 +132,24 @@ type ConfiguredNode struct {
 // Has reports whether the node is a member.
 func (v *View) Has(id NodeID) bool { return v.Member(id) != nil }
 
+// ListMemberNames returns the names of the members.
+func (v *View) ListMemberNames() []string {
+	names := make([]string, len(v.Members))
+	for i := range v.Members {
+		names[i] = v.Members[i].Name
+	}
+	return names
+}
+
+// ListNodeNames returns the names of the configured nodes.
+func (v *View) ListNodeNames() []string {
+	names := make([]string, len(v.Nodes))
+	for i := range v.Nodes {
+		names[i] = v.Nodes[i].Name
+	}
+	return names
+}
+
 // Member returns the member with that id, nil when it is not in the view.
 func (v *View) Member(id NodeID) *Member {
 	for i := range v.Members {
