@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // arrivalsEvery is how often the node is looked at.
@@ -36,7 +37,7 @@ type arrivals struct {
 
 // run looks at the node until ctx ends.
 func (a *arrivals) run(ctx context.Context) {
-	tick := time.NewTicker(arrivalsEvery)
+	tick := wakeup.NewTicker(arrivalsEvery)
 	defer tick.Stop()
 	losses := make(chan string)
 	var watchers sync.WaitGroup

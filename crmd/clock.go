@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // watchClocks keeps the status and the log informed of clocks that make certificates invalid, until ctx ends.
@@ -20,7 +22,7 @@ func (d *Daemon) watchClocks(ctx context.Context) {
 			_ = d.calls.Post(func(time.Time) { d.clockProblems = found }) // fails only when the daemon ends
 		}
 		select {
-		case <-time.After(2 * time.Second):
+		case <-time.After(wakeup.Until(2 * time.Second)):
 		case <-ctx.Done():
 			return
 		}

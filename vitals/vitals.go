@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/crashlog"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
 // Config says what is measured. Empty paths are the real ones; functions that are nil measure nothing.
@@ -195,6 +196,7 @@ func (s *Sampler) loop(ctx context.Context, start func(*source)) {
 			}
 			worst = 0
 			s.cfg.Report(v)
+			due = deadline.NextTick(due.Add(-s.cfg.Period/8), s.cfg.Period) // in step with the other nodes and timers
 		}
 		due = due.Add(step())
 		if now = time.Now(); due.Before(now) { // after a stall there is no burst of samples

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/realtime"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // Thresholds of the kernel's pressure stall information, in percent of the last ten seconds.
@@ -30,7 +31,7 @@ func WatchPressure(ctx context.Context, p realtime.Protection, report func(starv
 	if p.Realtime && p.Locked {
 		return
 	}
-	t := time.NewTicker(samplePeriod)
+	t := wakeup.NewTicker(samplePeriod)
 	defer t.Stop()
 	was := false
 	for {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // File is the cluster file of this node.
@@ -63,7 +64,7 @@ const look = 2 * time.Second
 
 // Follow calls changed with every new file until ctx ends. One with errors changes nothing, which the log says once.
 func (f *File) Follow(ctx context.Context, log *slog.Logger, changed func(*clusterfile.File)) {
-	tick := time.NewTicker(look)
+	tick := wakeup.NewTicker(look)
 	defer tick.Stop()
 	said := ""
 	for {

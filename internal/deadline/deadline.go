@@ -13,3 +13,13 @@ func Earliest(times ...time.Time) time.Time {
 	}
 	return first
 }
+
+// NextTick returns the next multiple of a period on the wall clock. The result keeps the monotonic reading of now, and
+// is at most one period away, so a step of the clock only shifts the phase.
+func NextTick(now time.Time, period time.Duration) time.Time {
+	wait := now.Truncate(period).Add(period).Sub(now.Round(0))
+	if wait < period/16 {
+		wait = period // the last tick was a little early
+	}
+	return now.Add(wait)
+}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // Keeper has the identity that a node shows and trusts now. New connections ask for it, so a new certificate needs no restart.
@@ -62,7 +64,7 @@ func (k *Keeper) Follow(ctx context.Context, log *slog.Logger) {
 
 // Every is Follow that calls then after each look.
 func (k *Keeper) Every(ctx context.Context, log *slog.Logger, then func()) {
-	tick := time.NewTicker(look)
+	tick := wakeup.NewTicker(look)
 	defer tick.Stop()
 	said := ""
 	for {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/exposition"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // Path is where metrics are read.
@@ -79,7 +80,7 @@ func Serve(ctx context.Context, address func() string, collect func(ctx context.
 
 func sleep(ctx context.Context, d time.Duration) {
 	select {
-	case <-time.After(d):
+	case <-time.After(wakeup.Until(d)):
 	case <-ctx.Done():
 	}
 }

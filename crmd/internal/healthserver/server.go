@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/internal/health"
 	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // Config connects a server with crmd.
@@ -70,7 +71,7 @@ func (s *Server) Listener() api.HealthCheckListener { return *s.listener.Load() 
 func (s *Server) Run(ctx context.Context) {
 	stop := func() {}
 	defer func() { stop() }()
-	tick := time.NewTicker(settingsInterval)
+	tick := wakeup.NewTicker(settingsInterval)
 	defer tick.Stop()
 	for {
 		address, _ := s.cfg.Settings()
