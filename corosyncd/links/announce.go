@@ -1,12 +1,13 @@
 package links
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 
-	"github.com/mdlayher/packet"
 	"golang.org/x/sys/unix"
 )
 
@@ -38,14 +39,21 @@ func hasAddress(nic *net.Interface, addr netip.Addr) bool {
 	})
 }
 
+// packetSocket only sends, and stays open. Closing one blocks for some 15 ms, during which the daemon's one thread for Go
+// code would serve no heartbeats.
+var packetSocket = sync.OnceValues(func() (int, error) {
+	return unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+})
+
 func sendGratuitousARP(nic *net.Interface, addr netip.Addr) error {
-	conn, err := packet.Listen(nic, packet.Datagram, unix.ETH_P_ARP, nil)
+	fd, err := packetSocket()
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
 	header := []byte{0, 1, 8, 0, 6, 4, 0, 1} // Ethernet, IPv4, their address lengths, request
 	request := slices.Concat(header, nic.HardwareAddr, addr.AsSlice(), make([]byte, len(broadcast)), addr.AsSlice())
-	_, err = conn.WriteTo(request, &packet.Addr{HardwareAddr: broadcast})
-	return err
+	to := &unix.SockaddrLinklayer{Ifindex: nic.Index, Halen: uint8(len(broadcast)),
+		Protocol: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, unix.ETH_P_ARP))}
+	copy(to.Addr[:], broadcast)
+	return unix.Sendto(fd, request, 0, to)
 }

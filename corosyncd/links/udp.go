@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -18,6 +19,22 @@ type Host struct{}
 // while this process is held up.
 const receiveBuffer = 1 << 20
 
+// sendBuffer is only a limit. Packets to a node that is off count against it while the kernel waits for an ARP reply,
+// for 3 s and up to 208 KiB a node. A full buffer would drop the heartbeats to the nodes that are alive.
+const sendBuffer = 64 << 20
+
+// setBuffers sets the socket's buffers. Without CAP_NET_ADMIN, net.core.rmem_max and wmem_max limit them.
+func setBuffers(fd int) error {
+	set := func(forced, limited, size int) error {
+		if unix.SetsockoptInt(fd, unix.SOL_SOCKET, forced, size) == nil {
+			return nil
+		}
+		return unix.SetsockoptInt(fd, unix.SOL_SOCKET, limited, size)
+	}
+	return errors.Join(set(unix.SO_RCVBUFFORCE, unix.SO_RCVBUF, receiveBuffer),
+		set(unix.SO_SNDBUFFORCE, unix.SO_SNDBUF, sendBuffer))
+}
+
 // ListenPacket opens a UDP socket. The address need not be there yet: a link whose interface comes up later
 // works from then on.
 func (Host) ListenPacket(at netip.AddrPort) (PacketConn, error) {
@@ -26,14 +43,14 @@ func (Host) ListenPacket(at netip.AddrPort) (PacketConn, error) {
 		return nil, err
 	}
 	u := c.(*net.UDPConn)
-	if err := u.SetReadBuffer(receiveBuffer); err != nil {
-		u.Close()
-		return nil, fmt.Errorf("cannot set the socket buffer of %s: %w", at, err)
-	}
 	raw, err := u.SyscallConn()
+	if err == nil {
+		failed := raw.Control(func(fd uintptr) { err = setBuffers(int(fd)) })
+		err = errors.Join(err, failed)
+	}
 	if err != nil {
 		u.Close()
-		return nil, fmt.Errorf("socket %s: %w", at, err)
+		return nil, fmt.Errorf("cannot set the socket buffers of %s: %w", at, err)
 	}
 	conn := &udpConn{UDPConn: u, raw: raw}
 	conn.read = conn.receive
