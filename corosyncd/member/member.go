@@ -63,6 +63,8 @@ type Report struct {
 	Hears       Set
 	Silent      Set
 	Marks       []MarkedNode // by ascending index
+	// HasSuccessor leaves the decision to the next Wake, which is due at once.
+	HasSuccessor bool
 }
 
 // MarkedNode is what a report says about the end of one incarnation of a node.
@@ -215,6 +217,10 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 	switch in := in.(type) {
 	case *Report:
 		if !m.report(now, in) {
+			return m.out
+		}
+		if in.HasSuccessor {
+			m.wakeAt(now)
 			return m.out
 		}
 	case Suspect:

@@ -53,6 +53,9 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 		return false
 	}
 	fresh := !p.alive || p.said.Incarnation != r.Incarnation
+	if p.suspect && p.hasGrace && m.view.Has(r.From) && !m.unsettled.IsZero() {
+		m.unsettled = now // a member that is back from a pause has had no time to agree
+	}
 	p.alive, p.suspect = true, false
 	p.said.copy(r)
 	m.highest = max(m.highest, r.Ring.Seq, r.ProposalSeq)
