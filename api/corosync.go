@@ -10,10 +10,11 @@ const (
 	// longer than the token, the others may have lost this node.
 	PathViews  = "/v1/views"
 	PathLinks  = "/v1/links"  // GET -> []LinkStatus
-	PathPulse  = "/v1/pulse"  // GET ?since= (Unix ms of the last one) -> Pulse
+	PathPulse  = "/v1/pulse"  // GET ?since= (Unix ms of the last one) &node= (ids; all without one) -> Pulse
 	PathCmap   = "/v1/cmap"   // GET ?prefix= (stats. for the statistics) -> []CmapEntry; PUT CmapEntry; DELETE ?key=
 	PathReload = "/v1/reload" // POST: read the cluster file again; ?all=1 on every member
 	// PathLinkChanges: GET -> stream of []LinkStatus, at once and whenever a link's state or path MTU has changed.
+	// With ?delta=1, the later lists have only the nodes with such a link.
 	PathLinkChanges = "/v1/links/changes"
 	// PathLeave: POST: say goodbye to the peers and stop. With ?veto=1 it is refused while a reader holds.
 	PathLeave      = "/v1/leave"

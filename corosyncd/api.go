@@ -3,6 +3,7 @@ package corosyncd
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -108,6 +109,9 @@ func (d *Daemon) pulse(r *http.Request) (any, error) {
 		p.Late = d.core.engine.LateSince(time.UnixMilli(since)).Milliseconds()
 		p.Links = d.core.engine.Links()
 	})
+	if ids := r.URL.Query()["node"]; len(ids) > 0 {
+		p.Links = slices.DeleteFunc(p.Links, func(l api.LinkStatus) bool { return !slices.Contains(ids, l.Node.String()) })
+	}
 	v := d.core.latest.Load()
 	p.Token, p.Interval = v.Token, v.TokenInterval
 	return p, err

@@ -70,13 +70,13 @@ func (c *core) run(ctx context.Context, l *links.Links) error {
 	for {
 		select {
 		case r := <-l.Inbox():
-			c.receive(r)
+			c.receiveBatch(r)
 		case f := <-c.calls.Calls():
 			f(time.Now())
 		case <-timer.C:
 			// What has arrived already counts before anybody is called silent.
-			for n := len(l.Inbox()); n > 0; n-- {
-				c.receive(<-l.Inbox())
+			if len(l.Inbox()) > 0 {
+				c.receiveBatch(<-l.Inbox())
 			}
 			c.wake()
 		case <-ctx.Done():
@@ -106,7 +106,16 @@ func (c *core) pulseDue(now time.Time) bool {
 	return true
 }
 
-func (c *core) receive(r *links.Received) {
+// receiveBatch gives the engine a packet, and those that are waiting behind it.
+func (c *core) receiveBatch(r *links.Received) {
+	for waiting := len(c.links.Inbox()); waiting > 0; waiting-- {
+		c.receive(r, true)
+		r = <-c.links.Inbox()
+	}
+	c.receive(r, false)
+}
+
+func (c *core) receive(r *links.Received, hasSuccessor bool) {
 	switch {
 	case r.Kind == frame.KindHeartbeat:
 		if v := c.latest.Load(); len(v.Members) < 2 && !v.Quorum.Quorate {
@@ -115,7 +124,8 @@ func (c *core) receive(r *links.Received) {
 			default:
 			}
 		}
-		c.packet = engine.Packet{Sender: r.Sender, Link: r.Link, From: r.From, Local: r.Local, Size: r.Size, Beat: &r.Beat}
+		c.packet = engine.Packet{Sender: r.Sender, Link: r.Link, From: r.From, Local: r.Local, Size: r.Size, Beat: &r.Beat,
+			HasSuccessor: hasSuccessor}
 		c.step(&c.packet)
 	case r.Kind == frame.KindRefusal:
 		c.step(engine.Refusal{From: r.From, Refuse: r.Refusal})

@@ -30,6 +30,7 @@ func (d *Daemon) answerKnocks(ctx context.Context) {
 	defer dials.Wait()
 	busy := make(map[api.NodeID]bool)
 	done := make(chan api.NodeID, maxKnocks)
+	var announced time.Time
 	for {
 		select {
 		case k := <-d.core.knocks:
@@ -38,13 +39,14 @@ func (d *Daemon) answerKnocks(ctx context.Context) {
 				continue
 			}
 			busy[k.peer] = true
+			if time.Since(announced) >= d.file.Load().Totem.Interval() { // one broadcast serves all peers
+				announced = time.Now()
+				dials.Go(func() { d.announceAddresses(k.from) })
+			}
 			dials.Go(func() {
-				var announcing sync.WaitGroup
-				announcing.Go(func() { d.announceAddresses(k.from) })
 				if d.refuses(k) {
 					_, _ = d.core.give(ctx, engine.Ended{ID: k.peer})
 				}
-				announcing.Wait()
 				done <- k.peer
 			})
 		case peer := <-done:

@@ -2,6 +2,7 @@ package corosyncd
 
 import (
 	"net/http"
+	"slices"
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -37,12 +38,21 @@ func (r *routes) nextChange() <-chan struct{} {
 	}
 }
 
-// linkChanges streams the links, so that the TCP connections of the other daemons can follow them.
+// linkChanges streams the links, so that the TCP connections of the other daemons can follow them. With delta=1, the
+// lists after the first have only the nodes of which a link has changed, and the stream ends if the set of links does.
 func (d *Daemon) linkChanges(w http.ResponseWriter, r *http.Request) {
+	var sent []api.LinkStatus
 	for stream := ipc.NewStream(w); ; {
 		changed := d.routes.nextChange()
 		var list []api.LinkStatus
-		if d.core.do(r.Context(), func() { list = d.core.engine.Links() }) != nil || stream.Send(list) != nil {
+		if d.core.do(r.Context(), func() { list = d.core.engine.Links() }) != nil {
+			return
+		}
+		news, isComparable := list, true
+		if sent != nil && r.URL.Query().Get("delta") == "1" {
+			news, isComparable = findChangedLinks(sent, list)
+		}
+		if sent = list; !isComparable || len(news) > 0 && stream.Send(news) != nil {
 			return
 		}
 		select {
@@ -51,6 +61,23 @@ func (d *Daemon) linkChanges(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+}
+
+// findChangedLinks returns all links of the nodes that have a changed one. It is false if the lists have different links.
+func findChangedLinks(old, list []api.LinkStatus) ([]api.LinkStatus, bool) {
+	isSameLink := func(a, b api.LinkStatus) bool { return a.Node == b.Node && a.Local == b.Local && a.Remote == b.Remote }
+	if !slices.EqualFunc(old, list, isSameLink) {
+		return nil, false
+	}
+	isChanged := map[api.NodeID]bool{}
+	for i, l := range list {
+		was := &old[i]
+		if l.Connected != was.Connected || l.Enabled != was.Enabled || l.Priority != was.Priority ||
+			l.PathMTU != was.PathMTU || l.Flaps != was.Flaps {
+			isChanged[l.Node] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(l api.LinkStatus) bool { return !isChanged[l.Node] }), true
 }
 
 // links are those for the next packet to a node that is no heartbeat; nil when none is connected, and all are worth

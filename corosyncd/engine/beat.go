@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/corosyncd/frame"
 	"github.com/holdfast-ha/holdfast/corosyncd/quorum"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
+	"github.com/holdfast-ha/holdfast/internal/ring"
 )
 
 // beats is the schedule of heartbeats.
@@ -14,6 +15,10 @@ type beats struct {
 	next   time.Time // of the regular one
 	last   time.Time // any heartbeat to all
 	prompt time.Time // an extra one, zero when none is wanted
+	// repaid is when the extra ones so far will have been paid for, at one cost each.
+	repaid time.Time
+	// proposal and proposalSeq were in the last heartbeat to all.
+	proposal, proposalSeq uint64
 }
 
 // Boxed once, so that heartbeats do not allocate.
@@ -28,13 +33,37 @@ func (e *Engine) gap() time.Duration {
 	return min(5*time.Millisecond+time.Duration(len(e.peers))*250*time.Microsecond, e.cfg.Timing.Interval)
 }
 
+// promptBurst is how many extra heartbeats to all may follow each other at the gap: enough to agree on one view.
+const promptBurst = 3
+
+// cost is the time between extra heartbeats to all once the burst is used up. A round of them is a packet for each pair
+// of nodes, and on an overloaded cluster each round would cause the next.
+func (e *Engine) cost() time.Duration {
+	pairs := time.Duration(len(e.peers) * len(e.peers))
+	return min(pairs*100*time.Microsecond, 2*e.cfg.Timing.Interval)
+}
+
 // promptly wants the others to know at once.
-func (e *Engine) promptly(now time.Time) {
-	at := e.beats.last.Add(e.gap())
+func (e *Engine) promptly(now time.Time) { e.promptAt(now, e.beats.last.Add(e.gap())) }
+
+func (e *Engine) promptAt(now, at time.Time) {
+	if allowed := e.beats.repaid.Add(-(promptBurst - 1) * e.cost()); at.Before(allowed) {
+		at = allowed
+	}
 	if at.Before(now) {
 		at = now
 	}
 	e.beats.prompt = deadline.Earliest(e.beats.prompt, at)
+}
+
+// announceChange has a change of the membership sent. In a large cluster only what the others are waiting for is worth
+// an extra round: a new proposal, or a leave message.
+func (e *Engine) announceChange(now time.Time) {
+	digest, seq := e.member.Proposal()
+	isNew := digest != e.beats.proposal || seq != e.beats.proposalSeq
+	if isNew || e.member.Leaving() || !ring.IsSparse(len(e.peers)) {
+		e.promptly(now)
+	}
 }
 
 // beat sends what is due. While the members have not settled on a view heartbeats are repeated quickly, so
@@ -43,22 +72,25 @@ func (e *Engine) beat(now time.Time) {
 	b := &e.beats
 	switch {
 	case !b.next.After(now):
-		b.next = b.next.Add(e.cfg.Timing.Interval)
-		if !b.next.After(now) {
-			b.next = now.Add(e.cfg.Timing.Interval)
-		}
+		// Nodes whose clocks agree send together, so that each wakes once for all heartbeats.
+		b.next = deadline.NextTick(now, e.cfg.Timing.Interval)
 		e.endFormer(now)
 		e.expireRefusals(now)
 		e.out = append(e.out, beatAll)
 		e.discover(now)
 	case !b.prompt.IsZero() && !b.prompt.After(now):
 		e.out = append(e.out, beatAround)
+		if b.repaid.Before(now) {
+			b.repaid = now
+		}
+		b.repaid = b.repaid.Add(e.cost())
 	default:
 		return
 	}
 	b.last, b.prompt = now, time.Time{}
+	b.proposal, b.proposalSeq = e.member.Proposal()
 	if !e.member.Settled() {
-		b.prompt = now.Add(e.cfg.Timing.Interval / 4)
+		e.promptAt(now, now.Add(max(e.cfg.Timing.Interval/4, e.cost())))
 	}
 }
 

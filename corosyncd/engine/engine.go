@@ -241,7 +241,9 @@ func (e *Engine) Step(now time.Time, in Input) []Output {
 	e.begin(now)
 	switch in := in.(type) {
 	case *Packet:
-		e.packet(now, in)
+		if e.packet(now, in); in.HasSuccessor {
+			return e.out
+		}
 	case Refusal:
 		e.refusedBy(now, in)
 	case Foreign:

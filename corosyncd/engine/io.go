@@ -21,6 +21,9 @@ type Packet struct {
 	Local  netip.Addr // where it has arrived; not valid: not checked
 	Size   int        // of the UDP payload
 	Beat   *frame.Heartbeat
+	// HasSuccessor promises another Step at once, which then decides for both. So a node that falls behind does less
+	// work for each packet.
+	HasSuccessor bool
 }
 
 // Refusal is a node's word that this one may not join.

@@ -118,6 +118,7 @@ func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 	}
 	e.learnEvidence(now, i, b)
 	e.read(i, b)
+	e.report.HasSuccessor = in.HasSuccessor
 	e.membership(now, &e.report)
 	if !e.late.paused.IsZero() {
 		if b.Ring == e.member.Ring() && b.EchoSent >= e.stamp(e.late.paused) {
@@ -185,7 +186,7 @@ func (e *Engine) detectorSaid(now time.Time, outs []detector.Output) {
 				e.peers[i].asking = true
 				e.membership(now, member.Suspect{Node: i, HasGrace: e.suspicion.grace > 0})
 			}
-			e.out = append(e.out, e.peers[i].beat, Knock{Peer: i})
+			e.poll(now, i)
 		case detector.Slow:
 			e.note(true, fmt.Sprintf("no heartbeat from %s for %d ms", e.nodeName(o.Peer), o.For.Milliseconds()))
 		case detector.Link:

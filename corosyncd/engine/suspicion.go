@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/corosyncd/detector"
 	"github.com/holdfast-ha/holdfast/corosyncd/frame"
+	"github.com/holdfast-ha/holdfast/internal/ring"
 )
 
 // Down is fenced's evidence about a suspect. It is ignored if the node has been heard since.
@@ -146,4 +147,26 @@ func (e *Engine) awaitsDeparture(now time.Time, i int) bool {
 		e.takeEvidence(now, i, evidence{"its machine has booted again", api.LossReportedDown, true})
 	}
 	return e.member.View().Has(i)
+}
+
+// fewSuspects is the most suspects that are polled from the start.
+const fewSuspects = 6
+
+// poll sends a suspect an extra heartbeat, and has its machine probed. Both can add to an overload, so they may wait
+// until half of the suspect's time is over: heartbeats if many nodes are suspect, which a few lost packets do not
+// explain, and probes also in a large cluster, where fenced usually has evidence before then.
+func (e *Engine) poll(now time.Time, i int) {
+	suspects := 0
+	for j := range e.peers {
+		if e.peers[j].asking && e.detector.IsSuspect(e.cfg.Nodes[j].ID) {
+			suspects++
+		}
+	}
+	isOverdue := now.Sub(e.detector.LastHeard(e.cfg.Nodes[i].ID)) >= (e.cfg.Timing.Token+e.suspicion.grace)/2
+	if isOverdue || suspects <= fewSuspects {
+		e.out = append(e.out, e.peers[i].beat)
+	}
+	if isOverdue || !ring.IsSparse(len(e.peers)) {
+		e.out = append(e.out, Knock{Peer: i})
+	}
 }

@@ -28,7 +28,7 @@ func (e *Engine) memberSaid(now time.Time, outs []member.Output) {
 		case member.Amended:
 			e.dirty = true
 		case member.Changed:
-			e.promptly(now)
+			e.announceChange(now)
 		case member.Gone:
 			// A last word: whoever leaves at the same moment waits for it.
 			e.out = append(e.out, beatAround, Gone{})

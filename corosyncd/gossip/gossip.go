@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -23,6 +24,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // Node is a configured node.
@@ -228,7 +230,7 @@ func (g *Gossip) setList(list *memberlist.Memberlist) {
 // rejoin joins members of the view that memberlist does not know. memberlist never looks again for a node
 // that it has given up. It returns true when the token has changed, and false when this membership ends.
 func (g *Gossip) rejoin(ctx context.Context, list *memberlist.Memberlist, token time.Duration) bool {
-	t := time.NewTicker(rejoinEvery)
+	t := wakeup.NewTicker(rejoinEvery)
 	defer t.Stop()
 	for {
 		select {
@@ -245,32 +247,33 @@ func (g *Gossip) rejoin(ctx context.Context, list *memberlist.Memberlist, token 
 		case <-t.C:
 		case <-g.present:
 		}
-		known := map[string]bool{}
-		for _, n := range list.Members() {
-			known[n.Name] = true
-		}
-		for _, addr := range g.missing(known) {
-			if ctx.Err() != nil {
+		// A join brings all nodes that the other one knows.
+		tried := map[string]bool{}
+		for name, addr := g.findMissing(list, tried); name != ""; name, addr = g.findMissing(list, tried) {
+			if tried[name] = true; ctx.Err() != nil {
 				return false
 			}
-			if _, err := list.Join([]string{addr}); err != nil {
-				g.cfg.Log.Debug("cannot join gossip", "node", addr, "err", err)
+			if _, err := list.Join([]string{name + "/" + addr.String()}); err != nil {
+				g.cfg.Log.Debug("cannot join gossip", "node", name, "err", err)
 			}
 		}
 	}
 }
 
-// missing lists members that are not known, as memberlist wants them: name/address:port.
-func (g *Gossip) missing(known map[string]bool) []string {
+// findMissing returns a member of the view that memberlist does not know and that was not tried, "" for none.
+func (g *Gossip) findMissing(list *memberlist.Memberlist, tried map[string]bool) (string, netip.AddrPort) {
+	known := maps.Clone(tried)
+	for _, n := range list.Members() {
+		known[n.Name] = true
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var list []string
 	for _, n := range g.nodes {
-		if slices.Contains(g.members, n.Name) && !known[n.Name] {
-			list = append(list, n.Name+"/"+netip.AddrPortFrom(n.Addrs[0], uint16(g.cfg.Port)).String())
+		if !known[n.Name] && slices.Contains(g.members, n.Name) {
+			return n.Name, netip.AddrPortFrom(n.Addrs[0], uint16(g.cfg.Port))
 		}
 	}
-	return list
+	return "", netip.AddrPort{}
 }
 
 // SetMembers tells which nodes are in the view.

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -17,8 +18,13 @@ const linksRetry = 500 * time.Millisecond
 func (f *Follower) followLinks(ctx context.Context) {
 	for ctx.Err() == nil {
 		// Run reports a corosyncd that cannot be reached.
-		_ = ipc.Watch(ctx, f.cfg.Corosync, api.PathLinkChanges, func(list []api.LinkStatus) error {
-			f.cfg.Links.Update(meshLinks(list))
+		var all []api.LinkStatus
+		_ = ipc.Watch(ctx, f.cfg.Corosync, api.PathLinkChanges+"?delta=1", func(news []api.LinkStatus) error {
+			all = slices.DeleteFunc(all, func(old api.LinkStatus) bool {
+				return slices.ContainsFunc(news, func(l api.LinkStatus) bool { return l.Node == old.Node })
+			})
+			all = append(all, news...)
+			f.cfg.Links.Update(meshLinks(all))
 			return nil
 		})
 		select {
