@@ -133,6 +133,8 @@ type FenceConfig struct {
 	PriorityDelay int64 `json:"priority_delay,omitempty"`
 	// NodeAttrs are the permanent attributes of the nodes, for topology levels by attribute.
 	NodeAttrs map[string]map[string]string `json:"node_attrs,omitempty"`
+	// Bans has for each device the nodes that location constraints keep it off. Only large clusters need it.
+	Bans map[string][]string `json:"bans,omitempty" older:"omit"`
 	// A target that was fenced RateLimit times within RateWindow ms is quarantined: a reboot becomes off, so
 	// that it stays down until somebody has looked, until its history is cleaned up or the window has passed.
 	// 0 switches the limit off.

@@ -14,6 +14,8 @@ type FenceOffers struct {
 	Offers []FenceOffer `json:"offers,omitempty"`
 	// Problems are why devices that might have helped do not, for a person.
 	Problems []string `json:"problems,omitempty"`
+	// Refused are devices that the node has found to be wrong for the target.
+	Refused []string `json:"refused,omitempty"`
 	// Done marks the last part.
 	Done bool `json:"done,omitempty"`
 }
@@ -22,6 +24,8 @@ type FenceOffers struct {
 type FenceOffer struct {
 	Device   string `json:"device"`
 	Verified bool   `json:"verified,omitempty"`
+	// Unchecked tells that other nodes inspect the device for this target, and would know if it is the wrong one.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// Required devices unfence: all of them must succeed for "on".
 	Required bool `json:"required,omitempty"`
 	// On tells that the device can switch on again what it has switched off.

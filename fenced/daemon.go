@@ -230,19 +230,20 @@ type state struct {
 	exec   *device.Executor
 	inputs []any // plan.Input and device.Input that are to be processed, in order
 
-	replies   map[string][]chan api.FenceResult // by request
-	finished  map[string]func(device.Result)    // by order or check
-	offers    map[string]func(device.Offers)    // by query
-	running   map[uint64]context.CancelFunc     // agents, by call
-	steps     map[string]func()                 // by step: how to stop waiting for it
-	orders    map[string]string                 // the node that gave an order, for those of other nodes
-	listeners map[chan api.FenceEvent]bool
-	peers     map[string]*peer
-	health    pathhealth.Book
-	mappings  mappings
-	remotes   map[string]*remoteSuspect
-	alarms    map[string]string // what is wrong with disks, by disk
-	left      map[string]string // devices that our drivers do not understand, and why
+	replies    map[string][]chan api.FenceResult // by request
+	finished   map[string]func(device.Result)    // by order or check
+	offers     map[string]func(device.Offers)    // by query
+	running    map[uint64]context.CancelFunc     // agents, by call
+	steps      map[string]func()                 // by step: how to stop waiting for it
+	orders     map[string]string                 // the node that gave an order, for those of other nodes
+	listeners  map[chan api.FenceEvent]bool
+	peers      map[string]*peer
+	neighbours []string // the peers that are next to this node in the ring
+	health     pathhealth.Book
+	mappings   mappings
+	remotes    map[string]*remoteSuspect
+	alarms     map[string]string // what is wrong with disks, by disk
+	left       map[string]string // devices that our drivers do not understand, and why
 
 	config       api.FenceConfig
 	configuredAt time.Time

@@ -140,15 +140,17 @@ func (d *Daemon) incarnationOf(node string) api.Incarnation {
 	return 0
 }
 
-// reportIsStale reports whether a peer is to be asked again at once: fencing depends on its sbd watcher, or the
-// configuration has changed since it was asked.
-func (d *Daemon) reportIsStale(ctx context.Context, asked time.Time) bool {
-	yes, err := query(ctx, d, func() bool {
+// isReportDue reports whether a peer is to be asked for its report now. Where fencing depends on sbd watchers, every
+// node needs every report at all times. Otherwise only the peer's neighbours and inspectors need it.
+func (d *Daemon) isReportDue(ctx context.Context, node string, asked time.Time) bool {
+	isDue, err := query(ctx, d, func() bool {
 		c := &d.state.config
-		return c.WatchdogTimeout != 0 || asked.Before(d.state.configuredAt.Add(guardEvery)) ||
-			slices.ContainsFunc(c.Devices, func(dev api.FenceDevice) bool {
-				return fencekind.Classify(dev.Agent) == fencekind.SBD
-			})
+		isSBD := func(dev api.FenceDevice) bool { return fencekind.Classify(dev.Agent) == fencekind.SBD }
+		if c.WatchdogTimeout != 0 || slices.ContainsFunc(c.Devices, isSBD) {
+			return true
+		}
+		isOld := time.Since(asked) >= d.reachPause() || asked.Before(d.state.configuredAt.Add(guardEvery))
+		return isOld && (slices.Contains(d.state.neighbours, node) || d.state.mappings.book.IsInspected(node))
 	})
-	return err == nil && yes
+	return err == nil && isDue
 }

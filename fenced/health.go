@@ -4,12 +4,14 @@ import (
 	"context"
 	"hash/fnv"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/fenced/driver/catalogue"
 	"github.com/holdfast-ha/holdfast/fenced/pathhealth"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 const (
@@ -23,7 +25,7 @@ const (
 
 // probePaths tests each device from time to time, one after the other, until ctx ends.
 func (d *Daemon) probePaths(ctx context.Context) {
-	t := time.NewTicker(probeTick)
+	t := wakeup.NewTicker(probeTick)
 	defer t.Stop()
 	for {
 		select {
@@ -35,13 +37,24 @@ func (d *Daemon) probePaths(ctx context.Context) {
 		if every == 0 {
 			continue
 		}
-		due, err := query(ctx, d, func() string {
-			d.meetPaths(time.Now())
-			return d.state.health.Due(time.Now())
-		})
+		due, err := query(ctx, d, func() string { return d.findDueDevice(time.Now(), every) })
 		if err == nil && due != "" {
 			d.probe(ctx, due, every)
 		}
+	}
+}
+
+// findDueDevice returns the next device to probe, "" for none. One that is left to other nodes is only probed while it
+// is broken here, so that its alarm can clear. Only the loop calls it.
+func (d *Daemon) findDueDevice(now time.Time, every time.Duration) string {
+	d.meetPaths(now)
+	for {
+		id := d.state.health.Due(now)
+		isBroken := func(way api.FenceWay) bool { return way.Device == id && way.Problem != "" }
+		if !d.state.mappings.book.IsLeftToOthers(id) || slices.ContainsFunc(d.state.health.List(), isBroken) {
+			return id
+		}
+		d.state.health.Skipped(now, id, every)
 	}
 }
 

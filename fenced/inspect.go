@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 
 // watchMappings keeps this node's own report current and starts the inspections that are due, until ctx ends.
 func (d *Daemon) watchMappings(ctx context.Context) {
-	for native.Sleep(ctx, probeTick) == nil {
+	for native.Sleep(ctx, wakeup.Until(probeTick)) == nil {
 		_, _ = d.learnTarget(ctx, d.node) // the next tick tries again
 		_ = d.post(d.startInspections)
 	}

@@ -26,7 +26,8 @@ type mappings struct {
 // mappingConfig describes a configuration for the book. caps returns nil for an agent that is not known yet.
 func (d *Daemon) mappingConfig(c api.FenceConfig, caps func(api.FenceDevice) *device.Capabilities) mapping.Config {
 	found, hosts := splitWatchdog(c.Devices)
-	out := mapping.Config{Levels: map[string][]string{}, Watchdog: d.watchdog(c.WatchdogTimeout), WatchdogHosts: hosts}
+	out := mapping.Config{Levels: map[string][]string{}, Watchdog: d.watchdog(c.WatchdogTimeout), WatchdogHosts: hosts,
+		Bans: c.Bans}
 	for _, dev := range found {
 		dev = d.choose(dev)
 		out.Devices = append(out.Devices, mapping.NewDevice(dev, caps(dev)))

@@ -2,10 +2,10 @@ package fenced
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
@@ -24,7 +24,8 @@ func (d *Daemon) peerHandler() http.Handler {
 			ipc.Fail(w, err)
 			return
 		}
-		d.reply(w, d.post(func(now time.Time) { d.give(now, plan.Heard{Events: events}) }), nil)
+		isWhole := r.URL.RawQuery == queryWholeHistory
+		d.reply(w, d.post(func(now time.Time) { d.mergeHistory(now, events, isWhole) }), nil)
 	})
 	mux.HandleFunc("DELETE "+api.PathFencePeerHistory, func(w http.ResponseWriter, r *http.Request) {
 		d.reply(w, d.post(func(now time.Time) { d.cleanup(now, r.URL.Query().Get("target"), false) }), nil)
@@ -59,7 +60,11 @@ func (d *Daemon) servePeerQuery(w http.ResponseWriter, r *http.Request) {
 	for {
 		select {
 		case o := <-parts:
-			if err := s.Send(api.FenceOffers{Offers: o.Offers, Problems: o.Problems, Done: o.Done}); err != nil || o.Done {
+			if v.Get("unchecked") != "true" { // an older version would not heed another node's refusal
+				o.Offers = slices.DeleteFunc(o.Offers, func(x api.FenceOffer) bool { return x.Unchecked })
+			}
+			part := api.FenceOffers{Offers: o.Offers, Problems: o.Problems, Refused: o.Refused, Done: o.Done}
+			if err := s.Send(part); err != nil || o.Done {
 				return
 			}
 		case <-r.Context().Done():

@@ -12,8 +12,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 const (
@@ -30,7 +32,8 @@ const (
 type peer struct {
 	name    string
 	client  *ipc.Client
-	letters chan letter
+	letters chan *letter
+	resync  chan struct{}          // capacity 1: the histories are to be exchanged
 	missed  atomic.Bool            // letters were lost
 	problem atomic.Pointer[string] // what is wrong with the connection, nil when nothing is
 	ctx     context.Context        // ends when the node leaves the view, and with it all that is asked of it
@@ -41,12 +44,13 @@ type peer struct {
 type letter struct {
 	event   api.FenceEvent
 	cleanup *string
+	due     time.Time // zero for at once
 }
 
 // send queues a letter. Only the loop calls it.
 func (p *peer) send(l letter) {
 	select {
-	case p.letters <- l:
+	case p.letters <- &l:
 	default:
 		p.missed.Store(true)
 	}
@@ -64,7 +68,8 @@ func (d *Daemon) meet(v *api.View) {
 			continue
 		}
 		ctx, cancel := context.WithCancel(d.ctx)
-		p := &peer{name: m.Name, client: d.dialer.Client(m.Name), letters: make(chan letter, maxLetters), ctx: ctx, cancel: cancel}
+		p := &peer{name: m.Name, client: d.dialer.Client(m.Name), letters: make(chan *letter, maxLetters),
+			resync: make(chan struct{}, 1), ctx: ctx, cancel: cancel}
 		d.state.peers[m.Name] = p
 		d.tasks.Go(func() { d.correspond(p.ctx, p) })
 	}
@@ -74,10 +79,11 @@ func (d *Daemon) meet(v *api.View) {
 			delete(d.state.peers, name)
 		}
 	}
+	d.meetNeighbours(v)
 }
 
-// correspond exchanges histories with a peer once and then brings it our letters, until ctx ends. Both ways are
-// needed: a peer that has not noticed that this fenced restarted does not ask.
+// correspond brings a peer our letters, and keeps its report current where that is needed, until ctx ends. Histories
+// go both ways: a peer that has not noticed that this fenced restarted does not ask.
 func (d *Daemon) correspond(ctx context.Context, p *peer) {
 	defer p.client.Close()
 	attempt := func(do func(ctx context.Context) error) {
@@ -101,21 +107,26 @@ func (d *Daemon) correspond(ctx context.Context, p *peer) {
 			}
 		}
 	}
-	attempt(func(ctx context.Context) error { return d.learnHistory(ctx, p) })
-	attempt(func(ctx context.Context) error { return d.tellHistory(ctx, p) })
 	guard, known := time.NewTimer(0), time.Time{}
 	defer guard.Stop()
 	for ctx.Err() == nil {
 		select {
+		case <-p.resync:
+			attempt(func(ctx context.Context) error { return d.learnHistory(ctx, p) })
+			attempt(func(ctx context.Context) error { return d.tellHistory(ctx, p) })
+			guard.Reset(0) // its fenced is running now
 		case <-guard.C:
-			if time.Since(known) >= d.reachPause() || d.reportIsStale(ctx, known) {
+			if d.isReportDue(ctx, p.name, known) {
 				if _, err := d.learnTarget(ctx, p.name); err == nil { // no attempt: letters must not wait for it
 					known = time.Now()
 				}
 			}
-			guard.Reset(guardEvery)
+			guard.Reset(wakeup.Until(guardEvery))
 		case l := <-p.letters:
-			attempt(func(ctx context.Context) error { return d.deliver(ctx, p, l) })
+			if !l.due.IsZero() {
+				_ = native.Sleep(ctx, time.Until(l.due)) // attempt notices the end of ctx
+			}
+			attempt(func(ctx context.Context) error { return d.deliver(ctx, p, *l) })
 		case <-ctx.Done():
 		}
 	}
@@ -126,7 +137,7 @@ func (d *Daemon) learnHistory(ctx context.Context, p *peer) error {
 	if err := p.client.Call(ctx, http.MethodGet, api.PathFencePeerHistory, nil, &events); err != nil {
 		return err
 	}
-	return d.post(func(now time.Time) { d.give(now, plan.Heard{Events: events}) })
+	return d.post(func(now time.Time) { d.mergeHistory(now, events, true) })
 }
 
 func (d *Daemon) tellHistory(ctx context.Context, p *peer) error {
@@ -134,7 +145,7 @@ func (d *Daemon) tellHistory(ctx context.Context, p *peer) error {
 	if err != nil {
 		return err
 	}
-	return p.client.Call(ctx, http.MethodPost, api.PathFencePeerHistory, all, nil)
+	return p.client.Call(ctx, http.MethodPost, api.PathFencePeerHistory+"?"+queryWholeHistory, all, nil)
 }
 
 func (d *Daemon) deliver(ctx context.Context, p *peer, l letter) error {
@@ -187,11 +198,13 @@ func (d *Daemon) queryPeer(name string, q plan.Query) {
 
 // queryOnce passes a peer's answer on, part by part. begun tells that a part has come.
 func (d *Daemon) queryOnce(ctx context.Context, p *peer, q plan.Query) (begun bool, err error) {
-	v := url.Values{"target": {q.Target}, "action": {q.Action}, "self": {strconv.FormatBool(q.Self)}, "config": {q.Config}}
+	v := url.Values{"target": {q.Target}, "action": {q.Action}, "self": {strconv.FormatBool(q.Self)}, "config": {q.Config},
+		"unchecked": {"true"}}
 	err = ipc.Watch(ctx, p.client, api.PathFencePeerQuery+"?"+v.Encode(), func(o api.FenceOffers) error {
 		begun = true
 		if err := d.post(func(now time.Time) {
-			d.give(now, plan.Offered{Op: q.Op, Peer: p.name, Offers: o.Offers, Problems: o.Problems, Done: o.Done})
+			d.give(now, plan.Offered{Op: q.Op, Peer: p.name, Offers: o.Offers, Problems: o.Problems,
+				Refused: o.Refused, Done: o.Done})
 		}); err != nil {
 			return err
 		}

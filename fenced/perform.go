@@ -20,13 +20,7 @@ const maxLearning = 2
 func (d *Daemon) performPlan(now time.Time, o plan.Output) {
 	switch o := o.(type) {
 	case plan.Query:
-		for _, p := range o.Peers {
-			if p == d.node {
-				d.queryHere(o)
-			} else {
-				d.queryPeer(p, o)
-			}
-		}
+		d.queryNearestFirst(o)
 	case plan.Execute:
 		if o.Peer == d.node {
 			d.executeHere(o)
@@ -106,7 +100,8 @@ func (d *Daemon) id(kind string) string {
 func (d *Daemon) queryHere(q plan.Query) {
 	id := d.id("query")
 	d.state.offers[id] = func(o device.Offers) {
-		d.later(plan.Offered{Op: q.Op, Peer: d.node, Offers: o.Offers, Problems: o.Problems, Done: o.Done})
+		d.later(plan.Offered{Op: q.Op, Peer: d.node, Offers: o.Offers, Problems: o.Problems, Refused: o.Refused,
+			Done: o.Done})
 	}
 	d.later(device.Query{ID: id, Target: q.Target, Action: q.Action, Self: q.Self})
 }
@@ -197,9 +192,7 @@ func (d *Daemon) announce(a plan.Announce) {
 		}
 	}
 	if a.Tell {
-		for _, p := range d.state.peers {
-			p.send(letter{event: a.Event})
-		}
+		d.tellPeers(a.Event)
 	}
 	d.changed()
 }

@@ -27,7 +27,8 @@ func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 	}
 	d.give(now, plan.ViewChanged{View: v}, device.Nodes{IDs: device.NodeIDs(v.Nodes)})
 	d.state.mappings.book.See(v)
-	if old == nil || len(v.Members) >= len(old.Members) { // the loss of a node changes no mapping, and is urgent
+	// A suspect or the loss of a node changes no mapping, and is urgent.
+	if old == nil || len(v.Members) >= len(old.Members) && (len(v.Suspects) == 0 || v.Ring != old.Ring) {
 		d.configureMappings(now)
 	}
 	d.watchSuspects(now)

@@ -32,11 +32,16 @@ func (f *Fencer) answersOut(op *operation, until time.Time) bool {
 const unranked = 99
 
 // rank orders the nodes for a device, best first: a node other than the target that has verified the device,
-// another one, the target itself. Among equals this node goes first, because it is the nearest.
+// another one, one that has not inspected it, the target itself. Among equals this node goes first, because it is the
+// nearest.
 func (f *Fencer) rank(op *operation, o *offer) int {
 	switch {
 	case strings.EqualFold(o.peer, op.req.Target) && op.req.Action != actionOn:
+		return 6
+	case o.Unchecked && o.peer == f.local:
 		return 4
+	case o.Unchecked:
+		return 5
 	case o.Verified && o.peer == f.local:
 		return 0
 	case o.Verified:
@@ -77,6 +82,8 @@ func (f *Fencer) worthWaiting(op *operation, rank int) bool {
 		return false
 	case rank < 4:
 		return f.answersOut(op, op.created.Add(verifiedWait))
+	case rank < 6:
+		return f.answersOut(op, op.created.Add(inspectorWait))
 	default:
 		return f.answersOut(op, op.limit)
 	}

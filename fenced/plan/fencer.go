@@ -34,6 +34,7 @@ type (
 		Op, Peer string
 		Offers   []api.FenceOffer
 		Problems []string
+		Refused  []string
 		Done     bool
 		Err      string
 	}

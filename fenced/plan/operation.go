@@ -15,6 +15,9 @@ import (
 // budget.
 const verifiedWait = 300 * time.Millisecond
 
+// inspectorWait is how long it waits for a node that has inspected a device, before it uses an unchecked one.
+const inspectorWait = 2 * time.Second
+
 // operation is a request that this node answers for.
 type operation struct {
 	req     api.FenceRequest
@@ -33,6 +36,7 @@ type operation struct {
 	waiting []string // those that have not answered completely
 	lost    []string // those that could not be reached
 	offers  []offer
+	refused []string // devices that a node has found to be wrong for the target
 	// problems are why devices and nodes that might have helped do not.
 	problems []string
 	limit    time.Time // for the answers; for a duplicate: when it stops to wait for the original
@@ -140,6 +144,10 @@ func (f *Fencer) offered(in Offered) {
 			op.offers = append(op.offers, offer{in.Peer, o})
 		}
 	}
+	op.refused = append(op.refused, in.Refused...)
+	op.offers = slices.DeleteFunc(op.offers, func(o offer) bool {
+		return o.Unchecked && slices.Contains(op.refused, o.Device)
+	})
 	for _, p := range in.Problems {
 		op.problem(in.Peer + ": " + p)
 	}

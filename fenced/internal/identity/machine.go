@@ -63,9 +63,11 @@ var placeholderUUIDs = []string{
 	"03000200040005000006000700080009", "123456781234567890abcddeefaabbcc",
 }
 
+var uuidPunctuation = strings.NewReplacer("-", "", "{", "", "}", "")
+
 // parseUUID returns the 16 bytes, or nil for text that identifies nothing.
 func parseUUID(text string) []byte {
-	b, err := hex.DecodeString(strings.NewReplacer("-", "", "{", "", "}", "").Replace(strings.TrimSpace(text)))
+	b, err := hex.DecodeString(uuidPunctuation.Replace(strings.TrimSpace(text)))
 	if err != nil || len(b) != 16 {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/internal/identity"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
+	"github.com/holdfast-ha/holdfast/internal/ring"
 )
 
 // Config is the part of the configuration that mappings depend on.
@@ -28,6 +29,8 @@ type Config struct {
 	Watchdog      time.Duration
 	WatchdogHosts []string
 	TwoNode       bool
+	// Bans is api.FenceConfig.Bans.
+	Bans map[string][]string
 }
 
 // Target is what one incarnation of a node has reported about itself.
@@ -55,11 +58,15 @@ type Book struct {
 	findings map[device.Route]Finding
 	// incarnations has the last incarnation of each node that the view knows, by lower-case name.
 	incarnations map[string]api.Incarnation
+	self         string
+	members      ring.Ring
+	inspectors   map[device.Route][]string // a cache of listInspectors
 }
 
 // New returns a book with what an earlier one has saved.
 func New(saved Saved) *Book {
-	b := &Book{targets: map[string]Target{}, findings: map[device.Route]Finding{}}
+	b := &Book{targets: map[string]Target{}, findings: map[device.Route]Finding{},
+		inspectors: map[device.Route][]string{}}
 	for _, t := range saved.Targets {
 		b.Report(t)
 	}
@@ -85,7 +92,7 @@ func (b *Book) Saved() Saved {
 // Clone returns a copy with which another configuration can be tried.
 func (b *Book) Clone() *Book {
 	return &Book{config: b.config, targets: maps.Clone(b.targets), findings: maps.Clone(b.findings),
-		incarnations: b.incarnations}
+		incarnations: b.incarnations, self: b.self, members: b.members, inspectors: maps.Clone(b.inspectors)}
 }
 
 // Refresh gives a clone what the nodes have reported to the original since.
@@ -97,12 +104,14 @@ func route(id, node string) device.Route {
 	return device.Route{Device: id, Target: strings.ToLower(node)}
 }
 
-// Configure replaces the configuration, and forgets the findings about devices that have changed.
+// Configure replaces the configuration. It forgets the findings about devices that have changed, and those that this
+// node will not renew.
 func (b *Book) Configure(c Config) {
 	b.config = c
+	clear(b.inspectors)
 	maps.DeleteFunc(b.findings, func(r device.Route, f Finding) bool {
 		d := b.Device(r.Device)
-		return d == nil || d.digest != f.Config
+		return d == nil || d.digest != f.Config || !b.isInspector(b.self, d, f.Node)
 	})
 }
 
@@ -114,7 +123,12 @@ func (b *Book) See(v *api.View) {
 	}
 	for _, m := range v.Members {
 		b.incarnations[strings.ToLower(m.Name)] = m.Incarnation
+		if m.ID == v.Local {
+			b.self = m.Name
+		}
 	}
+	b.members = ring.New(v.ListMemberNames())
+	clear(b.inspectors)
 }
 
 // Report takes what a node says about itself, and reports whether that is news.
@@ -183,7 +197,8 @@ func (b *Book) CanAsk(member, node string) bool {
 	banned := b.targets[strings.ToLower(member)].Banned
 	return slices.ContainsFunc(b.config.Devices, func(d *Device) bool {
 		isWitness := d.ShowsPower || d.Kind == fencekind.Kdump || !d.Usable // this node does not know its agent
-		return isWitness && !slices.Contains(banned, d.ID) && slices.Contains(b.Targets(d), node)
+		return isWitness && !slices.Contains(banned, d.ID) && slices.Contains(b.Targets(d), node) &&
+			b.isInspector(member, d, node)
 	})
 }
 
@@ -208,7 +223,7 @@ func (b *Book) Due(now time.Time, d *Device, members []string, every time.Durati
 	}
 	return slices.DeleteFunc(b.Targets(d), func(node string) bool {
 		t := b.target(node)
-		if !containsFold(members, node) || t.Node == "" {
+		if !containsFold(members, node) || t.Node == "" || !b.isInspector(b.self, d, node) {
 			return true
 		}
 		f, known := b.findings[route(d.ID, node)]

@@ -109,7 +109,7 @@ func (b *Book) conclude(d *Device, node string, e *Evidence, earlier Finding) Fi
 func (b *Book) concludePower(node string, o *api.FenceObservation) Finding {
 	own := b.machine(node)
 	match := identity.CompareMachines(o.Machine, own)
-	if match != identity.Same {
+	if match != identity.Same && (o.Machine.UUID != "" || len(o.Machine.Serials) > 0) {
 		for _, other := range b.config.Nodes {
 			if identity.CompareMachines(o.Machine, b.machine(other)) == identity.Same {
 				return disproved("the BMC belongs to %s (%s); correct the address of the device", other,

@@ -84,6 +84,7 @@ func (b *Book) judgeRoute(d *Device, node string, f Finding, past effect) Verdic
 	if !d.SkipVerify {
 		v.outlet = d.outletOf(node, f.Outlet)
 	}
+	v.Verification.Unchecked = f.At.IsZero() && b.members.IsSparse() && d.Inspectable() && !d.SkipVerify
 	if !f.At.IsZero() {
 		v.State, v.Detail, v.Unreachable, v.Checked = f.State, f.Detail, f.Unreachable, f.At.UnixMilli()
 	}
@@ -108,6 +109,8 @@ func (b *Book) judgeRoute(d *Device, node string, f Finding, past effect) Verdic
 		v.Detail = "a location constraint keeps the device off this node"
 	case d.Usable && !d.Inspectable():
 		v.Detail = "the agent cannot show the node's power state"
+	case !b.isInspector(b.self, d, node):
+		v.Detail = "checked by " + strings.Join(b.listInspectors(d, node), ", ")
 	default:
 		v.Detail = "not checked yet"
 	}

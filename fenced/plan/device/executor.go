@@ -119,7 +119,9 @@ type (
 		Query    string
 		Offers   []api.FenceOffer
 		Problems []string
-		Done     bool
+		// Refused are the devices with a Refusal for the target.
+		Refused []string
+		Done    bool
 	}
 	// Finished answers Order and Check.
 	Finished struct {

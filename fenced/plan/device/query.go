@@ -20,6 +20,7 @@ type query struct {
 	learned map[string]bool // agents that were asked for their metadata once more
 	// problems are why devices that might have helped do not.
 	problems []string
+	refused  []string
 }
 
 // verdict says whether a device can act on a target.
@@ -46,13 +47,15 @@ func (e *Executor) answerQueries(now time.Time) {
 				waiting = true
 				continue
 			case yes:
-				offers = append(offers, e.offer(d, q.Target))
+				offer := e.offer(d, q.Target)
+				offer.Unchecked = q.Action != On && e.verification(id, q.Target).Unchecked
+				offers = append(offers, offer)
 			}
 			q.offered[id] = true
 		}
-		if len(offers) > 0 || !waiting {
-			e.emit(Offers{Query: q.ID, Offers: offers, Problems: q.problems, Done: !waiting})
-			q.problems = nil
+		if len(offers)+len(q.refused) > 0 || !waiting {
+			e.emit(Offers{Query: q.ID, Offers: offers, Problems: q.problems, Refused: q.refused, Done: !waiting})
+			q.problems, q.refused = nil, nil
 		}
 		if !waiting {
 			q.ID = ""
@@ -93,6 +96,7 @@ func (e *Executor) eligible(now time.Time, q *query, d *device) verdict {
 	}
 	if why := e.refusal(d.def.config.ID, q.Target, q.Action); why != "" {
 		q.problem(d, why)
+		q.refused = append(q.refused, d.def.config.ID)
 		return no
 	}
 	return e.canFence(now, q, d, a.caps)

@@ -25,6 +25,8 @@ type Verification struct {
 	Disabled bool
 	// Refusal says why the device must not fence the target.
 	Refusal string
+	// Unchecked is set when this node leaves the inspection to others, and so would not know of a Refusal.
+	Unchecked bool
 	// Inspect asks a status call for an Observation, and TestMessage also for an sbd test message.
 	Inspect, TestMessage bool
 }
