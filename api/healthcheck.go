@@ -46,3 +46,6 @@ type DatabaseProbe struct {
 	// Unreachable is set when the other nodes cannot connect to the server, and says why.
 	Unreachable string `json:"unreachable,omitempty"`
 }
+
+// AddressPrecheckAction is the action with which ocf:holdfast:vip begins its duplicate address check before a start.
+const AddressPrecheckAction = "precheck"

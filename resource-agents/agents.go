@@ -73,6 +73,9 @@ func Run(ctx context.Context, name string, p ocf.Process) int {
 	if name == "postgres" && len(p.Args) > 0 && p.Args[0] == postgres.ProbeAction {
 		return postgres.Probe(ctx, p)
 	}
+	if name == "vip" && len(p.Args) > 0 && p.Args[0] == vip.PrecheckAction {
+		return vip.Precheck(ctx, p)
+	}
 	for _, a := range agents {
 		if a.name == name {
 			return ocf.Main(ctx, a.make(), p)

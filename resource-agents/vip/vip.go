@@ -201,7 +201,8 @@ func monitor(ctx context.Context, c *ocf.Call) error {
 // to notice that and give the address up.
 func awaitFree(ctx context.Context, c *ocf.Call, w *wire, ip netip.Addr) error {
 	return retry.Do(ctx, pollInterval, isRefusal, func() error {
-		return conflict(ctx, w, ip, c.Duration("duplicate_check"))
+		within := c.Duration("duplicate_check")
+		return conflict(ctx, w, ip, max(within-readSilence(c, w, ip), min(within, handoverGrace)))
 	})
 }
 
