@@ -52,14 +52,8 @@ func (s *Store) Promote(ctx context.Context, node string) error {
 		if !ok {
 			return nil, fmt.Errorf("%s does not replicate the raft log yet; add it as a learner first", node)
 		}
-		voters := 0
-		for _, srv := range i.servers() {
-			if srv.Suffrage == raft.Voter {
-				voters++
-			}
-		}
-		if srv.Suffrage != raft.Voter && voters >= MaxVoters {
-			return nil, fmt.Errorf("there are already %d voters; more would not make the cluster safer", voters)
+		if err := i.checkSeat(srv); err != nil {
+			return nil, err
 		}
 		for i.behind(srv.ID) {
 			select {
@@ -76,8 +70,29 @@ func (s *Store) Promote(ctx context.Context, node string) error {
 		if slices.Contains(i.gate.listVolatile(), node) {
 			return nil, errVolatileVoter
 		}
-		return i.raft.AddVoter(srv.ID, srv.Address, 0, wait), nil
+		s.promoting.Lock() // otherwise concurrent promotions would all find the last seat free
+		defer s.promoting.Unlock()
+		if err := i.checkSeat(srv); err != nil {
+			return nil, err
+		}
+		added := i.raft.AddVoter(srv.ID, srv.Address, 0, wait)
+		_ = added.Error() // the future keeps it for the caller
+		return added, nil
 	})
+}
+
+// checkSeat returns an error if a learner would be one voter too many.
+func (i *instance) checkSeat(candidate raft.Server) error {
+	voters := 0
+	for _, srv := range i.servers() {
+		if srv.Suffrage == raft.Voter && srv.ID != candidate.ID {
+			voters++
+		}
+	}
+	if candidate.Suffrage != raft.Voter && voters >= MaxVoters {
+		return fmt.Errorf("there are already %d voters; more would not make the cluster safer", voters)
+	}
+	return nil
 }
 
 // Demote makes a voter a learner. Only the leader can do this.

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/crmd/store/disk"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // MaxVoters is the highest number of nodes that vote. More voters would make every change slower, and would hardly make a
@@ -104,8 +105,9 @@ type Store struct {
 	started  chan struct{} // closed when raft runs for the first time
 	ended    chan struct{} // closed when Run returns
 
-	order sync.Mutex // held while a proposal is handed to raft: the order of calls is the order of the log
-	inst  atomic.Pointer[instance]
+	order     sync.Mutex // held while a proposal is handed to raft: the order of calls is the order of the log
+	promoting sync.Mutex // held while a learner is made a voter
+	inst      atomic.Pointer[instance]
 
 	statusMu  sync.Mutex
 	status    Status
@@ -200,7 +202,7 @@ func (s *Store) accept() {
 const diskInterval = time.Second
 
 func (s *Store) loop(ctx context.Context) error {
-	tick := time.NewTicker(diskInterval)
+	tick := wakeup.NewTicker(diskInterval)
 	defer tick.Stop()
 	s.poke()
 	for {

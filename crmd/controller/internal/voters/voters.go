@@ -19,6 +19,8 @@ import (
 const (
 	// maxVoters is how many nodes vote; the others are learners.
 	maxVoters = 7
+	// maxAdditions is how many nodes are being added at a time. raft commits each addition before it takes the next.
+	maxAdditions = 8
 	// retryInterval is the pause before a change that had no effect is requested again.
 	retryInterval = 5 * time.Second
 )
@@ -113,16 +115,24 @@ func (m *Machine) IsVotePending() bool {
 
 func (m *Machine) reconcile(now time.Time) {
 	raft := &m.c.Raft
+	isNew := func(name string) bool { return !m.c.IsVoter(name) && !slices.Contains(raft.Learners, name) }
+	additions, seats := 0, maxVoters-len(raft.Voters)
 	for _, name := range m.members.Names() {
+		if isNew(name) && m.members.Member(name).IsReady() {
+			if additions++; additions > maxAdditions {
+				continue
+			}
+		}
 		switch x, votes := m.members.Member(name), m.c.IsVoter(name); {
 		case votes && m.c.IsVolatile(name):
 			m.request(now, name, Demote{name})
 		case !x.IsReady():
 		case votes && x.LostLog:
 			m.out.Add(Remove{Node: name, LostLog: true})
-		case !votes && !m.c.IsVolatile(name) && len(raft.Voters) < maxVoters:
+		case !votes && !m.c.IsVolatile(name) && seats > 0:
+			seats-- // promotions run concurrently, and each would find a seat free
 			m.request(now, name, AddVoter{name})
-		case !votes && !slices.Contains(raft.Learners, name):
+		case isNew(name):
 			m.request(now, name, AddLearner{name})
 		}
 	}
