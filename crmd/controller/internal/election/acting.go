@@ -20,14 +20,12 @@ type positions struct {
 	known             map[string]Position
 	grownAt           time.Time // when the last member answered for the first time
 	askedAt, askAgain time.Time // zero until they are needed
+	asksAll           bool      // this node is ahead of the shortlist
 }
 
 // chooseActingDC decides who leads a partition in which raft cannot elect a leader.
 func (m *Machine) chooseActingDC(now time.Time) {
-	var candidates []string // not only the voters, because logs that differ may name different ones
-	for _, x := range m.c.View.Members {
-		candidates = append(candidates, x.Name)
-	}
+	candidates := m.listCandidates(now)
 	if m.awaitsBoot(now) || len(candidates) == 0 || len(candidates) > 1 && m.awaitsPositions(now, candidates) {
 		m.undecided = !m.next.IsZero()
 		return
@@ -44,6 +42,37 @@ func (m *Machine) chooseActingDC(now time.Time) {
 		return
 	}
 	m.lead(now, true)
+}
+
+// maxShortlist is how many members every node of a large cluster compares itself with.
+const maxShortlist = 7
+
+// listCandidates returns the members that this node has to compare itself with. Any member can be the best, because logs
+// that differ may name different voters. But one better member is enough to resign, so a node asks all members only if
+// it is ahead of a shortlist. Otherwise a cluster that is too busy to elect a leader would connect every pair of nodes.
+func (m *Machine) listCandidates(now time.Time) []string {
+	all, p := m.c.View.ListMemberNames(), &m.positions
+	if len(all) <= maxShortlist {
+		return all
+	}
+	shortlist := slices.Clone(all)
+	slices.SortStableFunc(shortlist, func(a, b string) int { return compareBools(m.c.IsVoter(b), m.c.IsVoter(a)) })
+	shortlist = slices.DeleteFunc(shortlist[:maxShortlist], func(name string) bool { return name == m.c.Node })
+	isAhead := !p.askedAt.IsZero()
+	for _, name := range shortlist {
+		if _, isKnown := p.known[name]; isKnown {
+			isAhead = isAhead && m.compareCandidates(m.c.Node, name) > 0
+		} else {
+			isAhead = isAhead && (p.asksAll || !now.Before(p.askedAt.Add(m.timeouts.Position)))
+		}
+	}
+	if isAhead && !p.asksAll {
+		p.askedAt, p.askAgain = now, now
+	}
+	if p.asksAll = isAhead; isAhead {
+		return all
+	}
+	return append(shortlist, m.c.Node)
 }
 
 // awaitsBoot reports whether this is a cold start, and the missing nodes may still be booting.

@@ -14,6 +14,8 @@ import (
 type ownWrite struct {
 	last    string    // what it changed, "" if nothing is missing. A refused write is not repeated.
 	retryAt time.Time // after a failed commit
+	// writtenAt is the time of the last write, and dueAt that of one that waits for more members to join.
+	writtenAt, dueAt time.Time
 }
 
 func (m *Machine) maintain(now time.Time) {
@@ -21,6 +23,7 @@ func (m *Machine) maintain(now time.Time) {
 	if !m.own.retryAt.After(now) {
 		m.own.retryAt = time.Time{}
 	}
+	m.own.dueAt = time.Time{}
 	if m.parts.Role.IsActing() || m.head == nil || !m.parts.Members.IsSettled() || !m.own.retryAt.IsZero() {
 		return
 	}
@@ -33,7 +36,11 @@ func (m *Machine) maintain(now time.Time) {
 	if what == m.own.last {
 		return
 	}
-	m.own.last = what
+	if due := m.own.writtenAt.Add(m.pauseForJoins()); due.After(now) {
+		m.own.dueAt = due
+		return
+	}
+	m.own.last, m.own.writtenAt = what, now
 	res, err := cib.Apply(m.parts.Documents.With(m.head), cib.Command{Op: cib.OpReplace, Section: "configuration",
 		Input: doc.Child("configuration"), Client: "crmd", User: "hacluster", Origin: c.Node, Now: now.Unix()})
 	if err != nil {
@@ -42,6 +49,19 @@ func (m *Machine) maintain(now time.Time) {
 		return
 	}
 	m.propose(res.Doc, Write{})
+}
+
+// pauseForJoins is the time between two writes while a large cluster forms. Otherwise each node's entry would be a
+// commit of its own, which every node has to apply.
+func (m *Machine) pauseForJoins() time.Duration {
+	const fewJoins, pausePerJoin = 6, 250 * time.Millisecond
+	joining := 0
+	for _, name := range m.parts.Members.Names() {
+		if x := m.parts.Members.Member(name); !x.HasJoined && !x.IsRemote {
+			joining++
+		}
+	}
+	return time.Duration(max(0, joining-fewJoins)) * pausePerJoin
 }
 
 func (m *Machine) listProperties() []managed.Property {

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/voters"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
 // MaxQueued is how many writes may wait for raft.
@@ -169,7 +170,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 }
 
 // Deadline is when Step needs a Maintain, zero for never.
-func (m *Machine) Deadline() time.Time { return m.own.retryAt }
+func (m *Machine) Deadline() time.Time { return deadline.Earliest(m.own.retryAt, m.own.dueAt) }
 
 // Head returns the configuration as it will be once all proposals are committed.
 func (m *Machine) Head() *cibxml.Element { return m.head }
