@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"net/http"
 	"os"
 	"slices"
 	"sync"
@@ -31,7 +32,9 @@ type abilities struct {
 
 	mu   sync.Mutex
 	by   map[string]bool
-	last map[string]api.Incarnation // the incarnation that was asked
+	last map[string]api.Incarnation // of each member
+	// asking has the members that are being asked until they answer.
+	asking map[string]bool
 	// protocols are those of the nodes that have answered since this crmd started.
 	protocols map[string]protocol
 }
@@ -39,7 +42,7 @@ type abilities struct {
 // load reads what was kept. Without it, or if it is damaged, nothing is known, which is the safe side.
 func (a *abilities) load() error {
 	a.by, a.last = make(map[string]bool), make(map[string]api.Incarnation)
-	a.protocols = make(map[string]protocol)
+	a.protocols, a.asking = make(map[string]protocol), make(map[string]bool)
 	raw, err := os.ReadFile(a.files.Path(abilitiesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -66,9 +69,8 @@ func (a *abilities) allSpeak(p protocol) bool {
 	})
 }
 
+// note records a node's protocol. The caller holds mu.
 func (a *abilities) note(node string, p protocol) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
 	a.protocols[node] = p
 	able := p >= protocolBatches
 	if had, known := a.by[node]; known && had == able {
@@ -78,33 +80,38 @@ func (a *abilities) note(node string, p protocol) {
 	a.files.SaveJSON(abilitiesFile, a.by)
 }
 
-// fresh lists the members that are there with an incarnation that was not asked yet.
-func (a *abilities) fresh(v *api.View) (names []string) {
+// meet learns the protocols of new incarnations. It asks those among the contacts, and the DC about the others.
+func (a *abilities) meet(v *api.View, contacts []string, dc string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, m := range v.Members {
-		if m.Name != a.node && a.last[m.Name] != m.Incarnation {
+		if a.last[m.Name] != m.Incarnation {
 			a.last[m.Name] = m.Incarnation
 			delete(a.protocols, m.Name)
-			names = append(names, m.Name)
 		}
+		source := m.Name
+		if !slices.Contains(contacts, source) {
+			source = dc
+		}
+		_, isKnown := a.protocols[m.Name]
+		if isKnown || m.Name == a.node || a.asking[source] || !slices.Contains(contacts, source) {
+			continue
+		}
+		a.asking[source] = true
+		a.tasks.spawn(func(ctx context.Context) { a.askUntilAnswered(ctx, source) })
 	}
-	return names
 }
 
-// meet asks new members what they know, until they answer or are gone.
-func (a *abilities) meet(v *api.View) {
-	for _, name := range a.fresh(v) {
-		a.tasks.spawn(func(ctx context.Context) {
-			for hasMember(a.view(), name) && !a.ask(ctx, name) {
-				select {
-				case <-time.After(meetRetry):
-				case <-ctx.Done():
-					return
-				}
-			}
-		})
+func (a *abilities) askUntilAnswered(ctx context.Context, node string) {
+	for ctx.Err() == nil && hasMember(a.view(), node) && !a.ask(ctx, node) {
+		select {
+		case <-time.After(meetRetry):
+		case <-ctx.Done():
+		}
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.asking, node)
 }
 
 // meetRetry is the pause after a new member did not say what it knows: its crmd may start after its corosyncd.
@@ -112,12 +119,30 @@ const meetRetry = 2 * time.Second
 
 // ask reports whether the node answered.
 func (a *abilities) ask(ctx context.Context, node string) bool {
-	p, err := fetchProtocol(ctx, a.client(node))
+	reply, err := fetchProtocol(ctx, a.client(node))
 	if err != nil {
 		return false
 	}
-	a.note(node, p)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.note(node, reply.Version)
+	for _, other := range reply.Others {
+		_, isKnown := a.protocols[other.Node]
+		if !isKnown && other.Node != a.node && other.Incarnation == a.last[other.Node] {
+			a.note(other.Node, other.Version)
+		}
+	}
 	return true
+}
+
+func (a *abilities) serveProtocol(w http.ResponseWriter, _ *http.Request) {
+	reply := protocolReply{Version: currentProtocol}
+	a.mu.Lock()
+	for node, version := range a.protocols {
+		reply.Others = append(reply.Others, memberProtocol{node, a.last[node], version})
+	}
+	a.mu.Unlock()
+	finish(w, reply, nil)
 }
 
 // older lists the nodes whose crmd knows nothing of changes that are made in one step, as far as this one knows: of the members,

@@ -94,6 +94,5 @@ func (a *attributes) drop() {
 // decided is called after each step of the machine. Only the loop calls it.
 func (d *Daemon) decided(now time.Time) {
 	d.reports.toSelf(now)
-	d.attributes.keep()
 	d.records.save()
 }

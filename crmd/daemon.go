@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 	"github.com/holdfast-ha/holdfast/crmd/fencer"
+	"github.com/holdfast-ha/holdfast/crmd/internal/contacts"
 	"github.com/holdfast-ha/holdfast/crmd/internal/revstore"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 	"github.com/holdfast-ha/holdfast/crmd/neighbours"
@@ -112,7 +113,9 @@ type Daemon struct {
 	couriers     *orders.Couriers
 	mirrors      mirror.Server
 	lag          lag
-	staleStatus  string // see api.CRMStatus; the loop owns it
+	staleStatus  string            // see api.CRMStatus; the loop owns it
+	contacts     *contacts.Machine // only the loop touches it
+	newContacts  chan []string     // capacity 1: the latest recipients, for fetchRevisions
 	neighbours   *neighbours.Neighbours
 	certificates certificates
 	remotes      remoteNodes
@@ -132,6 +135,8 @@ type Daemon struct {
 	observer   *observer.Observer
 	host       host
 	supervisor *supervision.Supervisor
+	// precheckEnd is when the last prechecks of addresses will have ended. The loop owns it.
+	precheckEnd time.Time
 
 	// Who is told, and who may ask.
 	timeline  timeline
@@ -189,7 +194,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		func(ctx context.Context) {
 			d.fencer.Listen(ctx, fencer.Listener{Happened: d.fenceHappened, Missed: d.fencesMissed})
 		},
-		func(ctx context.Context) { d.fencer.PushDevices(ctx, d.snaps.cib, d.bannedHere) },
+		func(ctx context.Context) { d.fencer.PushConfig(ctx, d.snaps.cib, d.findBans) },
 		func(ctx context.Context) { sdnotify.Report(ctx, d.calls.Alive) },
 	} {
 		g.Go(func() error { run(ctx); return nil })

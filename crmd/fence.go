@@ -16,7 +16,7 @@ func (d *Daemon) fence(req api.FenceRequest) {
 	done := d.planner.Recovering()
 	d.tasks.spawn(func(ctx context.Context) {
 		defer done()
-		d.exchange.Settle(ctx) // the other members know why, before the node is fenced
+		d.exchange.Settle(ctx) // the neighbours know why, before the node is fenced
 		d.control.report(controller.FenceDone{ID: req.ID, Result: d.fencer.Fence(ctx, req)})
 	})
 }
@@ -42,10 +42,10 @@ func (d *Daemon) fencesMissed(events []api.FenceEvent) error {
 	return d.control.input(controller.FenceHistory{Events: events})
 }
 
-// bannedHere tells which fence devices location constraints keep away from this node.
-func (d *Daemon) bannedHere(doc *cibxml.Element) func(device string) bool {
+// findBans tells which fence devices location constraints keep off which nodes.
+func (d *Daemon) findBans(doc *cibxml.Element) func(device, node string) bool {
 	banned := d.planner.Preview(doc).Excluded
-	return func(device string) bool { return banned != nil && banned(device, d.node) }
+	return func(device, node string) bool { return banned != nil && banned(device, node) }
 }
 
 // deviceCall serves operations on fence devices.

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/vitals/observer"
 )
 
-// incidents records what happens on this node and, on the DC, in the cluster. Every member gets a copy.
+// incidents records what happens on this node and, on the DC, in the cluster. Its contacts get a copy.
 type incidents struct {
 	calls    *loop.Queue
 	tasks    *tasks
@@ -96,7 +96,7 @@ func (i *incidents) step(now time.Time, ev incident.Event) {
 	}
 }
 
-// save archives an incident, and sends it to the other members.
+// save archives an incident, and sends it to the contacts.
 func (i *incidents) save(in api.Incident) {
 	was, _ := i.archive.Head(in.ID)
 	if !i.archive.Put(in) {
@@ -114,7 +114,7 @@ func (i *incidents) save(in api.Incident) {
 // maxKept bounds the memory of the inputs that were read.
 const maxKept = 4096
 
-// keepInput has a copy of the scheduler's input lie with the incident, here and on the other members.
+// keepInput has a copy of the scheduler's input lie with the incident, here and on the contacts.
 func (i *incidents) keepInput(name, file string) {
 	if file == "" || i.kept[name] {
 		return

@@ -25,7 +25,7 @@ func (d *Daemon) loop(ctx context.Context) {
 		Before: d.views.Doubt,
 		Deadline: func() time.Time {
 			return loop.Earliest(d.control.machine.Deadline(), d.incidents.machine.Deadline(), d.operations.confirm.Deadline(),
-				d.incidents.burst.deadline())
+				d.incidents.burst.deadline(), d.contacts.Deadline())
 		},
 		Wake: func(now time.Time) {
 			d.control.step(now, controller.Wake{})
@@ -40,6 +40,7 @@ func (d *Daemon) loop(ctx context.Context) {
 // publish lets others see the present state. Only the loop calls it, and Run before there is one.
 func (d *Daemon) publish() {
 	old, m := d.snaps.load(), d.control.machine
+	d.attributes.keep()
 	d.health.trackRejoin(time.Now(), m.Document())
 	d.host.tune(m.Document())
 	s := &snapshot{doc: m.Document(), dc: m.DC(), leads: m.Leads(), acting: m.Acting(), obeys: d.worker.DC(), log: api.LogPosition(m.Committed()),
@@ -62,6 +63,7 @@ func (d *Daemon) publish() {
 	} else if s.dc == "" {
 		s.dc = s.obeys
 	}
+	d.updateContacts(time.Now(), s)
 	if old != nil && s.doc == old.doc && s.dc == old.dc && s.obeys == old.obeys && s.leads == old.leads && s.acting == old.acting && s.log == old.log &&
 		s.awaitsVote == old.awaitsVote && reflect.DeepEqual(s.status, old.status) {
 		return // nobody needs to be woken

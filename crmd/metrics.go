@@ -86,6 +86,7 @@ const exporterPrefix = "ha_cluster_"
 
 // exporter makes the page of this daemon for Prometheus.
 type exporter struct {
+	dc       toDC
 	node     string
 	dirs     paths.Dirs
 	control  *control
@@ -133,7 +134,8 @@ func (e *exporter) page(ctx context.Context) string {
 	var p exposition.Page
 	s := e.snaps.load()
 	host := e.observer.Host()
-	f := metrics.Facts{Status: &s.status, Host: &host, Vitals: e.observer.Last(), Nodes: e.observer.Nodes(), Counts: e.counts.copy(), Incidents: e.archive.List()}
+	f := metrics.Facts{Status: &s.status, Host: &host, Vitals: e.observer.Last(), Counts: e.counts.copy(),
+		Nodes: e.dc.completeAlarms(ctx, e.observer.Nodes()), Incidents: e.dc.completeIncidents(ctx, e.archive.List())}
 	if s.leads {
 		f.Readiness = e.readiness()
 		if t, err := loop.Ask(ctx, e.control.calls, func() api.ThrottleStatus { return e.control.machine.Throttle(time.Now()) }); err == nil {

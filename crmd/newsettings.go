@@ -43,7 +43,7 @@ func (a *abilities) checkNewSettings(ctx context.Context, now, next *clusterfile
 		if m.Name == a.node || len(added) == 0 {
 			continue
 		}
-		if p, err := fetchProtocol(ctx, a.client(m.Name)); err == nil && p < needed {
+		if p, err := fetchProtocol(ctx, a.client(m.Name)); err == nil && p.Version < needed {
 			return ipc.Errorf(api.CodeConfig, "cannot set %s: the version of Holdfast on %s cannot read it; "+
 				"upgrade that node first", strings.Join(added, ", "), m.Name)
 		}

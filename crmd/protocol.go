@@ -29,22 +29,26 @@ const pathProtocol = "/peer/v1/protocol"
 
 type protocolReply struct {
 	Version protocol `json:"version"`
+	// Others are the versions that the node has learned, so that not every node has to ask every other one.
+	Others []memberProtocol `json:"others,omitempty"`
 }
 
-func serveProtocol(w http.ResponseWriter, _ *http.Request) {
-	finish(w, protocolReply{currentProtocol}, nil)
+type memberProtocol struct {
+	Node        string          `json:"node"`
+	Incarnation api.Incarnation `json:"incarnation"`
+	Version     protocol        `json:"version"`
 }
 
 // fetchProtocol asks another crmd. The versions that do not name themselves are told apart by their routes.
-func fetchProtocol(ctx context.Context, peer *ipc.Client) (protocol, error) {
+func fetchProtocol(ctx context.Context, peer *ipc.Client) (protocolReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var reply protocolReply
 	if err := peer.Call(ctx, http.MethodGet, pathProtocol, nil, &reply); !ipc.IsUnknownRoute(err) {
-		return reply.Version, err
+		return reply, err
 	}
 	if err := peer.Call(ctx, http.MethodGet, pathClient+api.PathApply, nil, nil); !ipc.IsUnknownRoute(err) {
-		return protocolBatches, err
+		return protocolReply{Version: protocolBatches}, err
 	}
-	return protocolFirst, nil
+	return protocolReply{Version: protocolFirst}, nil
 }

@@ -63,15 +63,16 @@ const fetchRetry = 5 * time.Second
 // maxReplaced bounds the former contents that wait for a complete history.
 const maxReplaced = 16
 
-// fetchRevisions fills gaps in the history. Each member is asked once, and again after this node has skipped raft
+// fetchRevisions fills gaps in the history. Each contact is asked once, and again after this node has skipped raft
 // entries by installing a snapshot. The history then shows whether that has discarded changes.
 func (d *Daemon) fetchRevisions(ctx context.Context) {
 	asked := map[string]api.Incarnation{}
 	var replaced []*content.Content // of which it is not known yet what they have lost
+	var contacts []string
 	for ctx.Err() == nil {
 		s, now, failed := d.snaps.load(), d.store.Content(), false
 		for _, m := range s.status.View.Members {
-			if m.Name == d.node || s.doc == nil || asked[m.Name] == m.Incarnation {
+			if !slices.Contains(contacts, m.Name) || s.doc == nil || asked[m.Name] == m.Incarnation {
 				continue
 			}
 			member, cancel := d.snaps.whileMember(ctx, m.Name)
@@ -95,6 +96,7 @@ func (d *Daemon) fetchRevisions(ctx context.Context) {
 		case old := <-d.raft.replaced:
 			clear(asked)
 			replaced = append(replaced[max(0, len(replaced)-maxReplaced):], old)
+		case contacts = <-d.newContacts:
 		case <-next:
 		case <-retry:
 		case <-ctx.Done():

@@ -51,7 +51,7 @@ func (i incidentRoutes) steps(r *http.Request) (any, error) {
 	return rights.Keep(i.timeline.since(since), sight.Event), nil
 }
 
-// list has the incidents of this node's archive; every node has all.
+// list has the incidents of the whole cluster.
 func (i incidentRoutes) list(r *http.Request) (any, error) {
 	sight, err := i.dc.sight(r)
 	if err != nil {
@@ -63,7 +63,7 @@ func (i incidentRoutes) list(r *http.Request) (any, error) {
 	about := func(in *api.Incident) bool {
 		return len(subjects) == 0 || slices.ContainsFunc(subjects, func(x string) bool { return in.Subject == x || in.Node == x || slices.Contains(in.Resources, x) })
 	}
-	all := sight.Incidents(i.archive.List())
+	all := i.dc.completeIncidents(r.Context(), sight.Incidents(i.archive.List()))
 	if kind == api.IncidentChange {
 		if all, err = i.history.mergeInto(r, all); err != nil {
 			return nil, err
@@ -84,6 +84,9 @@ func (i incidentRoutes) one(r *http.Request) (any, error) {
 		return in, nil
 	}
 	in, err := i.archive.Get(r.URL.Query().Get("id"))
+	if other, ok := fetchFromDC[api.Incident](r.Context(), i.dc, r.URL.RequestURI()); ok && other.Seq > in.Seq {
+		return other, nil
+	}
 	if err == nil {
 		if told := sight.Incidents([]api.Incident{in}); len(told) > 0 {
 			return told[0], nil
@@ -104,6 +107,9 @@ func (i incidentRoutes) planInput(r *http.Request) (any, error) {
 		return nil, err
 	} else if !sight.All() {
 		return nil, ipc.Errorf(api.CodePermission, "Permission denied: the scheduler's input is the whole CIB, and user %s may not read all of it", ipc.Who(r.Context()).User)
+	}
+	if input, ok := fetchFromDC[api.PlanInput](r.Context(), i.dc, r.URL.RequestURI()); ok {
+		return input, nil
 	}
 	in, err := i.archive.Get(r.URL.Query().Get("id"))
 	if err != nil || len(in.Decision) == 0 {

@@ -32,7 +32,7 @@ func (v vitalsRoutes) alarms(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	nodes := rights.Keep(v.observer.Nodes(), func(n api.NodeAlarms) bool {
+	nodes := rights.Keep(v.dc.completeAlarms(r.Context(), v.observer.Nodes()), func(n api.NodeAlarms) bool {
 		removed := n.Node != v.dc.node && v.file.load().Node(n.Node) == nil
 		return sight.Node(n.Node) && !removed
 	})
@@ -80,6 +80,11 @@ func (v vitalsRoutes) vitals(r *http.Request) (any, error) {
 	}
 	if v.file.load().Node(node) == nil {
 		return nil, ipc.Errorf(api.CodeNoSuchObject, "there is no node %s", node)
+	}
+	if watcher := v.dc.findWatcher(node); watcher != "" {
+		if out, ok := fetchFrom[api.VitalsReport](r.Context(), v.dc, watcher, r.URL.RequestURI()); ok {
+			return out, nil
+		}
 	}
 	out, err := v.vitalsOf(r.Context(), node, seconds)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 // adopt takes a view that has come into force. The controller decides what follows from it. Only the loop calls it; old is nil for
 // the first view.
 func (d *Daemon) adopt(now time.Time, old, v *api.View) {
+	d.precheckAddresses(now, old, v)
 	d.couriers.Members(v)
-	d.exchange.Members(v)
-	d.abilities.meet(v)
+	d.updateContacts(now, d.snaps.load())
 	d.neighbours.View(old, v)
 	d.agents.View(old, v)
 	d.control.step(now, controller.ViewChanged{View: *v})

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 	"github.com/holdfast-ha/holdfast/crmd/fencer"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
+	"github.com/holdfast-ha/holdfast/crmd/internal/contacts"
 	"github.com/holdfast-ha/holdfast/crmd/internal/revstore"
 	"github.com/holdfast-ha/holdfast/crmd/metrics"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
@@ -170,9 +171,10 @@ func (d *Daemon) open(file *config) (err error) {
 }
 
 // raftHeartbeat is twice the token: corosyncd says that a leader is gone long before, and a starved one is
-// not deposed.
+// not deposed. The leader of a large cluster gets longer, in steps, because a change restarts raft.
 func raftHeartbeat(f *config) time.Duration {
-	return max(time.Second, 2*f.Totem.Effective())
+	const nodesPerStep = 16
+	return max(time.Second, 2*f.Totem.Effective(), time.Duration(len(f.Nodes)/nodesPerStep)*2500*time.Millisecond)
 }
 
 // openExecutor makes what runs agents, and recalls with what the resources of this node were started.
@@ -255,6 +257,7 @@ func (d *Daemon) wireHost(file *config) {
 
 // wireCluster connects this node with the other ones.
 func (d *Daemon) wireCluster() {
+	d.contacts, d.newContacts = contacts.New(d.node), make(chan []string, 1)
 	d.neighbours.Use(d.observer)
 	d.enlistment = enlistment{node: d.node, control: &d.control, tasks: &d.tasks, worker: d.worker, reports: &d.reports, raft: &d.raft, mirrors: &d.mirrors,
 		lag: &d.lag, view: d.views.Load, client: d.peers.Client}
@@ -274,6 +277,7 @@ func (d *Daemon) wireCluster() {
 		file: &d.file}
 	d.health.wire()
 	d.wireReadiness()
+	d.exporter.dc = toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client}
 	d.exporter.readiness = d.readiness.latest.Load
 	d.policy = policy{dirs: d.cfg.Dirs, snaps: &d.snaps, log: d.log}
 }

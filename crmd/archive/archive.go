@@ -1,5 +1,5 @@
-// Package archive keeps a copy of every incident of the cluster on the disk of this node, bounded by number and age, and exchanges
-// incidents with the other members.
+// Package archive keeps incidents on the disk of this node, bounded by number and age, and exchanges them with other
+// members.
 package archive
 
 import (

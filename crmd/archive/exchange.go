@@ -3,6 +3,7 @@ package archive
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,18 +23,20 @@ type ExchangeConfig struct {
 	Spawn func(task func(ctx context.Context))
 }
 
-// Exchange gives the incidents of this node to the other members, and fetches those that this node has missed.
+// Exchange gives the incidents of this node to other members, and fetches those that this node has missed.
 type Exchange struct {
 	cfg ExchangeConfig
 
 	mu        sync.Mutex
-	followers map[string]*follower // the other members
-	next      chan struct{}        // closed when a follower has got something
+	followers map[string]*follower // the recipients
+	sources   map[string]context.CancelFunc
+	next      chan struct{} // closed when a follower has got something
 }
 
 // NewExchange makes an exchange without members.
 func NewExchange(cfg ExchangeConfig) *Exchange {
-	return &Exchange{cfg: cfg, followers: make(map[string]*follower), next: make(chan struct{})}
+	return &Exchange{cfg: cfg, followers: make(map[string]*follower), sources: make(map[string]context.CancelFunc),
+		next: make(chan struct{})}
 }
 
 // Parcel holds incidents on their way to another node, with what the scheduler was given.
@@ -54,7 +57,7 @@ type follower struct {
 // maxPending bounds what waits for a member. A member that misses something fetches it when it joins again.
 const maxPending = 256
 
-// Share gives something to every member, soon.
+// Share gives something to every recipient, soon.
 func (x *Exchange) Share(p Parcel) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -87,57 +90,77 @@ func (f *follower) add(p Parcel) {
 	}
 }
 
-// Members says who gets the incidents.
+// Members has incidents exchanged with every other member.
 func (x *Exchange) Members(v *api.View) {
-	member := make(map[string]bool)
-	for _, m := range v.Members {
-		member[m.Name] = m.Name != x.cfg.Node
-	}
+	others := slices.DeleteFunc(v.ListMemberNames(), func(name string) bool { return name == x.cfg.Node })
+	x.SetPeers(others, others)
+}
+
+// SetPeers says who gets this node's incidents. A new source is asked once for the incidents that this node lacks.
+func (x *Exchange) SetPeers(recipients, sources []string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for name, f := range x.followers {
-		if !member[name] {
+		if !slices.Contains(recipients, name) {
 			f.stop()
 			delete(x.followers, name)
 		}
 	}
+	for name, stop := range x.sources {
+		if !slices.Contains(sources, name) {
+			stop()
+			delete(x.sources, name)
+		}
+	}
 	close(x.next) // one that is gone is not waited for
 	x.next = make(chan struct{})
-	for name, other := range member {
-		if !other || x.followers[name] != nil {
-			continue
+	for _, name := range recipients {
+		if x.followers[name] == nil {
+			f := &follower{wake: make(chan struct{}, 1)}
+			x.followers[name], f.stop = f, x.spawn(func(ctx context.Context) { x.follow(ctx, name, f) })
 		}
-		gone, stop := context.WithCancel(context.Background())
-		f := &follower{wake: make(chan struct{}, 1), stop: stop}
-		x.followers[name] = f
-		x.cfg.Spawn(func(ctx context.Context) {
-			defer context.AfterFunc(ctx, stop)()
-			x.follow(gone, name, f)
-		})
+	}
+	for _, name := range sources {
+		if x.sources[name] == nil {
+			x.sources[name] = x.spawn(func(ctx context.Context) { x.fetchUntilAnswered(ctx, name) })
+		}
 	}
 }
 
-// retryPause is the pause before something is sent again.
+// spawn runs a task until the returned function is called, or the daemon ends.
+func (x *Exchange) spawn(task func(ctx context.Context)) context.CancelFunc {
+	own, stop := context.WithCancel(context.Background())
+	x.cfg.Spawn(func(ctx context.Context) {
+		defer context.AfterFunc(ctx, stop)()
+		task(own)
+	})
+	return stop
+}
+
+// retryPause is the pause before a call is repeated.
 const retryPause = 300 * time.Millisecond
 
-// follow serves one member until it leaves the view. First the member is asked for what this node has not got.
+func (x *Exchange) fetchUntilAnswered(ctx context.Context, node string) {
+	for client := x.cfg.Client(node); x.fetch(ctx, client) != nil; {
+		select {
+		case <-time.After(retryPause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// follow sends a recipient this node's recent incidents, and then each change.
 func (x *Exchange) follow(ctx context.Context, node string, f *follower) {
 	client := x.cfg.Client(node)
-	asked := false
+	x.offer(f)
 	for {
-		var err error
-		if !asked {
-			if asked = x.fetch(ctx, client) == nil; asked {
-				x.offer(f)
-			}
-		}
-		if p, any := x.take(f); any {
-			err = call(ctx, client, pathIncidents, p, nil)
-			x.sent(f, p, err)
-		}
 		var again <-chan time.Time
-		if err != nil || !asked {
-			again = time.After(retryPause)
+		if p, any := x.take(f); any {
+			err := call(ctx, client, pathIncidents, p, nil)
+			if x.sent(f, p, err); err != nil {
+				again = time.After(retryPause)
+			}
 		}
 		select {
 		case <-f.wake:
@@ -184,11 +207,11 @@ func (x *Exchange) sent(f *follower, p Parcel, err error) {
 	x.next = make(chan struct{})
 }
 
-// copyWait bounds how long a fence waits until the other members have the incident that explains it. It is a
+// copyWait bounds how long a fence waits until the recipients have the incident that explains it. It is a
 // small part of the time that a fence takes, and a member that hangs must not delay the recovery.
 const copyWait = 100 * time.Millisecond
 
-// Settle waits until every member has what was recorded so far, but not for long.
+// Settle waits until every recipient has what was recorded so far, but not for long.
 func (x *Exchange) Settle(ctx context.Context) {
 	limit := time.NewTimer(copyWait)
 	defer limit.Stop()

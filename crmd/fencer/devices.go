@@ -12,22 +12,33 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/ring"
 )
 
 // CIB is the present document, nil while there is none, with a channel that is closed when there may be a newer one.
 type CIB func() (doc *cibxml.Element, next <-chan struct{})
 
-// PushDevices keeps fenced's devices those of the CIB until ctx ends. It sends them when the configuration or the
-// result of a rule changes, and when fenced has restarted. banned tells which devices location constraints keep away
-// from this node.
+// Bans tells for a CIB whether location constraints keep a device off a node.
+type Bans func(doc *cibxml.Element) func(device, node string) bool
+
+// PushDevices is PushConfig for a caller that knows only the bans of this node.
 func (f *Fencer) PushDevices(ctx context.Context, now CIB, banned func(doc *cibxml.Element) func(device string) bool) {
+	f.PushConfig(ctx, now, func(doc *cibxml.Element) func(device, node string) bool {
+		isBanned := banned(doc)
+		return func(device, node string) bool { return node == f.Node && isBanned != nil && isBanned(device) }
+	})
+}
+
+// PushConfig keeps fenced's devices those of the CIB until ctx ends. It sends them when the configuration or the
+// result of a rule changes, and when fenced has restarted.
+func (f *Fencer) PushConfig(ctx context.Context, now CIB, bans Bans) {
 	var last pushed
 	for {
 		doc, next := now()
 		var again <-chan time.Time
 		if doc.Child("configuration") != nil {
 			var err error
-			if last, err = f.push(ctx, last, doc, banned); err != nil {
+			if last, err = f.push(ctx, last, doc, bans); err != nil {
 				again = time.After(retryPause)
 			} else if at := last.view.NextChange(); !at.IsZero() {
 				again = time.After(min(time.Until(at), clockCheckInterval))
@@ -56,8 +67,7 @@ type pushed struct {
 }
 
 // push sends the devices, unless fenced has them already.
-func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element,
-	banned func(doc *cibxml.Element) func(device string) bool) (pushed, error) {
+func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element, bans Bans) (pushed, error) {
 	now := time.Now()
 	next := pushed{view: last.view.Refresh(doc, now), version: cib.VersionOf(doc)}
 	if next.view.DependsOnNode() {
@@ -74,7 +84,9 @@ func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element,
 		return next, nil
 	}
 	if devices.HasLocations(doc) {
-		config = devices.ReadForNode(doc, now, f.Node, banned(doc))
+		isBanned := bans(doc)
+		config = devices.ReadForNode(doc, now, f.Node, func(device string) bool { return isBanned(device, f.Node) })
+		config.Bans = listBans(doc, config.Devices, isBanned)
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -82,4 +94,21 @@ func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element,
 		return pushed{}, err
 	}
 	return next, nil
+}
+
+// listBans returns api.FenceConfig.Bans. In a small cluster every node reports its own bans to every other one.
+func listBans(doc *cibxml.Element, list []api.FenceDevice, isBanned func(id, node string) bool) map[string][]string {
+	nodes := slices.Collect(doc.Child("configuration").Child("nodes").Tags("node"))
+	if !ring.IsSparse(len(nodes)) {
+		return nil
+	}
+	bans := map[string][]string{}
+	for _, device := range list {
+		for _, node := range nodes {
+			if name := node.Get("uname"); isBanned(device.ID, name) {
+				bans[device.ID] = append(bans[device.ID], name)
+			}
+		}
+	}
+	return bans
 }

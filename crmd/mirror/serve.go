@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 // The DC says something every mirrorEvery at least. A follower waits for mirrorPatience times as long.
@@ -27,6 +28,12 @@ type Server struct {
 
 	mu   sync.Mutex
 	sent map[string]*cibxml.Element // to each follower, last
+	// last is the latest step. Most followers need the same one.
+	last struct {
+		sync.Mutex
+		from, to *cibxml.Element
+		step     api.Mirror
+	}
 }
 
 // ServeHTTP serves one follower until this node no longer leads.
@@ -36,7 +43,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var sent *cibxml.Element
 	version, log := cib.Version{}, api.LogPosition{}
 	defer s.forget(node)
-	tick := time.NewTicker(mirrorEvery)
+	tick := wakeup.NewTicker(mirrorEvery)
 	defer tick.Stop()
 	var pacer pacer
 	for {
@@ -47,14 +54,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if status := now.Doc.Child("status"); status != nil {
 			v := cib.VersionOf(now.Doc)
 			if sent != status || v != version || log != now.Log {
-				m := step(sent, status)
+				m := s.shareStep(sent, status)
 				m.NumUpdates, m.Version, m.Acting, m.Log = v.NumUpdates, v.String(), now.Acting, now.Log
 				m.Tickets = now.Tickets
 				if err := stream.Send(m); err != nil {
 					s.Gone(node, session, err.Error())
 					return
 				}
-				pause = pacer.next(began, time.Now())
+				pause = max(pacer.next(began, time.Now()), s.fanOutPause())
 			}
 			sent, version, log = status, v, now.Log
 			s.note(node, status)
@@ -98,6 +105,31 @@ func (p *pacer) next(began, ended time.Time) time.Duration {
 		return 0
 	}
 	return min(costFactor*ended.Sub(began), maxPause)
+}
+
+// Every update wakes every follower. So beyond freeFollowers, each of them adds followerPause to the time between two.
+const (
+	freeFollowers = 6
+	followerPause = 8 * time.Millisecond
+)
+
+// fanOutPause returns the pause after an update. It ends at the same time for all followers.
+func (s *Server) fanOutPause() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.sent) <= freeFollowers {
+		return 0
+	}
+	return wakeup.Until(min(time.Duration(len(s.sent)-freeFollowers)*followerPause, mirrorEvery))
+}
+
+func (s *Server) shareStep(sent, status *cibxml.Element) api.Mirror {
+	s.last.Lock()
+	defer s.last.Unlock()
+	if s.last.from != sent || s.last.to != status {
+		s.last.from, s.last.to, s.last.step = sent, status, step(sent, status)
+	}
+	return s.last.step
 }
 
 // step leads from the section that was sent to the present one.

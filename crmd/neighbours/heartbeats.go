@@ -32,7 +32,15 @@ func (n *Neighbours) Heartbeats(ctx context.Context) api.HeartbeatVitals {
 		since = time.Now().Add(-time.Second).UnixMilli()
 	}
 	var a api.Pulse
-	if err := n.cfg.Corosync.Call(ctx, http.MethodGet, fmt.Sprintf("%s?since=%d", api.PathPulse, since), nil, &a); err != nil {
+	path := fmt.Sprintf("%s?since=%d", api.PathPulse, since)
+	if v := n.cfg.View(); v != nil {
+		for _, x := range v.Nodes {
+			if n.isWatched(x.Name) {
+				path += "&node=" + x.ID.String()
+			}
+		}
+	}
+	if err := n.cfg.Corosync.Call(ctx, http.MethodGet, path, nil, &a); err != nil {
 		p.at, p.links = 0, nil
 		return api.HeartbeatVitals{Error: err.Error(), Answered: p.answered}
 	}
@@ -41,7 +49,7 @@ func (n *Neighbours) Heartbeats(ctx context.Context) api.HeartbeatVitals {
 	now := make(map[linkKey]api.LinkStatus, len(a.Links))
 	for _, l := range a.Links {
 		name := n.cfg.Name(l.Node)
-		if l.Node == n.cfg.ID || name == "" || l.LastHeard == 0 {
+		if l.Node == n.cfg.ID || name == "" || l.LastHeard == 0 || !n.isWatched(name) {
 			continue
 		}
 		k := linkKey{l.Node, l.Link}

@@ -45,10 +45,6 @@ const LossDigests = 60
 // are kept. old is nil before the first view.
 func (n *Neighbours) View(old, v *api.View) {
 	n.listen(v)
-	names := make([]string, len(v.Members))
-	for i, m := range v.Members {
-		names[i] = m.Name
-	}
 	var lost []string
 	for _, x := range v.Departed {
 		if x.How != api.DepartureLost || old == nil || !old.Has(x.ID) {
@@ -57,7 +53,7 @@ func (n *Neighbours) View(old, v *api.View) {
 		lost = append(lost, x.Name)
 		n.cfg.Spawn(func(ctx context.Context) { n.ask(ctx, x, max(0, v.At-x.LastHeard)) })
 	}
-	n.observer.Members(names, lost)
+	n.observer.Members(n.keepWatched(v.ListMemberNames()), n.keepWatched(lost))
 }
 
 // ask finds out whether a node that was lost still answers.
@@ -65,6 +61,9 @@ func (n *Neighbours) ask(ctx context.Context, lost api.Departed, silent int64) {
 	node, began := lost.Name, time.Now()
 	answered := n.knock(ctx, node, silent)
 	n.cfg.Heard(incident.Heard{Node: node, Answered: answered, After: time.Since(began), Digests: n.observer.Digests(node, LossDigests)})
+	if !n.isWatched(node) {
+		return // its neighbours and the DC raise the alarm
+	}
 	if lost.LastHeard != 0 { // else it was not silent here, and an alarm would count from 1970
 		n.observer.Lost(api.LostPeer{Node: node, Silent: silent, Answered: answered})
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -40,6 +41,7 @@ type Neighbours struct {
 	observer *observer.Observer
 	began    time.Time
 	pulse    pulse
+	watched  atomic.Pointer[[]string] // nil for all nodes
 
 	mu        sync.Mutex
 	listeners map[string]context.CancelFunc // by node

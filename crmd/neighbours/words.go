@@ -2,35 +2,63 @@ package neighbours
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
-// listen starts a listener for each new node and ends those of nodes that are not configured any more. A node that was lost may
-// still have something to say.
+// Watch limits the nodes whose vitals and heartbeats are observed. Until it is called, these are all configured nodes.
+// It must be called from the same goroutine as View.
+func (n *Neighbours) Watch(nodes []string) {
+	n.watched.Store(&nodes)
+	if v := n.cfg.View(); v != nil {
+		n.listen(v)
+		n.observer.Members(n.keepWatched(v.ListMemberNames()), nil)
+	}
+}
+
+func (n *Neighbours) isWatched(node string) bool {
+	nodes := n.watched.Load()
+	return nodes == nil || slices.Contains(*nodes, node)
+}
+
+func (n *Neighbours) keepWatched(nodes []string) []string {
+	return slices.DeleteFunc(nodes, func(name string) bool { return !n.isWatched(name) })
+}
+
+// listen starts a listener for each watched node and ends the others. A node that was lost may still have something to
+// say. Its last vitals are kept until it is removed, or is a member that this node does not watch.
 func (n *Neighbours) listen(v *api.View) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	configured := make(map[string]bool)
-	for _, x := range v.Nodes {
-		configured[x.Name] = true
-		if x.Name == n.cfg.Node || n.listeners[x.Name] != nil {
+	configured, members := v.ListNodeNames(), v.ListMemberNames()
+	for _, name := range configured {
+		if name == n.cfg.Node || n.listeners[name] != nil || !n.isWatched(name) {
 			continue
 		}
 		gone, stop := context.WithCancel(context.Background())
-		n.listeners[x.Name] = stop
+		n.listeners[name] = stop
 		n.cfg.Spawn(func(ctx context.Context) {
 			defer context.AfterFunc(ctx, stop)()
-			n.follow(gone, x.Name)
+			n.follow(gone, name)
 		})
 	}
 	for name, stop := range n.listeners {
-		if !configured[name] {
+		if !slices.Contains(configured, name) || !n.isWatched(name) {
 			stop()
 			delete(n.listeners, name)
-			n.observer.Forget(name)
+		}
+	}
+	for _, x := range n.observer.Nodes() {
+		switch {
+		case x.Node == n.cfg.Node || n.listeners[x.Node] != nil:
+		case slices.Contains(members, x.Node):
+			n.cfg.Alarms(nil, x.Alarms) // this node would not hear of their end
+			fallthrough
+		case !slices.Contains(configured, x.Node):
+			n.observer.Forget(x.Node)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,9 +45,12 @@ type Couriers struct {
 }
 
 type courier struct {
-	node    string
-	parcels chan Parcel
-	stop    context.CancelFunc
+	node string
+	wake chan struct{} // capacity 1: parcels have been handed over
+	stop context.CancelFunc
+
+	mu      sync.Mutex
+	parcels []Parcel
 }
 
 // New makes couriers for no member yet.
@@ -74,7 +78,7 @@ func (c *Couriers) Members(v *api.View) {
 			continue
 		}
 		gone, stop := context.WithCancel(context.Background())
-		k := &courier{node: name, parcels: make(chan Parcel, maxParcels), stop: stop}
+		k := &courier{node: name, wake: make(chan struct{}, 1), stop: stop}
 		c.by[name] = k
 		c.cfg.Spawn(func(ctx context.Context) {
 			defer context.AfterFunc(ctx, stop)()
@@ -98,11 +102,20 @@ func (c *Couriers) put(node string, p Parcel) bool {
 	if k == nil {
 		return false
 	}
-	select {
-	case k.parcels <- p:
-		return true
-	default:
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.parcels) == maxParcels {
 		return false
+	}
+	k.parcels = append(k.parcels, p)
+	k.signal()
+	return true
+}
+
+func (k *courier) signal() {
+	select {
+	case k.wake <- struct{}{}:
+	default:
 	}
 }
 
@@ -154,8 +167,12 @@ func (c *Couriers) run(ctx context.Context, k *courier) {
 
 // take returns the parcels that have been handed over, but no more than limit.
 func (k *courier) take(limit int) (parcels []Parcel) {
-	for range min(limit, len(k.parcels)) {
-		parcels = append(parcels, <-k.parcels)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	count := max(0, min(limit, len(k.parcels)))
+	parcels = slices.Clone(k.parcels[:count])
+	if k.parcels = slices.Delete(k.parcels, 0, count); len(k.parcels) > 0 {
+		k.signal()
 	}
 	return parcels
 }
@@ -166,8 +183,8 @@ func (k *courier) await(ctx context.Context, deadline time.Time) Input {
 		wake = time.After(time.Until(deadline))
 	}
 	select {
-	case p := <-k.parcels:
-		return Put{append([]Parcel{p}, k.take(maxBatch)...)}
+	case <-k.wake:
+		return Put{k.take(maxBatch)}
 	case <-wake:
 	case <-ctx.Done():
 	}

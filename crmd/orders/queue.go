@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -66,7 +67,7 @@ const (
 	// orderTries is how often actions are sent before the node's crmd counts as gone, with orderRetry in between.
 	orderTries = 3
 	orderRetry = 50 * time.Millisecond
-	// maxBatch is how many actions one call collects.
+	// maxBatch is how many actions or attributes one call collects.
 	maxBatch = 256
 )
 
@@ -116,7 +117,8 @@ func (q *Queue) end(now time.Time, in Ended) (out []Output) {
 	return out
 }
 
-// next takes the first parcel, together with the actions right behind it that are for the same session and generation.
+// next takes the first parcel, together with those right behind it that are of its kind: attributes, or actions for the
+// same session and generation.
 func (q *Queue) next(now time.Time) *Call {
 	for len(q.waiting) > 0 && q.waiting[0].Orders == nil && !q.resyncAt.IsZero() {
 		q.waiting = q.waiting[1:] // the resync contains it
@@ -130,6 +132,10 @@ func (q *Queue) next(now time.Time) *Call {
 	}
 	call := Call{Parcel: q.waiting[0]}
 	if q.waiting = q.waiting[1:]; call.Orders == nil {
+		call.Entries = slices.Clip(call.Entries) // other members' queues have the same slice
+		for ; len(q.waiting) > 0 && q.waiting[0].Orders == nil && len(call.Entries) < maxBatch; q.waiting = q.waiting[1:] {
+			call.Entries = append(call.Entries, q.waiting[0].Entries...)
+		}
 		return &call
 	}
 	batch := *call.Orders

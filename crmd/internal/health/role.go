@@ -148,3 +148,14 @@ func reportedRole(doc *cibxml.Element, t Target, node string) role {
 		return list
 	}).role
 }
+
+// IsStartedOn reports whether the status section shows a primitive as started on a node.
+func IsStartedOn(doc *cibxml.Element, resource, node string) bool {
+	for n := range doc.Child("status").Tags("node_state") {
+		if n.Get("uname") == node {
+			history := n.Child("lrm").Child("lrm_resources").Find("lrm_resource", resource)
+			return stateOf(worker.Instance{History: history}).role == started
+		}
+	}
+	return false
+}
