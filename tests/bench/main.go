@@ -7,6 +7,7 @@
 // The name "databases" compares replicated databases, and prints a table (databases.go); its stacks are others.
 // The name "growth" compares the CPU time of commands on small and large CIB files (growth.go).
 // The name "scale" does the same on live clusters, and adds a failover (scale.go).
+// The name "nodes" compares large clusters with one of three nodes (nodes.go).
 // The name "cpg" compares clients of libcpg with Corosync (cpg.go).
 // The name "vrrp" compares a floating address with keepalived (vrrp.go).
 // The names "remote" and "remote-fleet" measure remote nodes and bundles (remote.go, remotefleet.go).
@@ -118,6 +119,9 @@ func work() int {
 	if slices.Equal(names, []string{"scale"}) {
 		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareLiveSizes(ctx, repeats, log) })
 	}
+	if slices.Equal(names, []string{"nodes"}) {
+		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareNodeCounts(ctx, repeats, log) })
+	}
 	if slices.Equal(names, []string{"cpg"}) {
 		return inClusters([]string{"holdfast"}, log, func([]stack) error { return compareCPG(ctx, repeats, log) })
 	}
@@ -217,7 +221,8 @@ func choose(names []string) ([]scenario, error) {
 				}
 			}
 			return nil, fmt.Errorf("invalid measurement %q: use %s, vrrp, scheduler or first-start; stress, "+
-				"databases, growth, scale, cpg, remote and remote-fleet must each run alone", name, strings.Join(known, ", "))
+				"databases, growth, scale, nodes, cpg, remote and remote-fleet must each run alone",
+				name, strings.Join(known, ", "))
 		}
 		chosen = append(chosen, found...)
 	}

@@ -52,6 +52,8 @@ func New(index, links int) (*Fabric, error) {
 		index: index, links: links, plugged: map[int]int{}, pulled: map[cable]bool{}, rules: map[direction]Impairment{},
 		relays: map[cable]*relay{},
 	}
+	// A switch has no firewall. The setting is this namespace's, and exists only if the machine has br_netfilter.
+	_ = os.WriteFile("/proc/sys/net/bridge/bridge-nf-call-iptables", []byte("0"), 0)
 	for link := range links {
 		if err := f.makeBridge(link); err != nil {
 			return nil, errors.Join(err, f.Close())
@@ -134,7 +136,10 @@ func (f *Fabric) Plug(node, pid int) error {
 		}
 	}
 	f.plugged[node] = pid
-	return f.apply()
+	if len(f.rules) > 0 {
+		return f.apply()
+	}
+	return nil // a port without a filter passes every frame
 }
 
 // lay makes one cable.

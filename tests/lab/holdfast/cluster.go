@@ -5,7 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
@@ -106,6 +109,7 @@ const BareBoot = `[ -x /etc/lab-boot ] && exec /etc/lab-boot; exec sleep infinit
 // supervise returns a script that runs another script and then keeps the daemons running.
 const supervise = `mkdir -p /run/holdfast
 [ -e /etc/holdfast/cluster.toml ] || { ` + BareBoot + `; }
+[ -e /run/lab/` + bootGate + ` ] && flock -s /run/lab/` + bootGate + ` true
 eval "$1"; shift
 for d in "$@"; do while :; do [ -e /run/lab-halted ] || { $d; echo "$d ended with $?"; }; sleep 0.2; done & done; wait`
 
@@ -153,10 +157,32 @@ func (c *Cluster) file(o Options) string {
 	return b.String()
 }
 
+// bootGate is a file in the shared directory. The nodes' daemons wait while it is locked.
+const bootGate = "boot-gate"
+
 // PowerOnAll switches all nodes on and waits until the cluster has formed.
 func (c *Cluster) PowerOnAll(ctx context.Context) error {
-	if err := c.Cluster.PowerOnAll(ctx); err != nil {
+	if err := c.bootTogether(ctx); err != nil {
 		return err
 	}
 	return c.WaitMembers(ctx, c.Nodes(), c.Nodes())
+}
+
+// maxUngated is the most nodes that start their daemons as soon as they have booted.
+const maxUngated = 8
+
+// bootTogether holds the daemons of a large cluster back until all machines are on. Their realtime heartbeats would
+// leave this machine no time to boot the last ones.
+func (c *Cluster) bootTogether(ctx context.Context) error {
+	if c.members > maxUngated {
+		gate, err := os.Create(filepath.Join(c.SharedDir(), bootGate))
+		if err != nil {
+			return err
+		}
+		defer gate.Close()
+		if err := syscall.Flock(int(gate.Fd()), syscall.LOCK_EX); err != nil {
+			return err
+		}
+	}
+	return c.Cluster.PowerOnAll(ctx)
 }
