@@ -55,6 +55,7 @@ var pure = []string{
 	"internal/fencekind",
 	"internal/pgsettings",
 	"internal/redact",
+	"internal/verdict",
 	"qdevice/arbiter",
 	"qdevice/client",
 	"qdevice/wire",
@@ -108,7 +109,7 @@ var order = []string{
 }
 
 // placed are packages that have the position of another folder. They are below internal only to stay out of the Go API.
-var placed = map[string]string{"internal/effective": "sched"}
+var placed = map[string]string{"internal/effective": "sched", "internal/verdict": "sched"}
 
 // daemons know each other only as api structs. Their shells are put together by the daemon's own package, so that none
 // imports another one that is not below it.
