@@ -51,6 +51,8 @@ type CIBReply struct {
 	XML string `json:"xml,omitempty"`
 	// Partial tells that access control hides parts of the CIB from the user, so that XML need not be all that there is.
 	Partial bool `json:"partial,omitempty"`
+	// ShowsServices tells that the user of a partial CIB sees every resource and its state all the same.
+	ShowsServices bool `json:"shows_services,omitempty"`
 	// Failed is the <failed> document of a create or modify that was refused.
 	Failed string `json:"failed,omitempty"`
 	// Version is the CIB's triple after the operation.

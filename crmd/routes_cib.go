@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/rights"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // cibRoutes read and write the CIB.
@@ -96,6 +97,7 @@ func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest, params url.Values) 
 		return api.CIBReply{}, err
 	}
 	partial := check != nil && !view.Equal(doc)
+	showsServices := partial && !verdict.HidesServices(doc, view)
 	if params.Has(api.CIBParamNoHistory) {
 		view = stripHistory(view)
 	}
@@ -104,6 +106,7 @@ func (c cibRoutes) read(cmd cib.Command, req api.CIBRequest, params url.Values) 
 		return api.CIBReply{}, err
 	}
 	reply := api.CIBReply{Version: cib.VersionOf(doc).String(), Note: res.Note, Partial: partial}
+	reply.ShowsServices = showsServices
 	if res.Output != nil {
 		reply.XML = res.Output.Format(cibxml.Style{Indent: !params.Has(api.CIBParamRaw)})
 	}
