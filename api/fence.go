@@ -39,6 +39,8 @@ type FenceRequest struct {
 	// Config is the version of the configuration that an on is about: a node that has an older one waits for it.
 	Config string `json:"config,omitempty"`
 	Reason string `json:"reason,omitempty"` // for the history, such as "node n1 is lost"
+	// User is who has asked for it. fenced sets it, for clients other than the DC.
+	User string `json:"user,omitempty" older:"omit"`
 }
 
 // FenceResult is the outcome. Only Status 0 (lrm.Done) with RC 0 is a proven fence; anything else means
@@ -82,6 +84,8 @@ type FenceEvent struct {
 	Follows string `json:"follows,omitempty"`
 	// Reason is the request's reason, or for a manual confirmation who vouched.
 	Reason string `json:"reason,omitempty"`
+	// User is that of the request.
+	User string `json:"user,omitempty" older:"omit"`
 }
 
 // Pending reports whether the outcome is still open.

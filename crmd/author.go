@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"net/http"
-	"os"
-	"os/user"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -44,7 +41,7 @@ func (t toDC) author(r *http.Request) revision.Origin {
 	if o.Agent != "" {
 		return o
 	}
-	if login := loginUser(o.PID); login != o.User {
+	if login := ipc.LoginUser(o.PID); login != o.User {
 		o.Login = login
 	}
 	for pid, n := o.PID, 0; n < maxWrappers; n++ {
@@ -59,25 +56,6 @@ func (t toDC) author(r *http.Request) revision.Origin {
 		}
 	}
 	return o
-}
-
-// noLogin is the audit login uid of a process that no login has started.
-const noLogin = "4294967295"
-
-// loginUser returns who logged in to start a process, "" if nobody did. sudo and su do not change that.
-func loginUser(pid int) string {
-	raw, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/loginuid")
-	uid := strings.TrimSpace(string(raw))
-	if err != nil || uid == noLogin {
-		return ""
-	}
-	if uid == "0" {
-		return "root"
-	}
-	if u, err := user.LookupId(uid); err == nil {
-		return u.Username
-	}
-	return uid
 }
 
 // clusterRequest names a change that crmd makes by itself, with its purpose for the history.

@@ -1,12 +1,14 @@
 package fenced
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
 	"net/http"
 	"os/user"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/access"
@@ -62,6 +64,9 @@ func (d *Daemon) serveFence(w http.ResponseWriter, r *http.Request, forwarded bo
 	}
 	if req.Origin == "" {
 		req.Origin = d.node
+	}
+	if cred, isLocal := ipc.Peer(r.Context()); isLocal && !strings.HasPrefix(req.Client, "pacemaker-controld.") {
+		req.User = cmp.Or(ipc.LoginUser(int(cred.PID)), ipc.Who(r.Context()).User)
 	}
 	d.catchUp(r.Context(), req.Config)
 	from := req.Client

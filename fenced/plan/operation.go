@@ -93,6 +93,7 @@ func (f *Fencer) event(op *operation) api.FenceEvent {
 	return api.FenceEvent{
 		ID: op.req.ID, Target: op.req.Target, Action: op.req.Action, Client: op.req.Client, Origin: op.req.Origin, Owner: f.local,
 		State: op.state, Seq: op.seq, Incarnation: op.incarnation, At: op.created.UnixMilli(), Reason: op.req.Reason, Follows: op.follows,
+		User: op.req.User,
 	}
 }
 
