@@ -121,6 +121,7 @@ func (o *Observer) complete(v *api.Vitals) {
 	}
 	sortPeers(v.Peers)
 	v.Heartbeat.Links = linksOf(v.Heartbeat.Links, o.members)
+	o.omitFenced(v, now)
 }
 
 // maxEnded bounds the alarms that are over and still shown.

@@ -16,6 +16,7 @@ import (
 type book struct {
 	heard   time.Time // last sign of life of its crmd
 	refused time.Time // when it last did not answer
+	fenced  time.Time // until when its silence is expected
 	digests series.Digests
 	alarms  []api.Alarm
 	ended   []api.Alarm
@@ -96,6 +97,23 @@ func (o *Observer) Lost(p api.LostPeer) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.lost = append(o.lost, p)
+}
+
+// ExpectSilence raises no alarm about the heartbeats of a node for a while, because somebody has it fenced.
+func (o *Observer) ExpectSilence(node string, span time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if b := o.peers[node]; b != nil {
+		b.fenced = time.Now().Add(span)
+	}
+}
+
+// omitFenced removes from a sample the nodes whose silence is expected.
+func (o *Observer) omitFenced(v *api.Vitals, now time.Time) {
+	isFenced := func(node string) bool { b := o.peers[node]; return b != nil && now.Before(b.fenced) }
+	v.Lost = slices.DeleteFunc(v.Lost, func(p api.LostPeer) bool { return isFenced(p.Node) })
+	v.Peers = slices.DeleteFunc(v.Peers, func(p api.PeerVitals) bool { return isFenced(p.Node) })
+	v.Heartbeat.Links = slices.DeleteFunc(v.Heartbeat.Links, func(l api.LinkVitals) bool { return isFenced(l.Node) })
 }
 
 // missing are the alarms of a that are not in b, where the severity counts if it says so.
