@@ -66,6 +66,7 @@ const (
 	IncidentChange   = "change"           // a change of the configuration or of a node made the cluster act
 	IncidentMultiple = "multiple-active"  // a resource was found active on more nodes than allowed
 	IncidentPause    = "pause"            // a node was silent for longer than the token, and returned within the grace period
+	IncidentReboot   = "reboot"           // a node has booted after it had stopped without a clean shutdown
 	IncidentQuorum   = "quorum"
 	IncidentThrottle = "throttle"
 	IncidentAlarm    = "alarm"
@@ -74,7 +75,7 @@ const (
 
 // IncidentKinds are all kinds.
 var IncidentKinds = []string{IncidentLoss, IncidentFence, IncidentResource, IncidentChange, IncidentQuorum, IncidentThrottle, IncidentAlarm, IncidentMonitor, IncidentMultiple,
-	IncidentPause}
+	IncidentPause, IncidentReboot}
 
 // States of an incident.
 const (
@@ -153,6 +154,7 @@ const (
 	CauseOwnChange       EvidenceCode = "cluster" // the cluster has changed its own configuration
 	CauseTimer           EvidenceCode = "timer"
 	CauseNewDC           EvidenceCode = "new-dc"
+	CauseUncleanBoot     EvidenceCode = "unclean-boot" // all nodes had stopped without a clean shutdown
 	CauseUnfencing       EvidenceCode = "unfencing"
 	CauseFenceRequired   EvidenceCode = "fence-required" // by the scheduler, for a node that was not lost
 )

@@ -101,6 +101,12 @@ func (m *Machine) fenceRecord(now time.Time, target, why string, code api.Eviden
 	if r == nil { // a failed stop is why the node has to be fenced
 		r = m.find(func(r *record) bool { return r.Kind == api.IncidentResource && r.Node == target })
 	}
+	if old := m.lost[target]; r == nil && old != nil && old.Isolated && !old.back && code != api.CauseUnfencing {
+		// The node was lost without quorum, so its recovery begins only now.
+		r = m.start(now, api.IncidentLoss, target, old.Trigger)
+		r.Severity, r.Node, r.Evidence = api.Critical, target, slices.Clone(old.Evidence)
+		r.add(old.Resources...)
+	}
 	if r == nil {
 		r = m.start(now, api.IncidentFence, target, why)
 		r.Severity, r.Node = api.Critical, target
@@ -132,18 +138,28 @@ func (m *Machine) fenceAsked(now time.Time, ev FenceAsked) {
 // dcClient begins the name under which a DC asks for fences.
 const dcClient = "pacemaker-controld."
 
+// manualDelegate stands for the fencing node in a manual confirmation.
+const manualDelegate = "a human"
+
 func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
-	why := "fencing of " + ev.Target
+	why, asker := "fencing of "+ev.Target, ev.Asker
+	if o := m.orders[ev.Target]; o != nil && o.Client == asker {
+		asker = o.describeAsker()
+	}
 	var code api.EvidenceCode
 	if strings.HasPrefix(ev.Asker, dcClient) {
 		why = ev.Action + " of " + ev.Target + " by another DC"
 	} else if ev.Asker != "" {
-		why, code = ev.Action+" of "+ev.Target+askedFor+ev.Asker, api.CauseAsked
+		why, code = ev.Action+" of "+ev.Target+askedFor+asker, api.CauseAsked
 	}
 	r := m.fenceRecord(now, ev.Target, why, code)
 	began := now.Add(-ev.Took)
 	if code != "" && r.Kind == api.IncidentLoss && began.UnixMilli() < r.Started && !saw(&r.Incident, shotFor) {
 		m.evidence(now, r, api.IncidentEvidence{At: began.UnixMilli(), Node: m.node, Code: code, Text: shotFor + why})
+	}
+	if ev.OK && ev.By == manualDelegate && r.Kind == api.IncidentLoss {
+		m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: api.LossReportedDown,
+			Text: "an administrator has confirmed that " + ev.Target + " is down"})
 	}
 	key := "fence " + ev.Target
 	if !r.pending(key) {
@@ -152,7 +168,7 @@ func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
 		}
 		text := ev.Action
 		if ev.Asker != "" {
-			text += ", requested by " + ev.Asker
+			text += ", requested by " + asker
 		}
 		m.action(now, r, api.IncidentAction{At: began.UnixMilli(), Kind: "fence", Subject: ev.Target, Node: ev.By, Text: text, Key: key})
 	}
@@ -176,6 +192,9 @@ func (m *Machine) planned(now time.Time, ev Planned) {
 			concerned = append(concerned, r)
 		}
 	}
+	if len(ev.Changes) > 0 {
+		ev.Triggers = m.addBootTrigger(ev)
+	}
 	if len(concerned) == 0 {
 		r := m.startChange(now, ev)
 		if r == nil {
@@ -195,16 +214,17 @@ func (m *Machine) decide(now time.Time, r *record, ev Planned) {
 		r.Dropped++
 	}
 	d := api.IncidentDecision{At: now.UnixMilli(), Transition: ev.Transition, Reason: describeTriggers(ev), Input: ev.Input}
-	r.down = nil
+	r.awaitsServices = false
+	isCarriedOut := slices.ContainsFunc(ev.Changes, func(c Change) bool { return !c.Blocked })
 	for _, c := range ev.Changes {
-		if r.Kind == api.IncidentChange || r.Node != "" && (c.From == r.Node || c.To == r.Node) {
+		isAffected := r.Node != "" && (c.From == r.Node || c.To == r.Node) && (c.From != "" || !c.Blocked) ||
+			c.Verb == "Stop" && !c.Dispensable
+		// A start that is blocked appears in every plan, whatever that plan is about.
+		if isAffected || r.Kind == api.IncidentChange && (!c.Blocked || !isCarriedOut) {
 			r.add(base(c.Resource))
 		}
 		if len(d.Notes) < maxNotes {
 			d.Notes = append(d.Notes, api.Note{Subject: c.Resource, Stage: "plan", Why: c.text()})
-		}
-		if (c.Verb == "Stop" || c.Blocked) && !c.Dispensable && !strings.Contains(c.Resource, ":") {
-			r.down = append(r.down, c)
 		}
 	}
 	r.Decision = append(r.Decision, d)
@@ -231,24 +251,16 @@ func (c Change) text() string {
 	if c.Reason != "" {
 		words += ": " + c.Reason
 	}
-	return words
-}
-
-// remains says of a change that leaves a resource without a node what that means for it.
-func (c Change) remains() string {
-	switch {
-	case c.Why != "":
-		return c.Resource + " " + c.Why
-	case c.Blocked && c.Reason != "":
-		return c.Resource + " cannot start: " + c.Reason
+	if c.Why != "" && !c.Dispensable {
+		words += "; it " + c.Why
 	}
-	return c.Resource + " has no node to run on"
+	return words
 }
 
 func headlineOf(ev Planned) string {
 	var words []string
 	for _, c := range ev.Changes {
-		c.Reason = ""
+		c.Reason, c.Why = "", ""
 		words = append(words, c.Resource+": "+strings.ToLower(c.text()[:1])+c.text()[1:])
 	}
 	if n := len(words); n > 4 {
@@ -299,19 +311,5 @@ func (m *Machine) keepOpen(now time.Time, ev Unrecovered) {
 	if r.isUnrecovered = true; r.Result != ev.Why {
 		r.Result = ev.Why
 		m.note(now, r, ev.Why)
-	}
-}
-
-// idle ends what the cluster has recovered from.
-func (m *Machine) idle(now time.Time) {
-	for _, r := range slices.Clone(m.open) {
-		if !r.recovers() || r.State == api.IncidentBlocked || r.isUnrecovered {
-			r.isUnrecovered = false
-			continue
-		}
-		m.end(now, r, r.outcome())
-		if r.Kind == api.IncidentLoss {
-			m.lost[r.Subject] = r
-		}
 	}
 }

@@ -44,6 +44,10 @@ func diagnose(in *api.Incident) {
 	case api.IncidentQuorum:
 		in.Cause = api.Cause{Name: "membership", Confidence: api.Certain, Text: in.Headline}
 	case api.IncidentPause: // recordPause knows more than the record
+	case api.IncidentReboot:
+		in.Cause = api.Cause{Name: string(api.CauseUncleanBoot), Confidence: api.Likely,
+			Text: in.Subject + " had lost its power, crashed, or was reset or fenced"}
+		in.Advice = []string{crashAdvice}
 	case api.IncidentChange:
 		diagnoseChange(in)
 	case api.IncidentMultiple:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // Event is something that belongs into a record.
@@ -125,8 +126,21 @@ type Ended struct {
 // Unrecovered precedes Idle for each lost node whose resources the cluster may not recover yet.
 type Unrecovered struct{ Node, Why string }
 
-// Idle tells that the cluster has done what it could.
-type Idle struct{}
+// Idle tells that the cluster has done what it could. With AwaitsVerdict, its recoveries end at the following Judged.
+// Otherwise the caller knows of no service that is down.
+type Idle struct{ AwaitsVerdict bool }
+
+// Judged is the verdict on the CIB as it was At an Idle.
+type Judged struct {
+	At      time.Time
+	Verdict verdict.Verdict
+}
+
+// FenceOrdered is the progress of a fence that a person or a program has asked for. Every node gets it.
+type FenceOrdered struct{ Event api.FenceEvent }
+
+// Rebooted tells that this node has booted, and that its last crmd had not exited cleanly.
+type Rebooted struct{}
 
 // Alarmed is an alarm: raised, changed or cleared. One of this node gets a record; those of other nodes, which
 // record them, may explain what happens here.
@@ -167,6 +181,9 @@ func (Began) event()          {}
 func (Ended) event()          {}
 func (Unrecovered) event()    {}
 func (Idle) event()           {}
+func (Judged) event()         {}
+func (FenceOrdered) event()   {}
+func (Rebooted) event()       {}
 func (Alarmed) event()        {}
 func (Throttled) event()      {}
 func (MonitorHeld) event()    {}

@@ -4,6 +4,7 @@ package incident
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -38,6 +39,8 @@ type Machine struct {
 	leads  bool
 	serial int
 	open   []*record
+	// settled are recoveries that take no more events, and wait for the verdict.
+	settled []*record
 	// alarms are those of every node that were raised lately, newest last.
 	alarms []api.Alarm
 	// foreign are open records of others, and of this node's crmd before it restarted, oldest first.
@@ -48,6 +51,13 @@ type Machine struct {
 	// answers are those of crmds of nodes that were lost, which may come before the record of the loss.
 	answers map[string]answer
 	mode    string // of this node's throttle
+	// orders are the fences that were asked for from outside, and changes the last change of each node, by node.
+	orders  map[string]*order
+	changes map[string]*record
+	// pause is the last pause, while its cause may still arrive.
+	pause *record
+	// isRebooted is set from Rebooted until any record may explain the outage.
+	isRebooted bool
 }
 
 type answer struct {
@@ -62,8 +72,11 @@ type record struct {
 	changed bool
 	// resumed marks an alarm's record from before a restart of crmd. It ends unless the alarm is raised again.
 	resumed bool
-	// down are the changes of the last plan that leave a resource without a node.
-	down []Change
+	// settledAt is the last Idle. outages are clauses about the services that were not back then.
+	settledAt time.Time
+	outages   []string
+	// awaitsServices keeps the record open for a while, because its services may still come back without help.
+	awaitsServices bool
 	// remains is the resource whose stop failed here, until it stops.
 	remains string
 	back    bool // the lost node is a member again
@@ -73,7 +86,8 @@ type record struct {
 
 // New makes a machine for a node.
 func New(node string) *Machine {
-	return &Machine{node: node, lost: make(map[string]*record), answers: make(map[string]answer), mode: "negligible"}
+	return &Machine{node: node, lost: make(map[string]*record), answers: make(map[string]answer), mode: "negligible",
+		orders: make(map[string]*order), changes: make(map[string]*record)}
 }
 
 // Step takes an event and returns the records that have changed.
@@ -82,7 +96,17 @@ func (m *Machine) Step(now time.Time, ev Event) []Output {
 	case Office:
 		m.office(now, ev.Leads)
 	case Stored:
+		if in := ev.Incident; in.Subject == m.node && (in.Kind == api.IncidentLoss || in.Kind == api.IncidentFence) {
+			m.isRebooted = false
+		}
 		m.stored(now, ev.Incident)
+		m.recordUnseenFence(now, m.matchOrder(&ev.Incident))
+	case Rebooted:
+		m.recordReboot(now)
+	case FenceOrdered:
+		m.trackOrder(now, ev.Event)
+	case Judged:
+		m.judge(now, ev)
 	case Alarmed:
 		m.alarmed(now, ev.Alarm)
 	case Throttled:
@@ -99,6 +123,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Output {
 			m.cluster(now, ev)
 		}
 	}
+	m.explainPause(now)
 	m.tend(now)
 	return m.outputs()
 }
@@ -131,7 +156,9 @@ func (m *Machine) cluster(now time.Time, ev Event) {
 	case Unrecovered:
 		m.keepOpen(now, ev)
 	case Idle:
-		m.idle(now)
+		if m.settle(now); !ev.AwaitsVerdict {
+			m.judge(now, Judged{At: now})
+		}
 	}
 }
 
@@ -148,13 +175,17 @@ func (m *Machine) Deadline() time.Time {
 
 // endsByItself: it is over when nothing has come for a while.
 func (r *record) endsByItself() bool {
-	return r.Kind == api.IncidentMonitor || r.Kind == api.IncidentQuorum || r.resumed
+	return r.Kind == api.IncidentMonitor || r.Kind == api.IncidentQuorum || r.resumed || r.awaitsServices
 }
 
 // tend ends what is over because nothing more came, and forgets nodes that do not come back.
 func (m *Machine) tend(now time.Time) {
 	for _, r := range slices.Clone(m.open) {
-		if r.endsByItself() && !now.Before(r.touched.Add(quiet)) {
+		switch {
+		case !r.endsByItself() || now.Before(r.touched.Add(quiet)):
+		case r.awaitsServices:
+			m.end(now, r, api.IncidentFailed)
+		default:
 			m.end(now, r, api.IncidentOver)
 		}
 	}
@@ -163,6 +194,8 @@ func (m *Machine) tend(now time.Time) {
 			delete(m.lost, node)
 		}
 	}
+	maps.DeleteFunc(m.orders, func(_ string, o *order) bool { return now.After(o.expires) })
+	maps.DeleteFunc(m.changes, func(_ string, r *record) bool { return r.Ended != 0 && now.Sub(r.touched) > quiet })
 }
 
 // outputs are the records that have changed, with their causes found anew.
@@ -172,6 +205,7 @@ func (m *Machine) outputs() []Output {
 		r.changed = false
 		r.Seq++
 		diagnose(&r.Incident)
+		m.matchOrder(&r.Incident)
 		out = append(out, Output{clone(r.Incident)})
 		for i := range m.foreign { // a DC that hands over has just put it there
 			if m.foreign[i].ID == r.ID {

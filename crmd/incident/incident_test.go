@@ -262,31 +262,6 @@ func TestFence_FailedOneBlocksTheRecordUntilItWorks(t *testing.T) {
 	}
 }
 
-func TestOutcome_SomethingThatDoesNotRunIsSaid(t *testing.T) {
-	s := newScript(t, "n2", true)
-	s.step(Lost{Node: "n1", Reason: "silent", Resources: []string{"db"}},
-		Planned{Transition: 1, Changes: []Change{{Verb: "Stop", Resource: "db", From: "n1", Reason: "no node"}}}, Idle{})
-	if in := s.only(api.IncidentLoss); in.State != api.IncidentFailed || !strings.Contains(in.Result, "db has no node to run on") {
-		t.Errorf("%s: %s", in.State, in.Result)
-	}
-}
-
-func TestOutcome_SaysWhyAResourceDoesNotRun(t *testing.T) {
-	for _, c := range []struct {
-		change Change
-		want   string
-	}{
-		{Change{Verb: "Stop", Resource: "db", From: "n1", Reason: "node availability", Why: "is to be stopped: target-role of db"}, "db is to be stopped: target-role of db"},
-		{Change{Verb: "Start", Resource: "db", To: "n2", Reason: "unrunnable disk start", Blocked: true}, "db cannot start: unrunnable disk start"},
-	} {
-		s := newScript(t, "n2", true)
-		s.step(Lost{Node: "n1", Reason: "silent", Resources: []string{"db"}}, Planned{Transition: 1, Changes: []Change{c.change}}, Idle{})
-		if in := s.only(api.IncidentLoss); !strings.Contains(in.Result, c.want) {
-			t.Errorf("%s, want %s", in.Result, c.want)
-		}
-	}
-}
-
 func TestOutcome_WhatDoesNotStopIsNotRecovered(t *testing.T) {
 	stop := Ended{Key: "k", Op: "db_stop_0", Task: "stop", Resource: "db", Node: "n1", Text: "error"}
 	s := newScript(t, "n2", true)

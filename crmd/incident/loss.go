@@ -136,6 +136,11 @@ func diagnoseLiveNode(in *api.Incident) bool {
 		in.Advice = []string{"Check that no firewall blocks crmd's TCP port (5420, unless crmd_port is set); hcs " +
 			"doctor tests it.",
 			"Read the log of crmd on " + node + " at that time: journalctl -u holdfast-crmd."}
+	case findCode(in, api.LossRemoteDaemon) != nil:
+		in.Cause = api.Cause{Name: string(api.LossRemoteDaemon), Confidence: api.Likely,
+			Text:    "the machine of " + node + " answered, but its holdfast-remote had exited or hung",
+			Because: []string{findCode(in, api.LossRemoteDaemon).Text}}
+		in.Advice = []string{"Read the log on " + node + " at that time: journalctl -u holdfast-remote."}
 	case findCode(in, api.LossUnannounced) != nil, findCode(in, api.LossDaemonDown) != nil:
 		in.Cause = api.Cause{Name: string(api.LossDaemonDown), Confidence: api.Certain,
 			Text: "corosyncd on " + node + " exited while the machine kept running, and before its resources were stopped"}
@@ -196,6 +201,9 @@ func findSilencing(in *api.Incident, list []sign) []sign {
 	return list
 }
 
+// remoteSilence is in the reason for the loss of a remote node.
+const remoteSilence = "lost: no heartbeat for"
+
 const crashAdvice = "Check the event log of its BMC (ipmitool sel list) for power and hardware, and its kernel log " +
 	"after the boot (journalctl -k -b -1, pstore, kdump)."
 
@@ -254,6 +262,11 @@ func diagnoseSilence(in *api.Incident) {
 			in.Cause.Name, in.Cause.Confidence, in.Advice = "node-down", api.Possible, in.Advice[:1]
 			in.Cause.Text = node + " stopped running: it lost its power, crashed or froze. " +
 				"It has restarted since, and has no record of having been cut off"
+			if saw(in, remoteSilence) {
+				in.Cause.Name = api.Unknown
+				in.Cause.Confidence, in.Cause.Text = api.Unknown, "no cluster node reached "+node+": it lost its "+
+					"power, crashed, froze or was cut off. A remote node keeps no records that would tell these apart"
+			}
 		}
 		for _, s := range list {
 			in.Cause.Because = append(in.Cause.Because, fmt.Sprintf("%s was raised on %s %s, but its heartbeat was "+

@@ -35,6 +35,7 @@ func (m *Machine) nodeLost(now time.Time, ev Lost) {
 				m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: x.fenceCause(), Text: shotFor + x.Headline})
 			}
 		}
+		m.blameOrder(now, r, ev)
 	}
 	if ev.LastHeard > 0 && ev.LastHeard < r.Started {
 		m.evidence(now, r, api.IncidentEvidence{At: ev.LastHeard, Node: m.node, Text: "last heartbeat of " + ev.Node})
@@ -174,8 +175,14 @@ const skew = time.Second
 
 func (m *Machine) left(now time.Time, ev Left) {
 	m.silenced(now, ev.Node)
+	text := ev.Node + " left the cluster cleanly"
 	if r := m.find(func(r *record) bool { return r.recovers() && r.concerns(ev.Node) }); r != nil {
-		m.note(now, r, ev.Node+" left the cluster cleanly")
+		m.note(now, r, text)
+	} else if m.changes[ev.Node] == nil { // otherwise an older incident would seem to explain why it is offline
+		r := m.start(now, api.IncidentChange, ev.Node, text)
+		r.Severity, r.Node = api.Info, ev.Node
+		m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: api.CauseNodeLeft, Text: text})
+		m.end(now, r, api.IncidentOver)
 	}
 }
 

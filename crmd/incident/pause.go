@@ -58,6 +58,33 @@ func (m *Machine) recordPause(now time.Time, ev Paused) {
 	r.Advice = []string{"Look for a VM snapshot, a live migration or a switch event at that time.",
 		"If longer pauses are expected, raise [totem] stall_grace; hcs doctor timeouts shows the value in force."}
 	m.end(now, r, api.IncidentOver)
+	m.pause = r
+}
+
+// explainPause finds the cause of the last pause in the silent node's own alarms, which arrive after it is back.
+func (m *Machine) explainPause(now time.Time) {
+	r := m.pause
+	if r == nil || now.Sub(r.touched) > quiet {
+		m.pause = nil
+		return
+	}
+	for _, a := range m.alarms {
+		if a.Node != r.Node || max(a.Raised, a.Updated) < r.Started || a.Raised > r.Ended+witnessWindow.Milliseconds() {
+			continue
+		}
+		cause := api.Cause{Name: a.Name, Confidence: api.Likely,
+			Because: []string{a.Node + " has reported: " + a.Summary}}
+		switch {
+		case a.Name == "heartbeat.stall" && a.Subject == "":
+			cause.Text, m.pause = r.Node+" has paused", nil // that outranks a network alarm
+		case a.Name == "heartbeat.network" && r.Cause.Name == api.Unknown:
+			cause.Text = r.Node + " kept running, but was cut off"
+		default:
+			continue
+		}
+		r.Cause = cause
+		m.touch(now, r)
+	}
 }
 
 func fromMillis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

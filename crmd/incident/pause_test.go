@@ -52,3 +52,14 @@ func TestPause_NamesItsLengthAndMargin(t *testing.T) {
 		t.Errorf("%+v", in)
 	}
 }
+
+func TestPause_IsExplainedByTheSilentNodesOwnAlarm(t *testing.T) {
+	for name, subject := range map[string]string{"heartbeat.stall": "", "heartbeat.network": "n1"} {
+		own := alarm(name, "n2", subject, start)
+		s := newScript(t, "n1", false)
+		s.step(Paused{Pauses: []api.Pause{{Name: "n2", Ended: start.UnixMilli() + 1000, For: 3000}}}, Alarmed{own})
+		if c := s.only(api.IncidentPause).Cause; c.Name != own.Name {
+			t.Errorf("cause %+v, want %s", c, own.Name)
+		}
+	}
+}

@@ -9,25 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 )
 
-// outcome is the state in which a record of a recovery ends.
-func (r *record) outcome() string {
-	for _, x := range r.fate() {
-		if !x.ok {
-			return api.IncidentFailed
-		}
-	}
-	if r.Kind == api.IncidentChange || r.Isolated {
-		return api.IncidentOver
-	}
-	if r.remains != "" && !r.fenced() || r.Kind == api.IncidentMultiple && !r.endedDuplicate() {
-		return api.IncidentFailed
-	}
-	if slices.ContainsFunc(r.down, func(c Change) bool { return slices.Contains(r.Resources, c.Resource) }) {
-		return api.IncidentFailed
-	}
-	return api.IncidentRecovered
-}
-
 // fenced reports whether a node was proven down.
 func (r *record) fenced() bool {
 	return slices.ContainsFunc(r.Actions, func(a api.IncidentAction) bool { return isFence(a) && a.Done != 0 && a.OK })
@@ -74,6 +55,8 @@ func result(r *record) string {
 			strings.Join(r.Resources, ", "), span(took))
 	case api.IncidentPause:
 		return r.Subject + " stayed in the cluster"
+	case api.IncidentReboot:
+		return "crmd runs on " + r.Subject + " again"
 	case api.IncidentQuorum:
 		return r.Headline
 	}
@@ -98,18 +81,13 @@ func result(r *record) string {
 			words = append(words, e.resource+" is stopped")
 		}
 	}
-	for _, c := range r.down {
-		x := c.Resource
-		if r.Kind != api.IncidentChange && !r.Isolated && slices.Contains(r.Resources, x) && !slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, x+" runs") }) {
-			words = append(words, c.remains())
-		}
-	}
 	if r.remains != "" && !r.fenced() && len(words) == 0 {
 		words = append(words, fmt.Sprintf("%s could not be stopped on %s", r.remains, r.Node))
 	}
 	if r.Kind == api.IncidentMultiple && !r.endedDuplicate() {
 		words = append(words, "the cluster has not stopped any copy of "+r.Subject)
 	}
+	words = append(slices.Clone(r.outages), words...)
 	if n := len(words); n > maxWords {
 		words = append(words[:maxWords], fmt.Sprintf("and %d more", n-maxWords))
 	}

@@ -17,8 +17,8 @@ type Trigger struct {
 
 // triggerOrder ranks the triggers of one plan. Those that usually accompany another one come after it.
 var triggerOrder = []api.EvidenceCode{
-	api.CauseNodeLost, api.CauseQuorum, api.CauseTicketExpired, api.CauseResourceFailure, api.CauseAsked,
-	api.CauseNodeJoined, api.CauseNodeLeft,
+	api.CauseUncleanBoot, api.CauseNodeLost, api.CauseQuorum, api.CauseTicketExpired, api.CauseResourceFailure,
+	api.CauseAsked, api.CauseNodeJoined, api.CauseNodeLeft,
 	api.CauseHealth, api.CauseConnectivity, api.CausePromotionScore, api.CauseAttribute, api.CauseFailureCleared,
 	api.CauseProbe, api.CauseOwnChange, api.CauseTimer, api.CauseNewDC,
 }
@@ -34,7 +34,8 @@ var triggerAdvice = map[api.EvidenceCode]string{
 		"hcs constraint shows the rules that use it.",
 	api.CauseTicketExpired: "Check that boothd runs on this site and reaches the other sites: hcs booth status. " +
 		"Do not grant the ticket by hand: another site may hold it.",
-	api.CauseTimer: "Look for a failure-timeout, a date rule or a move with a lifetime that ended at that time.",
+	api.CauseUncleanBoot: crashAdvice,
+	api.CauseTimer:       "Look for a failure-timeout, a date rule or a move with a lifetime that ended at that time.",
 }
 
 // describeTriggers says why a plan was made, or returns the controller's own term if no trigger was recorded.
@@ -75,11 +76,53 @@ func (m *Machine) startChange(now time.Time, ev Planned) *record {
 			t.Code == api.CauseTicketExpired) {
 			r.Node, r.Severity = t.Node, api.Warning
 		}
+		if i == 0 && t.Code == api.CauseUncleanBoot {
+			r.Node, r.Severity = t.Node, api.Critical
+		}
+		if node := findAskedNode(t, ev.Changes); node != "" && r.Node == "" {
+			r.Node, m.changes[node] = node, r
+		}
 		if t.Code == api.CauseHealth {
 			m.alarmsOf(now, r, t.Node)
 		}
 	}
 	return r
+}
+
+// findAskedNode returns the node that a request is about, such as for a standby or a shutdown, or "".
+func findAskedNode(t Trigger, changes []Change) string {
+	if t.Code != api.CauseAsked {
+		return ""
+	}
+	words := strings.FieldsFunc(t.Text, func(c rune) bool { return strings.ContainsRune(" ,:;()", c) })
+	for _, c := range changes {
+		if t.Node == "" && c.From != "" && slices.Contains(words, c.From) && strings.Contains(t.Text, "standby") {
+			return c.From
+		}
+	}
+	return t.Node
+}
+
+// recordReboot is the only record of an outage that no other node has seen, such as a power failure of all nodes.
+func (m *Machine) recordReboot(now time.Time) {
+	r := m.start(now, api.IncidentReboot, m.node, m.node+" has booted after it had stopped without a clean shutdown")
+	r.Node, r.Severity, m.isRebooted = m.node, api.Info, true
+	m.end(now, r, api.IncidentOver)
+}
+
+// addBootTrigger explains the first plan after this node's unclean boot, if no other node has kept anything running.
+func (m *Machine) addBootTrigger(ev Planned) []Trigger {
+	wasRunning := func(c Change) bool { return c.Verb != "Start" && c.Verb != "Promote" }
+	isColdStart := m.isRebooted && !slices.ContainsFunc(ev.Changes, wasRunning) &&
+		slices.ContainsFunc(ev.Triggers, func(t Trigger) bool { return t.Code == api.CauseNewDC })
+	if slices.ContainsFunc(ev.Changes, func(c Change) bool { return !c.Blocked }) {
+		m.isRebooted = false
+	}
+	if !isColdStart {
+		return ev.Triggers
+	}
+	return append(slices.Clone(ev.Triggers), Trigger{Code: api.CauseUncleanBoot, Node: m.node,
+		Text: m.node + " has booted after a power loss, a crash or a reset, and no other node recorded its loss"})
 }
 
 // diagnoseChange explains why the cluster acted although no node and no resource had failed. The first trigger is

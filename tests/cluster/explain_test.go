@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/hcs/incidents"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // recorder gives every crmd its incident machine and every node its archive. Vitals, alarms and gossip are not
@@ -37,6 +38,11 @@ func newRecorder(c *Cluster) *recorder {
 }
 
 func (r *recorder) happened(d *crm, ev incident.Event) {
+	if _, isIdle := ev.(incident.Idle); isIdle {
+		r.step(d, incident.Idle{AwaitsVerdict: true})
+		ev = incident.Judged{At: d.clock(),
+			Verdict: verdict.Judge(verdict.Input{Doc: d.machine.Document(), Now: d.clock(), Explain: true})}
+	}
 	r.step(d, ev)
 	if lost, ok := ev.(incident.Lost); ok && lost.LastHeard != 0 {
 		n := r.c.node(lost.Node)
