@@ -160,6 +160,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.peers.HandleJoin(joinHandler(d.cfg.Dirs, &d.raft))
 	d.publish()
 	d.incidents.resume(time.Now())
+	d.incidents.trackBoot(time.Now(), d.cfg.Dirs)
 	d.raft.applied(store.Applied{Content: d.store.Content()})
 	d.remotes.host.Resume()
 	left := errors.New("this node has left the cluster")

@@ -34,6 +34,7 @@ func (d *Daemon) tellProven(ctx context.Context, n api.FencedNode) {
 // fenceHappened takes what fenced says of a fence, whoever asked for it.
 func (d *Daemon) fenceHappened(ev api.FenceEvent) error {
 	d.agents.Fence(ev)
+	d.incidents.trackOrder(ev)
 	return d.control.input(controller.FenceHappened{Event: ev})
 }
 

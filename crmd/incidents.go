@@ -26,6 +26,7 @@ type incidents struct {
 	planner  *planner.Planner
 	observer *observer.Observer
 	counts   *counts
+	control  *control
 	burst    saveBurst
 	kept     map[string]bool // inputs of the scheduler that were read; only the loop touches it
 	log      *slog.Logger
@@ -59,6 +60,9 @@ func (i *incidents) happened(now time.Time, ev incident.Event) {
 			x.Digests = i.observer.Digests(x.Node, failureDigests)
 			ev = x
 		}
+	case incident.Idle:
+		i.settle(now)
+		return
 	case incident.Planned:
 		if len(x.Changes) > 0 {
 			i.tasks.spawn(func(context.Context) {

@@ -268,7 +268,7 @@ func (d *Daemon) wireCluster() {
 			return d.calls.Post(func(now time.Time) { d.incidents.step(now, incident.Stored{Incident: in}) })
 		}})
 	d.incidents = incidents{calls: d.calls, tasks: &d.tasks, machine: incident.New(d.node), archive: d.archive, exchange: d.exchange, planner: d.planner,
-		observer: d.observer, counts: &d.counts, kept: make(map[string]bool), log: d.log}
+		observer: d.observer, counts: &d.counts, control: &d.control, kept: make(map[string]bool), log: d.log}
 	d.exporter = exporter{node: d.node, dirs: d.cfg.Dirs, control: &d.control, snaps: &d.snaps, file: &d.file, observer: d.observer, archive: d.archive, counts: &d.counts}
 	d.health = healthChecks{node: d.node, control: &d.control, operations: &d.operations, views: d.views, snaps: &d.snaps,
 		file: &d.file}
