@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/scrape"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/vitals/detect"
 	"github.com/holdfast-ha/holdfast/vitals/observer"
@@ -111,15 +112,17 @@ func (e *exporter) address() string {
 // pageFor is the page for a client of the socket. A client who may not read the whole CIB gets only what the part that is not hidden
 // says.
 func (e *exporter) pageFor(ctx context.Context) string {
-	who, doc := ipc.Who(ctx), e.snaps.doc()
-	if s, err := rights.Of(doc, who); err == nil && s.All() {
+	s := e.snaps.load()
+	who, doc := ipc.Who(ctx), s.doc
+	if sight, err := rights.Of(doc, who); err == nil && sight.All() {
 		return e.page(ctx)
 	}
 	var p exposition.Page
 	ok := false
 	if doc != nil {
 		if view, _, err := acl.Guard(doc, who.User, who.Groups); err == nil {
-			ok = pacemakerMetrics(&p, cib.Completed(view, cib.VersionOf(doc)))
+			ok = addCIBMetrics(&p, cib.Completed(view, cib.VersionOf(doc)), verdict.Input{
+				Daemons: &verdict.Daemons{CRM: &s.status}, Hidden: verdict.HidesServices(doc, view)})
 		}
 	}
 	p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.").Set(ok, "collector", "pacemaker")
@@ -142,7 +145,7 @@ func (e *exporter) page(ctx context.Context) string {
 	}
 	metrics.Own(&p, &f)
 	metrics.AddTickets(&p, s.doc, began)
-	ok := pacemakerMetrics(&p, s.doc)
+	ok := addCIBMetrics(&p, s.doc, verdict.Input{Daemons: &verdict.Daemons{CRM: &s.status}})
 	success := p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.")
 	took := p.Gauge("ha_cluster_scrape_duration_seconds", "Duration of a collector scrape.")
 	success.Set(ok, "collector", "pacemaker")
@@ -165,8 +168,10 @@ func (e *exporter) neighbour(ctx context.Context, daemon string) (string, error)
 	return scrape.Read(ctx, e.dirs.Socket(daemon))
 }
 
-// pacemakerMetrics reads the CIB as the scheduler does. One that breaks it makes the collector fail, not crmd.
-func pacemakerMetrics(p *exposition.Page, doc *cibxml.Element) (ok bool) {
+// addCIBMetrics reads the CIB as the scheduler does. One that breaks it makes the collector fail, not crmd.
+func addCIBMetrics(p *exposition.Page, doc *cibxml.Element, in verdict.Input) (ok bool) {
+	in.Now = time.Now()
+	defer func() { metrics.AddVerdict(p, verdict.Judge(in)) }()
 	if doc == nil {
 		return false
 	}
@@ -179,6 +184,7 @@ func pacemakerMetrics(p *exposition.Page, doc *cibxml.Element) (ok bool) {
 	if err != nil {
 		return false
 	}
-	metrics.Pacemaker(p, sched.Parse(sched.Input{Doc: current, Now: time.Now().Unix(), Zone: time.Local}))
+	in.Model = sched.Parse(sched.Input{Doc: current, Now: in.Now.Unix(), Zone: time.Local})
+	metrics.Pacemaker(p, in.Model)
 	return true
 }
