@@ -100,7 +100,9 @@ A does not run: no node may run it: n1: rule r of location constraint l (date lt
 node n2 is in maintenance
     hcs node unmaintenance n2
 n2 is in maintenance; it is not running, and will not be started
-    hcs resource update n2 meta maintenance=false`},
+    hcs resource update n2 meta maintenance=false
+the state of A is unknown: it is not monitored during maintenance
+    `},
 		"instances from before the clone was changed": {"-- resources --\n<clone id=\"cl\" meta=\"globally-unique=true clone-max=1\"><dummy id=\"A\"/></clone>\n-- history --\nn2 A start\n", `
 A is still running on n2 with its previous configuration; it is about to start on n1
     hcs explain A

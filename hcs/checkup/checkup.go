@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // Severity is how bad a problem is.
@@ -49,10 +50,13 @@ type Facts struct {
 	Throttled []api.ThrottleNode
 	// Readiness says which failover would not work.
 	Readiness *api.Readiness
+	// Verdict says which services run. If it is nil, it is derived from the other facts.
+	Verdict *verdict.Verdict
 }
 
 // Find lists what needs attention, the worst first.
 func Find(f Facts) []Problem {
+	f.Verdict = f.judge()
 	c := &checker{Facts: f, list: []Problem{}}
 	c.membership()
 	if f.Cluster != nil && f.Partial {
@@ -65,12 +69,14 @@ func Find(f Facts) []Problem {
 		if f.Diagnosis != nil {
 			c.resources()
 			c.unpromoted()
+			c.checkOutages()
 			c.loops()
 			c.heldStops()
 		}
 		c.failures()
 		c.settings()
 	}
+	c.checkUnknown()
 	c.throttle()
 	c.paths()
 	c.links()

@@ -3,8 +3,7 @@ package checkup
 import (
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/hcs/state"
-	"github.com/holdfast-ha/holdfast/sched/account"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // Health is the state of the whole cluster in one word.
@@ -15,67 +14,79 @@ const (
 	Healthy Health = "healthy"
 	// Degraded means that every service runs, but something needs attention.
 	Degraded Health = "degraded"
+	// Unknown means that no service is known to be down, but the state of some is stale, unmonitored or hidden.
+	Unknown Health = "unknown"
 	// Unavailable means that a service which should run does not, or that this partition may run none.
 	Unavailable Health = "unavailable"
 )
 
 // JudgeHealth sums up the facts, and the problems that were found in them.
 func JudgeHealth(f Facts, problems []Problem) Health {
-	switch {
-	case isUnavailable(f):
+	switch availability := f.judge().Availability; {
+	case availability == verdict.Unavailable:
 		return Unavailable
+	case availability == verdict.Uncertain:
+		return Unknown
 	case slices.ContainsFunc(problems, func(p Problem) bool { return p.Severity != Note }):
 		return Degraded
 	}
 	return Healthy
 }
 
-func isUnavailable(f Facts) bool {
-	quorate := f.Cluster == nil || f.Cluster.Quorate
+// Observe returns the input for the verdict on the facts.
+func (f Facts) Observe() verdict.Input {
+	in := f.Diagnosis.Observe()
+	if f.CRM != nil || f.Corosync != nil {
+		in.Daemons = &verdict.Daemons{CRM: f.CRM}
+	}
 	if f.Corosync != nil {
-		quorate = f.Corosync.View.Quorum.Quorate
+		in.Daemons.View = &f.Corosync.View
 	}
-	if f.Cluster == nil || f.Diagnosis == nil {
-		return !quorate
-	}
-	if !quorate && f.Cluster.QuorumPolicy != "ignore" && f.Cluster.QuorumPolicy != "freeze" {
-		return true
-	}
-	return len(f.Diagnosis.WithoutPassive(f.Cluster.Now).Unpromoted) > 0 || len(listDownServices(f)) > 0
+	return in
 }
 
-// listDownServices returns the services that should run, and do not.
-func listDownServices(f Facts) (down []string) {
-	resources, parts := f.Cluster.Index(), indexBundleParts(f.Cluster)
-	for _, c := range f.Diagnosis.WithoutPassive(f.Cluster.Now).Conditions {
-		if p, ok := parts[c.Resource]; ok && p.hasRunningReplica() {
-			continue
-		}
-		if c.Wanted && c.Cause != account.Maintenance && c.Cause != account.Unmanaged && isDown(resources[c.Resource]) {
-			down = append(down, c.Resource)
-		}
+func (f Facts) judge() *verdict.Verdict {
+	if f.Verdict != nil {
+		return f.Verdict
 	}
-	return down
+	v := verdict.Judge(f.Observe())
+	return &v
 }
 
 // checkVisibleServices reports what a restricted user can observe, without the causes.
 func (c *checker) checkVisibleServices() {
-	if c.Diagnosis != nil {
-		for _, id := range listDownServices(c.Facts) {
-			c.add(Bad, "hcs explain "+id, "%s does not run", id)
+	for _, s := range c.Verdict.List(verdict.Down) {
+		if s.Unpromoted {
+			c.add(Bad, "hcs explain "+s.ID, "%s has no promoted instance", s.ID)
+		} else {
+			c.add(Bad, "hcs explain "+s.ID, "%s does not run", s.ID)
 		}
-		c.unpromoted()
 	}
 	c.failures()
 	c.add(Note, "", "access control hides a part of the configuration from this user")
 }
 
-// isDown reports whether a service has no instance that works. Fence devices and connections are not services.
-func isDown(r *state.Resource) bool {
-	if r == nil || r.Kind == "fence" || r.Agent == connectionAgent {
-		return false
+// checkOutages reports the services that are down although the scheduler has nothing to say about them, as during a
+// slow start.
+func (c *checker) checkOutages() {
+	for _, s := range c.Verdict.List(verdict.Down) {
+		if x := c.Diagnosis.Of(s.ID); s.Cause == "" && (x == nil || x.Cause == "") {
+			c.add(Bad, "hcs explain "+s.ID, "%s is not available: %s", s.ID, s.Why)
+		}
 	}
-	return !slices.ContainsFunc(r.Active, func(p state.Place) bool {
-		return p.Role != "Stopped" && !p.Failed && !p.Unclean && p.Pending != "start"
-	})
+}
+
+// checkUnknown names the services whose state is not known, one line for each reason.
+func (c *checker) checkUnknown() {
+	var reasons []string
+	ids := map[string][]string{}
+	for _, s := range c.Verdict.List(verdict.Unknown) {
+		if ids[s.Why] == nil {
+			reasons = append(reasons, s.Why)
+		}
+		ids[s.Why] = append(ids[s.Why], s.ID)
+	}
+	for _, why := range reasons {
+		c.add(Note, "", "the state of %s is unknown: %s", names(ids[why]), why)
+	}
 }

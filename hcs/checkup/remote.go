@@ -1,15 +1,15 @@
 package checkup
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/sched/account"
 )
-
-const connectionAgent = "ocf:pacemaker:remote"
 
 // checkRemoteNode reports the states in which a remote, guest or bundle node differs from a cluster node. It returns
 // false for the other states.
@@ -119,9 +119,13 @@ func indexBundleParts(cluster *state.Cluster) map[string]bundlePart {
 	return parts
 }
 
-// hasRunningReplica reports whether the bundle still provides its service.
-func (p bundlePart) hasRunningReplica() bool {
-	return slices.ContainsFunc(p.bundle.Members, func(m state.Resource) bool { return !isDown(&m) })
+// hasRunningReplica reports whether a bundle still provides its service.
+func (c *checker) hasRunningReplica(bundle *state.Resource) bool {
+	services := c.Verdict.Index()
+	return slices.ContainsFunc(bundle.Members, func(m state.Resource) bool {
+		s := services[cmp.Or(m.Replica.Resource, m.Replica.Container)]
+		return s != nil && (s.IsUp() || s.Unpromoted || s.State == verdict.Unknown)
+	})
 }
 
 // checkBundlePart says once for each replica why it does not run. It returns false for other conditions.
@@ -133,7 +137,7 @@ func (c *checker) checkBundlePart(x account.Condition, p bundlePart) bool {
 		return true // its failures are listed anyway
 	}
 	severity := Bad
-	if p.hasRunningReplica() {
+	if c.hasRunningReplica(p.bundle) {
 		severity = Attention
 	}
 	c.add(severity, c.ways(x), "container %s of bundle %s does not run: %s", x.Resource, p.bundle.ID, x.Why)

@@ -72,7 +72,7 @@ hcs explain describes one of them in detail.`,
 		Flags: func(f *pflag.FlagSet) {
 			verb.Span(f, &since, "since", "how far back to look")
 			f.StringVar(&q.Kind, "kind", "", "only this `kind`: node-lost, fence, resource-failure, multiple-active, change, quorum, throttle, alarm, late-monitor, "+
-				"pause")
+				"pause, reboot")
 			f.BoolVar(&q.Open, "open", false, "only open incidents")
 		},
 		Run: func(ctx context.Context, args []string) error {

@@ -43,6 +43,21 @@ func Recent(ctx context.Context, s *session.Session, subjects []string) (*api.In
 // Pick is the index of the incident that hcs explain describes, in a list with the newest first.
 func Pick(list []api.Incident) int { return max(0, slices.IndexFunc(list, telling)) }
 
+// Explain is the incident that explains the present state of a subject, nil if none does, and the others in which
+// something was done.
+func Explain(ctx context.Context, s *session.Session, about Subject) (*api.Incident, []api.Incident, error) {
+	list, err := List(ctx, s, Query{Subjects: about.Names, Since: s.Now().Add(-lookback)})
+	if err != nil {
+		return nil, nil, err
+	}
+	pick := about.Pick(list)
+	if pick < 0 {
+		return nil, others(list, ""), nil
+	}
+	in, err := Get(ctx, s, list[pick].ID)
+	return in, others(list, list[pick].ID), err
+}
+
 // others are the telling incidents of a list but one.
 func others(list []api.Incident, but string) []api.Incident {
 	list = slices.DeleteFunc(slices.Clone(list), func(in api.Incident) bool { return !telling(in) || in.ID == but })

@@ -72,7 +72,7 @@ func (s *Session) view(ctx context.Context, q query) (doc *cibxml.Element, parti
 	if err != nil {
 		return nil, false, err
 	}
-	s.partial = reply.Partial
+	s.partial, s.hidesServices = reply.Partial, reply.Partial && !reply.ShowsServices
 	if doc, err = cibxml.Parse(reply.XML); err != nil {
 		return nil, false, fmt.Errorf("cannot read the configuration: %w", err)
 	}

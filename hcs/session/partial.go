@@ -47,3 +47,6 @@ func named(parent *cibxml.Element, tag, id string, nameValues ...string) *cibxml
 	}
 	return parent.WithChild(old, cib.WithAttrs(next, nameValues...))
 }
+
+// HidesServices reports whether the document that View returned last may lack resources or their state.
+func (s *Session) HidesServices() bool { return s.hidesServices }

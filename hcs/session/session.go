@@ -38,6 +38,8 @@ type Session struct {
 	CIBFile string
 	// partial tells that access control hides something of the document that View returned last.
 	partial bool
+	// hidesServices tells that this may include resources or their state.
+	hidesServices bool
 	// Wait is how long a command waits for what it changed to be carried out; 0 does not wait.
 	Wait time.Duration
 }

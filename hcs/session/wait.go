@@ -111,6 +111,9 @@ func (s *Session) await(ctx context.Context, version string, goal *state.Goal, o
 			case failed != nil && over:
 				return failed
 			case current && quiet >= quietPolls && (!left || quiet >= stalledPolls), reached >= quietPolls:
+				for _, text := range goal.ListWarnings(d) {
+					s.Warn("%s", text)
+				}
 				return notDone(otherwise, goal.Missed(d))
 			case over:
 				return Fail(api.CodeTimeout, "%s", strings.Join(append(goal.Missed(d), fmt.Sprintf(
@@ -153,7 +156,7 @@ func (s *Session) diagnosis(ctx context.Context, st *api.CRMStatus) (*state.Diag
 	if err != nil {
 		s.Warn("cannot tell whether the resources reached their target state: %v", err)
 	}
-	if st == nil {
+	if st == nil || st.View.Stale {
 		return d, false, nil
 	}
 	have, err := cib.ParseVersion(st.CIBVersion)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/rule"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/sched"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -42,6 +43,15 @@ func Diagnose(doc *cibxml.Element, now time.Time) (d *Diagnosis, err error) {
 	spellRules(doc, d.Conditions)
 	spellRules(doc, d.Unpromoted)
 	return d, nil
+}
+
+// Observe returns the input for the verdict on the diagnosed CIB. A diagnosis that has failed observes nothing.
+func (d *Diagnosis) Observe() verdict.Input {
+	if d == nil || d.Plan == nil {
+		return verdict.Input{}
+	}
+	return verdict.Input{Now: time.Unix(d.Plan.Model.NowUnix, 0),
+		Causes: &verdict.Causes{Plan: d.Plan, Conditions: d.Conditions, Unpromoted: d.Unpromoted}}
 }
 
 // spellRules adds to each obstacle that is a rule what the rule says.

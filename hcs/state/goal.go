@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/compile"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -16,6 +17,8 @@ import (
 type Goal struct {
 	// up are to run in the end, down are not to run any more.
 	up, down []string
+	// promoted are the resources for which the scheduler foresees a promoted instance.
+	promoted []string
 	// concerned are all of which something becomes because of the change; with all, every resource is.
 	concerned []string
 	all       bool
@@ -35,6 +38,7 @@ func NewGoal(before, after *cibxml.Element, now time.Time) *Goal {
 		return g
 	}
 	changed := becomes(was, is)
+	g.promoted = listPromotions(is)
 	for _, c := range is.Conditions {
 		old := was.Of(c.Resource)
 		ran := old != nil && len(old.On) > 0
@@ -60,6 +64,7 @@ func NewGoal(before, after *cibxml.Element, now time.Time) *Goal {
 func Run(doc *cibxml.Element, now time.Time, ids ...string) *Goal {
 	g := &Goal{}
 	d, _ := Diagnose(doc, now) // of what cannot be judged nothing is asked
+	g.promoted = listPromotions(d)
 	var members []string
 	for _, id := range ids {
 		members = append(members, d.Members(id)...)
@@ -71,6 +76,18 @@ func Run(doc *cibxml.Element, now time.Time, ids ...string) *Goal {
 		}
 	}
 	return g
+}
+
+func listPromotions(d *Diagnosis) (ids []string) {
+	if d.Plan == nil {
+		return nil
+	}
+	for _, r := range d.Plan.Model.All {
+		if r.Kind == model.Primitive && d.Plan.Assignment.S.Rsc(r).NextRole == model.Promoted {
+			ids = append(ids, r.XMLID)
+		}
+	}
+	return ids
 }
 
 // becomes are the resources of which something else becomes after a change than would have without it.
@@ -128,30 +145,69 @@ func (g *Goal) Left(d *Diagnosis) []string {
 			add(r)
 		}
 	}
+	for _, s := range g.listUnpromoted(d) { // its agents may still be choosing a primary
+		if slices.Contains(g.promoted, s.ID) && !slices.Contains(left, s.ID) {
+			left = append(left, s.ID)
+		}
+	}
 	return left
+}
+
+func (g *Goal) listUnpromoted(d *Diagnosis) []verdict.Service {
+	v := verdict.Judge(d.Observe())
+	return slices.DeleteFunc(v.List(verdict.Down), func(s verdict.Service) bool {
+		return !s.Unpromoted || !slices.Contains(g.up, s.ID)
+	})
+}
+
+// demandsPromotion reports whether a resource without a promoted instance has missed the goal. It has not if the
+// cluster never had a candidate: the change has asked for that, or the agents have yet to set a promotion score.
+func (g *Goal) demandsPromotion(d *Diagnosis, id string) bool {
+	return slices.Contains(g.promoted, id) || slices.ContainsFunc(d.Plan.Model.Failures, func(o *model.Op) bool {
+		return o.Task == "promote" && o.Rsc != nil && o.Rsc.XMLID == id
+	})
 }
 
 // Missed says what did not come about, with the reason, a line for each resource; none when all is as it was asked for.
 func (g *Goal) Missed(d *Diagnosis) []string {
+	v := verdict.Judge(d.Observe())
+	if len(g.up)+len(g.down) > 0 && len(v.Doubts) > 0 {
+		return []string{"cannot tell whether the resources reached their target state: " + v.Doubts[0]}
+	}
 	var missed []string
+	services := v.Index()
+	// One instance of a clone can be in trouble while the service runs.
+	troubles := []account.Cause{account.Failed, account.Blocked, account.Lost, account.Circling}
 	for _, id := range g.up {
-		c := d.Of(id)
-		switch {
-		case c == nil || !c.Wanted: // somebody else changed it meanwhile
-		case len(c.On) == 0:
+		switch s, c := services[id], d.Of(id); {
+		case s == nil || c == nil || !c.Wanted: // somebody else changed it meanwhile
+		case len(s.On) == 0:
 			missed = append(missed, id+" does not run: "+c.Why)
-		case c.Cause == account.Failed || c.Cause == account.Blocked || c.Cause == account.Multiple || c.Cause == account.Lost || c.Cause == account.Circling:
+		case slices.Contains(troubles, c.Cause):
 			missed = append(missed, id+" is not in its target state: "+c.Why)
+		case s.Unpromoted && !g.demandsPromotion(d, id):
+		case s.State == verdict.Down || s.State == verdict.Duplicated:
+			missed = append(missed, id+" is not in its target state: "+s.Why)
 		}
 	}
 	for _, id := range g.down {
-		if c := d.Of(id); c != nil && len(c.On) > 0 {
-			text := id + " still runs on " + strings.Join(c.On, " and ")
-			if c.Why != "" {
+		if s, c := services[id], d.Of(id); s != nil && len(s.On) > 0 {
+			text := id + " still runs on " + strings.Join(s.On, " and ")
+			if c != nil && c.Why != "" {
 				text += ": " + c.Why
 			}
 			missed = append(missed, text)
 		}
 	}
 	return missed
+}
+
+// ListWarnings names the resources that have reached the goal, and still serve no client.
+func (g *Goal) ListWarnings(d *Diagnosis) (warnings []string) {
+	for _, s := range g.listUnpromoted(d) {
+		if !g.demandsPromotion(d, s.ID) {
+			warnings = append(warnings, s.ID+" runs, but "+s.Why)
+		}
+	}
+	return warnings
 }

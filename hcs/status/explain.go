@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/show"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // defaultSince is how far back explain looks.
@@ -92,7 +93,10 @@ type Explanation struct {
 	Timeline []api.TimelineEvent `json:"timeline"`
 	// Supervision is how its processes are watched, on each node where it is active.
 	Supervision []api.Supervision `json:"supervision,omitempty"`
-	// Incident is the last one that the subject was part of; Others are those beside it, newest first.
+	// Services are the subject's primitives that are not as configured. Alarms are a node's informational ones.
+	Services []verdict.Service `json:"services,omitempty"`
+	Alarms   []api.Alarm       `json:"alarms,omitempty"`
+	// Incident is the one that explains the subject's present state; Others are those beside it, newest first.
 	Incident *api.Incident  `json:"incident,omitempty"`
 	Others   []api.Incident `json:"others,omitempty"`
 }
@@ -157,11 +161,14 @@ func tell(s *session.Session, in *api.Incident, others []api.Incident, err error
 }
 
 func explain(ctx context.Context, s *session.Session, subject string, since time.Time) (*Explanation, error) {
-	doc, err := s.Document(ctx)
+	o, err := observe(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	st := state.Read(doc, s.Now())
+	if o.docErr != nil {
+		return nil, o.docErr
+	}
+	doc, st := o.doc, o.Cluster
 	e := &Explanation{Subject: subject, Problems: []checkup.Problem{}, Scores: []forecast.NodeScore{}, Decisions: []api.Note{}, Pending: []session.Effect{}, Notes: []api.Note{}, Timeline: []api.TimelineEvent{}}
 	if subject != "" {
 		e.Resource, e.Node = st.Find(subject), st.Node(subject)
@@ -170,22 +177,15 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 			return nil, session.Fail(api.CodeNoSuchObject, "%v, and no node has that name", err)
 		}
 	}
-	var why map[string]string
-	if s.CIBFile == "" {
-		why = unfenced(ctx, s, st)
-	}
-	markBoothTickets(s, st)
-	facts := checkup.Facts{}
-	if !s.Blind(doc) {
-		facts = checkup.Facts{Cluster: st, Diagnosis: diagnose(s, doc), Unfenced: why}
-		facts.Throttled = keepWaiters(fetchWaiters(ctx, s, facts.Diagnosis), e)
-	}
+	facts := o.facts
+	facts.Throttled, facts.Partial = keepWaiters(facts.Throttled, e), s.Blind(doc)
 	for _, p := range checkup.Find(facts) {
 		if subject == "" || slices.ContainsFunc(e.about(), func(name string) bool { return mentions(p.Text, name) }) {
 			e.Problems = append(e.Problems, p)
 		}
 	}
-	if e.Resource != nil && facts.Cluster != nil && facts.Diagnosis.Plan != nil {
+	about := e.takeState(o)
+	if e.Resource != nil && !facts.Partial && facts.Diagnosis.Plan != nil {
 		e.Scores = append(e.Scores, forecast.ScoresIn(facts.Diagnosis.Plan, subject)...)
 		e.Decisions = append(e.Decisions, forecast.DecisionsIn(facts.Diagnosis.Plan, subject)...)
 	}
@@ -215,8 +215,32 @@ func explain(ctx context.Context, s *session.Session, subject string, since time
 	}
 	slices.SortStableFunc(e.Timeline, func(a, b api.TimelineEvent) int { return int(a.At - b.At) })
 	e.Supervision = supervised(ctx, crm, e.Resource)
-	e.Incident, e.Others, err = incidents.Recent(ctx, s, e.about())
+	if subject == "" {
+		e.Incident, e.Others, err = incidents.Recent(ctx, s, nil)
+	} else {
+		e.Incident, e.Others, err = incidents.Explain(ctx, s, about)
+	}
 	return e, err
+}
+
+// takeState copies what the verdict and the alarms say of the subject.
+func (e *Explanation) takeState(o *Overview) incidents.Subject {
+	about := incidents.Subject{Names: e.about(), IsNode: e.Node != nil, IsIsolated: !o.Cluster.Quorate}
+	for _, x := range o.Verdict.Services {
+		if !x.Auxiliary && x.State != verdict.Running && x.State != verdict.Stopped &&
+			slices.Contains(about.Names, x.ID) {
+			e.Services = append(e.Services, x)
+			about.IsDown = about.IsDown || x.State == verdict.Down
+		}
+	}
+	if e.Node != nil {
+		about.IsDown = !e.Node.Online || e.Node.Unclean
+		// The alarms that need attention are among the problems.
+		e.Alarms = slices.DeleteFunc(slices.Clone(o.Alarms), func(a api.Alarm) bool {
+			return a.Node != e.Subject || a.Severity != api.Info || about.IsDown
+		})
+	}
+	return about
 }
 
 // inside reports whether a resource contains another.
@@ -250,6 +274,12 @@ func (e *Explanation) write(s *session.Session, since time.Duration, steps bool)
 	if len(e.Problems) > 0 {
 		title("What needs attention")
 		show.Problems(s, e.Problems)
+	}
+	if len(e.Alarms) > 0 {
+		title("Alarms for information")
+	}
+	for _, a := range e.Alarms {
+		s.Say("  %s: %s", a.Name, a.Summary)
 	}
 	if e.Incident != nil {
 		title("What happened last")

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/checkup"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // Overview is what status prints with --json.
@@ -25,10 +26,40 @@ type Overview struct {
 	// Preferences are those of the active resources whose location constraints rank the nodes.
 	Preferences []state.Preference `json:"preferences,omitempty"`
 	Databases   []Database         `json:"databases,omitempty"`
+	// Verdict says for each service whether it runs as configured.
+	Verdict verdict.Verdict `json:"verdict"`
+
+	// doc is the CIB, nil with the reason in docErr. facts are what Problems were found in.
+	doc    *cibxml.Element
+	docErr error
+	facts  checkup.Facts
 }
 
 // gather asks the daemons. A daemon that does not answer leaves its part out; that none does is an error.
 func gather(ctx context.Context, s *session.Session) (*Overview, error) {
+	o, err := observe(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if s.CIBFile == "" {
+		askFencer(ctx, s, &o.facts)
+		o.facts.Readiness = fetchRisks(ctx, s, o)
+	}
+	if !o.facts.Partial {
+		o.Preferences = o.facts.Diagnosis.Preferences()
+	}
+	o.Problems = checkup.Find(o.facts)
+	if s.CIBFile == "" && o.CRM == nil {
+		o.Problems = append([]checkup.Problem{{Severity: checkup.Bad, Text: "crmd is not running on this node: the " +
+			"state of its resources is unknown",
+			Advice: "hcs cluster start, or see crmd's log"}}, o.Problems...)
+	}
+	o.Health = checkup.JudgeHealth(o.facts, o.Problems)
+	return o, nil
+}
+
+// observe reads the state of the cluster and judges its services, for status and explain.
+func observe(ctx context.Context, s *session.Session) (*Overview, error) {
 	o := &Overview{Links: []api.LinkStatus{}, Alarms: []api.Alarm{}}
 	if s.CIBFile == "" {
 		corosync := s.Corosync()
@@ -67,27 +98,24 @@ func gather(ctx context.Context, s *session.Session) (*Overview, error) {
 	case s.CIBFile != "", session.Code(err) == api.CodePermission:
 		return nil, err
 	}
+	o.doc, o.docErr = doc, err
 	o.fill()
-	facts := checkup.Facts{Cluster: o.Cluster, Diagnosis: diagnosis, CRM: o.CRM, Corosync: o.Corosync, Links: o.Links, Alarms: o.Alarms}
-	if s.CIBFile == "" {
-		askFencer(ctx, s, &facts)
-		facts.Unfenced = unfenced(ctx, s, o.Cluster)
-		facts.Throttled = fetchWaiters(ctx, s, diagnosis)
-		facts.Readiness = fetchRisks(ctx, s, o)
+	o.facts = checkup.Facts{Cluster: o.Cluster, Diagnosis: diagnosis, CRM: o.CRM, Corosync: o.Corosync, Links: o.Links,
+		Alarms: o.Alarms, Partial: partial, Verdict: &o.Verdict}
+	in := o.facts.Observe()
+	if o.CRM != nil {
+		if in.Daemons.DC = fetchDC(ctx, s, o.CRM); in.Daemons.DC != nil {
+			o.facts.Unfenced = in.Daemons.DC.Unfenced
+		}
+		o.facts.Throttled = fetchWaiters(ctx, s, diagnosis)
 	}
-	if facts.Partial = partial; !partial {
-		o.Preferences = diagnosis.Preferences()
+	in.Hidden = s.HidesServices()
+	for _, d := range o.Databases {
+		if d.ReadOnly {
+			in.ReadOnly = append(in.ReadOnly, d.Name)
+		}
 	}
-	o.Problems = checkup.Find(facts)
-	if s.CIBFile == "" && o.CRM == nil {
-		o.Problems = append([]checkup.Problem{{Severity: checkup.Bad, Text: "crmd is not running on this node: the " +
-			"state of its resources is unknown",
-			Advice: "hcs cluster start, or see crmd's log"}}, o.Problems...)
-	}
-	o.Health = checkup.JudgeHealth(facts, o.Problems)
-	if slices.ContainsFunc(o.Databases, func(d Database) bool { return d.ReadOnly }) {
-		o.Health = checkup.Unavailable
-	}
+	o.Verdict = verdict.Judge(in)
 	return o, nil
 }
 
@@ -100,18 +128,17 @@ func diagnose(s *session.Session, doc *cibxml.Element) *state.Diagnosis {
 	return d
 }
 
-// unfenced asks the DC why lost nodes could not be fenced; nil where there are none or it does not answer.
-func unfenced(ctx context.Context, s *session.Session, c *state.Cluster) map[string]string {
-	if c == nil || !slices.ContainsFunc(c.Nodes, func(n state.Node) bool { return n.State == "unclean" }) {
-		return nil
+// fetchDC returns the status of the DC, nil if it does not answer soon. The local crmd reports a silent DC by itself.
+func fetchDC(ctx context.Context, s *session.Session, local *api.CRMStatus) *api.CRMStatus {
+	if local.DC == "" || local.DC == local.Node {
+		return local
 	}
+	ctx, cancel := context.WithTimeout(ctx, quickTimeout)
+	defer cancel()
 	crm := s.CRM()
 	defer crm.Close()
-	dc, err := session.DCStatus(ctx, crm)
-	if err != nil {
-		return nil
-	}
-	return dc.Unfenced
+	dc, _ := session.DCStatus(ctx, crm)
+	return dc
 }
 
 // askFencer adds what fenced knows, as far as it answers.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/show"
 	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
 // Status is "status".
@@ -25,9 +27,10 @@ func Status(s *session.Session) *cobra.Command {
 	var check, active bool
 	return verb.New(verb.Verb{
 		Use: "status", Short: "Show the state of the cluster: nodes, resources and what needs attention", Min: 0, Max: 0,
-		Long: `The first word is healthy, degraded (every service runs, but something needs attention) or unavailable (a
-service that should run does not, a database takes no writes, or there is no quorum). With --check the exit status is 1
-when something does not work.`,
+		Long: `The first word is healthy, degraded (every service runs, but something needs attention), unknown (the
+state of a service is stale, hidden by access control, or unmonitored during maintenance) or unavailable (a service
+that should run does not, a database takes no writes, or there is no quorum). With --check the exit status is 1 when
+something does not work, or when this node's status is stale or hidden.`,
 		Examples: `  hcs status --watch
   hcs status --json | jq '.problems[].text'`,
 		Flags: func(f *pflag.FlagSet) {
@@ -36,13 +39,13 @@ when something does not work.`,
 			f.BoolVar(&active, "hide-inactive", false, "hide inactive resources")
 		},
 		Run: func(ctx context.Context, _ []string) error {
-			bad := 0
+			var failure error
 			err := Repeat(ctx, s, every, func(s *session.Session) error {
 				o, err := gather(ctx, s)
 				if err != nil {
 					return err
 				}
-				bad = countBad(o)
+				failure = o.check()
 				if active {
 					o.Cluster.Resources = slices.DeleteFunc(o.Cluster.Resources, func(r state.Resource) bool { return !r.ActiveOn("") })
 				}
@@ -52,22 +55,29 @@ when something does not work.`,
 				overview(s, o)
 				return nil
 			})
-			if err == nil && check && bad > 0 {
-				return session.Fail(api.CodeError, "%s", render.Plural(bad, "thing does not work", "things do not work"))
+			if err == nil && check {
+				return failure
 			}
 			return err
 		},
 	})
 }
 
-func countBad(o *Overview) int {
-	n := 0
+// check returns the error of --check, nil if everything is known to work.
+func (o *Overview) check() error {
+	bad := 0
 	for _, p := range o.Problems {
 		if p.Severity == checkup.Bad {
-			n++
+			bad++
 		}
 	}
-	return n
+	if bad = cmp.Or(bad, len(o.Verdict.List(verdict.Down))); bad > 0 {
+		return session.Fail(api.CodeError, "%s", render.Plural(bad, "thing does not work", "things do not work"))
+	}
+	if len(o.Verdict.Doubts) > 0 {
+		return session.Fail(api.CodeError, "cannot tell whether everything works: %s", o.Verdict.Doubts[0])
+	}
+	return nil
 }
 
 func overview(s *session.Session, o *Overview) {
@@ -93,6 +103,10 @@ func overview(s *session.Session, o *Overview) {
 		printPlacement(s, o)
 	}
 	s.Say("")
+	if len(o.Problems) == 0 && len(o.Verdict.Doubts) > 0 {
+		s.Say("%s", paint.Paint(render.Attention, "The state is unknown: "+o.Verdict.Doubts[0]+"."))
+		return
+	}
 	if len(o.Problems) == 0 {
 		s.Say("%s", paint.Paint(render.Good, "Nothing needs attention."))
 		return
@@ -102,6 +116,7 @@ func overview(s *session.Session, o *Overview) {
 
 var healthTones = map[checkup.Health]render.Tone{
 	checkup.Healthy: render.Good, checkup.Degraded: render.Attention, checkup.Unavailable: render.Bad,
+	checkup.Unknown: render.Attention,
 }
 
 // headline says the most important things in one line.
