@@ -25,6 +25,8 @@ type Agent struct {
 	// Validate checks what the checks of single parameters cannot, such as two parameters that exclude each other. It is
 	// called after these checks, and changes nothing.
 	Validate func(*Call) error
+	// CheckHost says why a start would fail here, and changes nothing. validate-all calls it at OCF_CHECK_LEVEL 10.
+	CheckHost func(context.Context, *Call) error
 }
 
 // Param is a parameter of an agent.
@@ -111,6 +113,9 @@ func Main(ctx context.Context, a *Agent, p Process) (code int) {
 // act finds the action, checks the parameters, and runs the action.
 func (a *Agent) act(ctx context.Context, c *Call) error {
 	run := func(context.Context, *Call) error { return nil }
+	if a.CheckHost != nil && c.Level >= 10 {
+		run = a.CheckHost
+	}
 	if c.Action != validateAll {
 		found := false
 		for _, x := range a.Actions {

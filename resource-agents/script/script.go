@@ -35,7 +35,8 @@ and by a probe command that fails or times out several times in a row.`,
 			{Name: "status", Timeout: "20s", Interval: "10s", Run: limited(monitor)},
 			{Name: "reload-agent", Timeout: "20s", Run: func(context.Context, *ocf.Call) error { return nil }},
 		},
-		Validate: validate,
+		Validate:  validate,
+		CheckHost: limited(checkHost),
 	}
 }
 

@@ -54,7 +54,8 @@ volumes are missing.`},
 			{Name: "monitor", Timeout: "90s", Interval: "60s", Depth: "10"},
 			{Name: "status", Timeout: "90s", Interval: "30s", Run: monitor},
 		},
-		Validate: validate,
+		Validate:  validate,
+		CheckHost: func(ctx context.Context, c *ocf.Call) error { _, err := findUsable(ctx, c); return err },
 	}
 }
 
@@ -93,29 +94,43 @@ func validate(c *ocf.Call) error {
 	return nil
 }
 
-func start(ctx context.Context, c *ocf.Call) error {
+// findUsable returns the volume group, or why this node cannot activate it.
+func findUsable(ctx context.Context, c *ocf.Call) (*group, error) {
 	l := lvm{c}
 	name := c.Text("vgname")
 	g, err := l.inspect(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	partial := c.Bool("partial_activation")
 	switch {
 	case g == nil:
-		return ocf.Errorf(ocf.ErrGeneric, // its disks may appear later
+		return nil, ocf.Errorf(ocf.ErrGeneric, // its disks may appear later
 			"this node sees no volume group %s; if its disks are there, add them to LVM's devices file "+
 				"(/etc/lvm/devices/system.devices) with: lvmdevices --adddev DISK, or check the filter in lvm.conf", name)
 	case g.shared && !isShared(c):
-		return ocf.Errorf(ocf.ErrConfigured, "%s is a shared volume group; set vg_access_mode=lvmlockd", name)
+		return nil, ocf.Errorf(ocf.ErrConfigured,
+			"%s is a shared volume group; set vg_access_mode=lvmlockd", name)
 	case !g.shared && isShared(c):
-		return ocf.Errorf(ocf.ErrConfigured, "invalid vg_access_mode=lvmlockd: %s is not a shared volume group", name)
+		return nil, ocf.Errorf(ocf.ErrConfigured,
+			"invalid vg_access_mode=lvmlockd: %s is not a shared volume group", name)
 	case g.exported:
-		return ocf.Errorf(ocf.ErrGeneric, "the volume group %s is exported; run vgimport %s", name, name)
+		return nil, ocf.Errorf(ocf.ErrGeneric, "the volume group %s is exported; run vgimport %s", name, name)
 	case g.missing > 0 && !partial:
-		return ocf.Errorf(ocf.ErrGeneric, "%d physical volumes of %s are missing; repair it or set partial_activation=true", g.missing, name)
+		return nil, ocf.Errorf(ocf.ErrGeneric,
+			"%d physical volumes of %s are missing; repair it or set partial_activation=true", g.missing, name)
 	case g.volumes == 0:
-		return ocf.Errorf(ocf.ErrGeneric, "the volume group %s has no logical volumes that could be activated", name)
+		return nil, ocf.Errorf(ocf.ErrGeneric,
+			"the volume group %s has no logical volumes that could be activated", name)
+	}
+	return g, nil
+}
+
+func start(ctx context.Context, c *ocf.Call) error {
+	l, name, partial := lvm{c}, c.Text("vgname"), c.Bool("partial_activation")
+	g, err := findUsable(ctx, c)
+	if err != nil {
+		return err
 	}
 	config, err := l.acquire(ctx, g)
 	if err != nil {
