@@ -5,6 +5,21 @@ package api
 // nodes, and fails with CodeIndeterminate for a cluster whose forecast is too expensive.
 const PathReadiness = "/v1/readiness"
 
+// PathReadinessPreview says what a change would add to the answer of PathReadiness: POST ReadinessPreview -> Readiness
+// with only the new Findings and Unchecked.
+const PathReadinessPreview = "/v1/readiness/preview"
+
+// ReadinessPreview is a change that is not in effect yet.
+type ReadinessPreview struct {
+	// Before and After are the CIBs without and with the change, each as it is when the cluster has settled.
+	Before string `json:"before"`
+	After  string `json:"after"`
+	// File is the text of the new cluster file, "" if it stays.
+	File string `json:"file,omitempty"`
+	// Validate lists the resources for which every node runs validate-all.
+	Validate []string `json:"validate,omitempty"`
+}
+
 // Readiness says what the cluster would do after each single failure, and what would make a failover go wrong.
 type Readiness struct {
 	// Findings are sorted by severity, the worst first.
@@ -128,6 +143,16 @@ type NodeFacts struct {
 	Missing []Prerequisite `json:"missing,omitempty"`
 	// Autostart are the services of resources that the node starts at boot.
 	Autostart []Prerequisite `json:"autostart,omitempty"`
+	// Strays are the resources that are active on the node, although the cluster has not started them there.
+	Strays []Prerequisite `json:"strays,omitempty"`
+	// Validations are the results of the agents' validate-all.
+	Validations []Validation `json:"validations,omitempty"`
+	// SharedFenceDevices are reached through the interface of the only cluster link.
+	SharedFenceDevices []string `json:"shared_fence_devices,omitempty"`
+	// Unfenced is CRMStatus.Unfenced, which only the DC has.
+	Unfenced map[string]string `json:"unfenced,omitempty"`
+	// Durations are those of the last starts and promotions in the node's incident archive.
+	Durations []OperationTime `json:"durations,omitempty"`
 	// StackDisabled is set when systemd runs the node and would not start Holdfast at boot.
 	StackDisabled bool `json:"stack_disabled,omitempty"`
 	// UnboundAddresses are the node's link addresses that no interface has.
@@ -148,6 +173,21 @@ type NodeFacts struct {
 	Unchecked []string `json:"unchecked,omitempty"`
 }
 
+// Validation is the result of validate-all for one resource on one node.
+type Validation struct {
+	Resource string `json:"resource"`
+	// RC is the OCF exit code, and Detail the agent's reason for a failure.
+	RC     int    `json:"rc"`
+	Detail string `json:"detail,omitempty"`
+}
+
+// OperationTime is how long an operation of a resource has taken, in ms.
+type OperationTime struct {
+	Resource string `json:"resource"`
+	Task     string `json:"task"`
+	Took     int64  `json:"took"`
+}
+
 // PrerequisiteKind is the kind of thing that has to be on a node.
 type PrerequisiteKind string
 
@@ -166,6 +206,9 @@ const (
 	NeedsAlert     PrerequisiteKind = "alert"    // the program of an alert or of a detector's hook
 	NeedsNoUnit    PrerequisiteKind = "unit"     // must not be enabled at boot
 	NeedsNoScript  PrerequisiteKind = "init-script"
+	NeedsNoCopy    PrerequisiteKind = "copy"    // the agent's monitor must not find the resource
+	NeedsNoAddress PrerequisiteKind = "address" // no interface may have the floating address
+	NeedsOwnPath   PrerequisiteKind = "path"    // the address of a fence device, which must not depend on the only link
 )
 
 // Prerequisite is something that a resource or an alert needs on a node.

@@ -24,6 +24,8 @@ type Forecast struct {
 	// Expected and Limit are the time from the detection of the failure to the last start or promotion: with the last
 	// durations of the operations, and with their timeouts.
 	Expected, Limit time.Duration
+	// Unmeasured are the resources whose start or promotion counts as 0 in Expected, because no duration is known.
+	Unmeasured []string
 }
 
 // Forecaster predicts failures of one cluster.
@@ -70,7 +72,9 @@ func (f *Forecaster) NodesFail(nodes ...string) (*Forecast, error) {
 	first.fence()
 	first.describeGuestFence(nodes)
 	if len(first.stuck) == 0 {
-		out.Expected, out.Limit = first.steps.recoveryTimes(f.Base.Model, out.fenceTime)
+		last := live.addDurations(lastDurations(f.Base.Model))
+		out.Expected, out.Limit = first.steps.recoveryTimes(last, out.fenceTime)
+		out.Unmeasured = first.steps.listUnmeasured(last)
 	}
 	last := first
 	for plans := 1; plans < maxPlans && last.isIncomplete(); plans++ {

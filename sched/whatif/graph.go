@@ -96,8 +96,7 @@ func (s *steps) dependOn(some func(i int) bool) []bool {
 
 // recoveryTimes returns how long the plan takes until its last fence, start or promotion: with the last durations
 // that the history has, and with the timeouts.
-func (s *steps) recoveryTimes(before *model.Model, fence func(string) time.Duration) (expected, limit time.Duration) {
-	last := lastDurations(before)
+func (s *steps) recoveryTimes(last durations, fence func(string) time.Duration) (expected, limit time.Duration) {
 	longest := func(takes func(i int) time.Duration) (end time.Duration) {
 		for i, at := range s.finishTimes(takes) {
 			if s.fenceTarget(i) != "" || slices.Contains([]string{"start", "promote"}, s.actions[i].Task) {
@@ -126,11 +125,26 @@ func (s *steps) recoveryTimes(before *model.Model, fence func(string) time.Durat
 	return expected, limit
 }
 
+func (s *steps) listUnmeasured(last durations) (ids []string) {
+	for _, a := range s.actions {
+		isService := a.Rsc != nil && a.Rsc.Kind == model.Primitive && !a.Rsc.FenceDevice
+		if !isService || a.Task != "start" && a.Task != "promote" {
+			continue
+		}
+		if _, isKnown := last[operation{a.Rsc.XMLID, a.Task}]; !isKnown {
+			ids = addOnce(ids, a.Rsc.XMLID)
+		}
+	}
+	return ids
+}
+
 type operation struct{ resource, task string }
 
+type durations map[operation]time.Duration
+
 // lastDurations are the longest execution times of the successful operations in the history.
-func lastDurations(m *model.Model) map[operation]time.Duration {
-	out := map[operation]time.Duration{}
+func lastDurations(m *model.Model) durations {
+	out := durations{}
 	for _, n := range m.Nodes {
 		for _, h := range n.Records {
 			for _, o := range h.Ops {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
@@ -52,6 +53,21 @@ func (l *Live) withUnfitNodes(doc *cibxml.Element, m *model.Model) (*cibxml.Elem
 	old := conf.Child("constraints")
 	constraints := cibxml.New("constraints").Append(slices.Collect(old.Tags())...).Append(bans...)
 	return cib.WithConfiguration(doc, conf.WithChild(old, constraints)), strings.NewReplacer(words...)
+}
+
+// addDurations adds the operations that the history no longer has. A probe replaces the record of a start.
+func (l *Live) addDurations(known durations) durations {
+	if l == nil || l.Facts == nil {
+		return known
+	}
+	for _, n := range l.Facts.Nodes {
+		for _, d := range n.Durations {
+			if _, isKnown := known[operation{d.Resource, d.Task}]; !isKnown {
+				known[operation{d.Resource, d.Task}] = time.Duration(d.Took) * time.Millisecond
+			}
+		}
+	}
+	return known
 }
 
 // findInactive returns the resource that has a prerequisite, nil if it is active on the node all the same.

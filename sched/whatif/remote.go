@@ -106,7 +106,7 @@ func (c *comparison) bundle(r *model.Resource) {
 	if x == nil {
 		return
 	}
-	var before, after int
+	var before, after, primaries int
 	var demoted, promoted []string
 	why, whyNotPromoted := "", "no other replica may be promoted"
 	for i, rep := range r.Bundle.List {
@@ -125,7 +125,7 @@ func (c *comparison) bundle(r *model.Resource) {
 			c.out.Moves = append(c.out.Moves, Move{Resource: cmp.Or(rep.Remote, rep.Container).ID, From: from.Name,
 				To: to.Name})
 		}
-		before, after = before+count(ran), after+count(runs)
+		before, after, primaries = before+count(ran), after+count(runs), primaries+count(isPromoted)
 		stays := wasPromoted && isPromoted && !c.isNode(from)
 		if wasPromoted && !stays {
 			demoted = append(demoted, from.Name)
@@ -142,13 +142,7 @@ func (c *comparison) bundle(r *model.Resource) {
 	case after < before:
 		c.out.Fewer = append(c.out.Fewer, Fewer{Resource: r.ID, Before: before, After: after})
 	}
-	for i, from := range demoted {
-		if i < len(promoted) {
-			c.out.Moves = append(c.out.Moves, Move{Resource: r.ID, From: from, To: promoted[i], Role: "Promoted"})
-		} else {
-			c.out.Lost = append(c.out.Lost, Loss{Resource: r.ID, Role: "Promoted", Why: whyNotPromoted})
-		}
-	}
+	c.movePromotions(r.ID, demoted, promoted, primaries, whyNotPromoted)
 }
 
 func count(yes bool) int {

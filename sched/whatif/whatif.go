@@ -282,18 +282,21 @@ func (c *comparison) clone(r *model.Resource) {
 	case len(after) < len(before):
 		c.out.Fewer = append(c.out.Fewer, Fewer{Resource: r.ID, Before: len(before), After: len(after)})
 	}
-	for _, from := range promoted {
-		if slices.Contains(next, from) {
-			continue
-		}
-		to := slices.IndexFunc(next, func(n string) bool { return !slices.Contains(promoted, n) })
-		if to < 0 {
-			why := "no other instance may be promoted"
-			x.Primitives(func(p *model.Resource) { why = cmp.Or(c.stuck[resourceTask{p, "promote"}], why) })
-			c.out.Lost = append(c.out.Lost, Loss{Resource: r.ID, Role: "Promoted", Why: why})
-			continue
-		}
-		c.out.Moves = append(c.out.Moves, Move{Resource: r.ID, From: from, To: next[to], Role: "Promoted"})
+	gone := slices.DeleteFunc(slices.Clone(promoted), func(n string) bool { return slices.Contains(next, n) })
+	successors := slices.DeleteFunc(slices.Clone(next), func(n string) bool { return slices.Contains(promoted, n) })
+	why := "no other instance may be promoted"
+	x.Primitives(func(p *model.Resource) { why = cmp.Or(c.stuck[resourceTask{p, "promote"}], why) })
+	c.movePromotions(r.ID, gone, successors, len(next), why)
+}
+
+// movePromotions pairs the promoted instances that end with their successors. A clone with several of them, such as
+// Galera, loses the role only when none remains.
+func (c *comparison) movePromotions(id string, gone, successors []string, remaining int, why string) {
+	for i, from := range gone[:min(len(gone), len(successors))] {
+		c.out.Moves = append(c.out.Moves, Move{Resource: id, From: from, To: successors[i], Role: "Promoted"})
+	}
+	if len(gone) > 0 && remaining == 0 {
+		c.out.Lost = append(c.out.Lost, Loss{Resource: id, Role: "Promoted", Why: why})
 	}
 }
 

@@ -149,3 +149,11 @@ func TestPredictQuorum_KnowsTheTieBreaker(t *testing.T) {
 		t.Error("the half without the tie-breaker wins")
 	}
 }
+
+func TestNodeFails_AMultiPrimaryCloneKeepsItsRole(t *testing.T) {
+	text := strings.NewReplacer("promotable=true", "promotable=true promoted-max=2", "n2 db start", "n2 db promote")
+	got, err := whatif.NodeFails(whatif.Input{Input: cluster(t, text.Replace(shop))}, "n2")
+	if err != nil || len(got.Lost) > 0 {
+		t.Errorf("lost %v: %v", got, err)
+	}
+}
