@@ -26,12 +26,14 @@ const pathNodeFacts = "/peer/v1/facts"
 type depth struct {
 	active bool
 	within time.Duration
+	// proposal replaces the configuration in effect, unless it is nil.
+	proposal *proposal
 }
 
 var (
 	quickCheck   = depth{within: 300 * time.Millisecond}
 	passiveCheck = depth{within: 1200 * time.Millisecond}
-	activeCheck  = depth{active: true, within: 1200 * time.Millisecond}
+	activeCheck  = depth{active: true, within: 4 * time.Second}
 )
 
 const (
@@ -103,9 +105,21 @@ func (c *readinessChecks) check(ctx context.Context, s *snapshot, how depth,
 		return nil, 0, rights.ErrNoConfiguration
 	}
 	in := readiness.Input{Doc: s.doc, ReadOnly: s.status.ReadOnly, Canceled: canceled, Facts: c.gather(ctx, s, how)}
+	if how.active { // the agents have taken time, in which the cluster may have started what they have found
+		in.Doc = cmp.Or(c.snaps.doc(), s.doc)
+	}
 	short, cancel := context.WithTimeout(ctx, quickCheck.within)
 	defer cancel()
 	_ = c.inspector.Fencer.Call(short, http.MethodGet, api.PathFenceBudget, nil, &in.Budget) // else fenced is a finding
+	return c.evaluate(canceled, func(now time.Time) (api.Readiness, bool) {
+		in.Now = now
+		return readiness.Evaluate(in)
+	})
+}
+
+// evaluate runs one judgement at a time.
+func (c *readinessChecks) evaluate(canceled func() bool,
+	judge func(now time.Time) (api.Readiness, bool)) (report *api.Readiness, took time.Duration, err error) {
 	c.evaluating.Lock()
 	defer c.evaluating.Unlock()
 	defer func() {
@@ -116,9 +130,9 @@ func (c *readinessChecks) check(ctx context.Context, s *snapshot, how depth,
 	if canceled() {
 		return nil, 0, context.Canceled
 	}
-	in.Now = time.Now()
-	out, complete := readiness.Evaluate(in)
-	if took = time.Since(in.Now); !complete {
+	now := time.Now()
+	out, complete := judge(now)
+	if took = time.Since(now); !complete {
 		return nil, took, context.Canceled
 	}
 	return &out, took, nil
@@ -148,7 +162,13 @@ func (c *readinessChecks) ask(ctx context.Context, node string, how depth) (fact
 	defer cancel()
 	path := fmt.Sprintf("%s?within=%d&active=%t", pathNodeFacts, how.within.Milliseconds(), how.active)
 	asked := time.Now().UnixMilli()
-	if err := c.client(node).Call(ctx, http.MethodGet, path, nil, &facts); err != nil {
+	var err error
+	if how.proposal != nil {
+		err = c.client(node).Call(ctx, http.MethodPost, pathProposedFacts, how.proposal, &facts)
+	} else {
+		err = c.client(node).Call(ctx, http.MethodGet, path, nil, &facts)
+	}
+	if err != nil {
 		clocks := c.snaps.load().status.ClockProblems
 		return api.NodeFacts{Node: node, Error: err.Error(), Outdated: ipc.IsUnknownRoute(err),
 			ClockProblem: cmp.Or(clocks[c.node], clocks[node])}
@@ -167,12 +187,17 @@ func (c *readinessChecks) serveFacts(w http.ResponseWriter, r *http.Request) {
 
 func (c *readinessChecks) inspect(how depth) api.NodeFacts {
 	s, file := c.snaps.load(), c.file.load()
-	needs, unchecked := listNeeds(s.doc, file, c.node)
+	doc := s.doc
+	if how.proposal != nil {
+		doc = how.proposal.doc
+	}
+	needs, unchecked := listNeeds(doc, file, c.node)
 	r := inspect.Request{Needs: needs, File: file.File, View: &s.status.View, Active: how.active}
-	r.Booth = readiness.ListBoothConfigs(s.doc)
+	r.Booth = readiness.ListBoothConfigs(doc)
+	how.proposal.restrict(&r)
 	facts := c.inspector.Inspect(c.tasks.ctx, r, how.within)
 	facts.Unchecked = append(unchecked, facts.Unchecked...)
-	facts.ClockProblem = s.status.ClockProblems[c.node]
+	facts.ClockProblem, facts.Unfenced = s.status.ClockProblems[c.node], s.status.Unfenced
 	facts.Certificates, facts.Clock = c.certificates(), time.Now().UnixMilli()
 	return facts
 }

@@ -3,6 +3,7 @@ package crmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -12,12 +13,14 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/clusterfile"
+	"github.com/holdfast-ha/holdfast/crmd/archive"
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 	"github.com/holdfast-ha/holdfast/crmd/internal/inspect"
 	"github.com/holdfast-ha/holdfast/crmd/internal/readiness"
 	"github.com/holdfast-ha/holdfast/internal/cibsecret"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/sched"
+	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
 // wireReadiness connects the readiness check.
@@ -29,19 +32,45 @@ func (d *Daemon) wireReadiness() {
 			FindAgent: func(ctx context.Context, n readiness.Need) string {
 				return d.exec.CheckInstalled(ctx, n.Agent.Class, n.Agent.Provider, n.Agent.Type)
 			},
-			Validate: func(ctx context.Context, n readiness.Need) string { return validateAgent(ctx, d.exec, n) }}}
+			RunAgent: func(ctx context.Context, n readiness.Need, task string) (lrm.RC, string, error) {
+				return runAgent(ctx, d.exec, n, task)
+			},
+			ListDurations: func() []api.OperationTime { return listDurations(d.archive) }}}
 }
 
-// validateAgent runs validate-all. Only "not installed" counts: agents report other errors also for what merely is not
-// there yet on a node that does not run the resource.
-func validateAgent(ctx context.Context, e *executor.Executor, n readiness.Need) string {
+// runAgent runs an action that changes nothing. By the OCF standard, validate-all checks the host at level 10.
+func runAgent(ctx context.Context, e *executor.Executor, n readiness.Need, task string) (lrm.RC, string, error) {
+	params := maps.Clone(n.Params)
+	if task == "validate-all" {
+		params["OCF_CHECK_LEVEL"] = "10"
+	}
 	a := e.ByHand(ctx, executor.Op{Rsc: n.Owner, Class: n.Agent.Class, Provider: n.Agent.Provider, Type: n.Agent.Type,
-		Task: "validate-all", Params: n.Params})
-	if a.Status != lrm.Done || a.RC != lrm.RCNotInstalled {
-		return ""
+		Task: task, Params: params})
+	if a.Status != lrm.Done {
+		return a.RC, "", errors.New(cmp.Or(a.ExitReason, a.Status.String()))
 	}
 	lines := strings.Split(strings.TrimSpace(a.Stderr), "\n")
-	return "validate-all of " + n.Name + " reports: " + cmp.Or(a.ExitReason, lines[len(lines)-1], a.RC.String())
+	return a.RC, cmp.Or(a.ExitReason, lines[len(lines)-1], a.RC.String()), nil
+}
+
+// maxMeasured bounds the incidents that are read for the durations of their actions.
+const maxMeasured = 32
+
+// listDurations returns how long the newest start and promotion of each resource have taken.
+func listDurations(a *archive.Archive) (list []api.OperationTime) {
+	heads := slices.DeleteFunc(a.List(), func(in api.Incident) bool { return len(in.Resources) == 0 })
+	seen := map[[2]string]bool{}
+	for _, head := range heads[:min(len(heads), maxMeasured)] {
+		in, _ := a.Get(head.ID) // an unreadable incident has no actions
+		for _, x := range slices.Backward(in.Actions) {
+			key := [2]string{model.BaseName(x.Subject), x.Kind}
+			if x.OK && (x.Kind == "start" || x.Kind == "promote") && !seen[key] {
+				seen[key] = true
+				list = append(list, api.OperationTime{Resource: key[0], Task: x.Kind, Took: max(x.Done-x.At, 0)})
+			}
+		}
+	}
+	return list
 }
 
 // listNeeds returns what the configuration and the detectors' hooks need on a node.

@@ -113,9 +113,15 @@ func (c *Cluster) settings(in Cluster) []api.FenceSetting {
 			"time after which an unfed watchdog resets the node; from "+cmp.Or(c.SBD.From, "the defaults"))
 		add("SBD loop", c.SBD.Loop, in.SBD.Loop, "how often the disk is read")
 		add("SBD I/O", c.SBD.IO, in.SBD.IO, "how long one read may take")
-		add("SBD msgwait", c.SBD.Msgwait, in.SBD.Msgwait, "time after which a message counts as delivered")
+		add(SettingMsgwait, c.SBD.Msgwait, in.SBD.Msgwait, "time after which a message counts as delivered")
 	}
-	add("stonith-watchdog-timeout", c.Presumed, in.Presumed,
+	add(SettingWatchdog, c.Presumed, in.Presumed,
 		"time after which a lost node with a watchdog counts as reset")
 	return list
 }
+
+// The names of the settings that say how long a fence takes at least.
+const (
+	SettingMsgwait  = "SBD msgwait"
+	SettingWatchdog = "stonith-watchdog-timeout"
+)

@@ -19,7 +19,7 @@ import (
 const readinessHelp = `For the loss of each node, site, link, fence device and the quorum device, hcs doctor says
 whether quorum holds, which device fences from which node, where each service goes and how long that takes. It also
 finds latent faults, each with its evidence and its fix. It changes nothing. For an administrator it runs the agents'
-validate-all, tests the fence devices and connects to the cluster's ports.
+validate-all, probes for stray copies, tests the fence devices and connects to the cluster's ports.
 
 The exit status is 0 without findings, and 1 with any.`
 
@@ -61,7 +61,7 @@ func Fetch(ctx context.Context, s *session.Session) (*api.Readiness, error) {
 	if err != nil && session.Code(err) == api.CodePermission {
 		err = crm.Call(ctx, http.MethodGet, api.PathReadiness, nil, &r)
 		r.Unchecked = append(r.Unchecked,
-			"ports, validate-all and fence device tests: they need administrator rights")
+			"ports, validate-all, probes and fence device tests: they need administrator rights")
 	}
 	if ipc.IsUnknownRoute(err) {
 		err = session.Fail(api.CodeProtocol,
@@ -84,16 +84,27 @@ func printReadiness(s *session.Session, r *api.Readiness) {
 			s.Say("    %s", line)
 		}
 	}
-	if len(r.Unchecked) > 0 {
-		s.Say("\n%s", paint.Paint(render.Strong, "Not checked"))
-		for _, text := range r.Unchecked {
-			s.Say("  %s", text)
-		}
-	}
+	PrintUnchecked(s, r.Unchecked)
 	if len(r.Findings) == 0 {
 		s.Say("\n%s", paint.Paint(render.Good, "No findings."))
 	}
-	for _, f := range r.Findings {
+	PrintFindings(s, r.Findings)
+}
+
+// PrintUnchecked lists what could not be checked, after an empty line.
+func PrintUnchecked(s *session.Session, unchecked []string) {
+	if len(unchecked) > 0 {
+		s.Say("\n%s", render.NewPainter(s).Paint(render.Strong, "Not checked"))
+	}
+	for _, text := range unchecked {
+		s.Say("  %s", text)
+	}
+}
+
+// PrintFindings prints each finding with its evidence and its fix, after an empty line.
+func PrintFindings(s *session.Session, findings []api.Finding) {
+	paint := render.NewPainter(s)
+	for _, f := range findings {
 		tone := render.Attention
 		if f.Severity == api.Critical {
 			tone = render.Bad

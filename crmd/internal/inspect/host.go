@@ -22,8 +22,16 @@ import (
 
 // checkHost looks at files and interfaces. It runs no agent.
 func (i *Inspector) checkHost(ctx context.Context, r Request) func(*api.NodeFacts) {
-	var missing, autostart []api.Prerequisite
+	var missing, autostart, strays []api.Prerequisite
+	addrs, err := net.InterfaceAddrs()
 	for _, need := range r.Needs {
+		if need.Kind == api.NeedsNoAddress {
+			if name := findInterface(addrs, need.Name); name != "" {
+				need.Detail = "the interface " + name + " has the address " + need.Name
+				strays = append(strays, need.Prerequisite)
+			}
+			continue
+		}
 		if need.Detail = i.checkNeed(ctx, need); need.Detail == "" {
 			continue
 		}
@@ -34,13 +42,14 @@ func (i *Inspector) checkHost(ctx context.Context, r Request) func(*api.NodeFact
 		}
 	}
 	var unbound []string
-	if self := r.File.Node(i.Node); self != nil {
-		unbound = findUnbound(self.Links)
+	if self := r.File.Node(i.Node); self != nil && err == nil {
+		unbound = findUnbound(addrs, self.Links)
 	}
 	disabled := i.isStackDisabled()
 	return func(f *api.NodeFacts) {
 		f.Missing, f.Autostart, f.UnboundAddresses, f.StackDisabled = slices.Clone(missing), autostart, unbound,
 			disabled
+		f.Strays = slices.Clone(strays)
 	}
 }
 
@@ -129,21 +138,37 @@ func (i *Inspector) isStackDisabled() bool {
 	return installed && exists("/run/systemd/system") && i.findUnitLink("holdfast") == ""
 }
 
-func findUnbound(links []netip.Addr) (unbound []string) {
-	addrs, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil
-	}
+func hasAddress(addrs []net.Addr, ip net.IP) bool {
+	return slices.ContainsFunc(addrs, func(a net.Addr) bool {
+		n, ok := a.(*net.IPNet)
+		return ok && n.IP.Equal(ip)
+	})
+}
+
+func findUnbound(addrs []net.Addr, links []netip.Addr) (unbound []string) {
 	for _, link := range links {
-		bound := slices.ContainsFunc(addrs, func(a net.Addr) bool {
-			n, ok := a.(*net.IPNet)
-			return ok && n.IP.Equal(link.AsSlice())
-		})
-		if !bound && !link.IsLoopback() {
+		if !hasAddress(addrs, link.AsSlice()) && !link.IsLoopback() {
 			unbound = append(unbound, link.String())
 		}
 	}
 	return unbound
+}
+
+// findInterface returns the interface that has an address. The loopback interface does not count, because the real
+// servers of a load balancer keep the floating address there.
+func findInterface(all []net.Addr, address string) string {
+	address, _, _ = strings.Cut(address, "/")
+	ip := net.ParseIP(address)
+	if !hasAddress(all, ip) {
+		return ""
+	}
+	interfaces, _ := net.Interfaces() // unknown is no finding
+	for _, x := range interfaces {
+		if addrs, _ := x.Addrs(); x.Flags&net.FlagLoopback == 0 && hasAddress(addrs, ip) {
+			return x.Name
+		}
+	}
+	return ""
 }
 
 // mayBeOnLink reports whether a route without a gateway contains an address. It is true when that is unknown.

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/clusterfile"
 	"github.com/holdfast-ha/holdfast/crmd/internal/readiness"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
@@ -23,8 +23,12 @@ type Inspector struct {
 	Root             string
 	SecretsDir       string
 	Corosync, Fencer *ipc.Client
-	// FindAgent returns why an agent cannot be run. Validate returns what validate-all finds not installed.
-	FindAgent, Validate func(ctx context.Context, need readiness.Need) string
+	// FindAgent returns why an agent cannot be run.
+	FindAgent func(ctx context.Context, need readiness.Need) string
+	// RunAgent runs validate-all or monitor. An error means that the agent has not answered.
+	RunAgent func(ctx context.Context, need readiness.Need, task string) (rc lrm.RC, reason string, err error)
+	// ListDurations reads the incident archive.
+	ListDurations func() []api.OperationTime
 
 	mu sync.Mutex
 	// running are the checks that have not returned, for example because of a hung mount. None is started twice.
@@ -37,8 +41,10 @@ type Request struct {
 	File  *clusterfile.File
 	View  *api.View
 	Booth []string // the config parameters of the booth-site resources
-	// Active also runs validate-all, tests the fence devices and connects to the ports of the other members.
+	// Active also runs the agents, tests the fence devices and connects to the ports of the other members.
 	Active bool
+	// Proposal identifies the configuration that Needs come from, "" for the one in effect. A proposal's agents run.
+	Proposal string
 }
 
 // check is one step of an inspection. apply is set before done is closed.
@@ -74,9 +80,6 @@ func (i *Inspector) start(ctx context.Context, name string, run func(context.Con
 	return c
 }
 
-// maxValidations bounds the agents that run at the same time.
-const maxValidations = 4
-
 // Inspect returns what it has found within a time, and names the checks that have not finished. A check that has begun
 // continues until ctx ends, because an interrupted fence agent may leave a session open on its BMC.
 func (i *Inspector) Inspect(ctx context.Context, r Request, within time.Duration) api.NodeFacts {
@@ -85,7 +88,7 @@ func (i *Inspector) Inspect(ctx context.Context, r Request, within time.Duration
 	var names []string
 	var checks []*check
 	start := func(name string, run func(context.Context) func(*api.NodeFacts)) {
-		names, checks = append(names, name), append(checks, i.start(ctx, name, run))
+		names, checks = append(names, name), append(checks, i.start(ctx, r.Proposal+name, run))
 	}
 	start("agents, files and interfaces", func(ctx context.Context) func(*api.NodeFacts) { return i.checkHost(ctx, r) })
 	start("links", i.askCorosync)
@@ -101,19 +104,13 @@ func (i *Inspector) Inspect(ctx context.Context, r Request, within time.Duration
 				return i.testDevice(ctx, id)
 			})
 		}
-		slots := make(chan struct{}, maxValidations)
-		for _, need := range r.Needs {
-			if need.Kind == api.NeedsImage {
-				start("the image of "+need.Owner, func(ctx context.Context) func(*api.NodeFacts) {
-					return i.checkImage(ctx, need)
-				})
-			}
-			if need.Kind == api.NeedsSoftware {
-				start("validate-all of "+need.Owner, func(ctx context.Context) func(*api.NodeFacts) {
-					return i.validate(ctx, wait, slots, need)
-				})
-			}
-		}
+		start("the durations of past starts", func(context.Context) func(*api.NodeFacts) {
+			durations := i.ListDurations()
+			return func(f *api.NodeFacts) { f.Durations = durations }
+		})
+	}
+	if r.Active || r.Proposal != "" {
+		i.startAgents(wait, r, start)
 	}
 	var late []string
 	for k, c := range checks {
@@ -130,25 +127,19 @@ func (i *Inspector) Inspect(ctx context.Context, r Request, within time.Duration
 	}
 	if len(late) > 0 {
 		facts.Unchecked = append(facts.Unchecked,
-			fmt.Sprintf("not finished within %s: %s", within, strings.Join(late, ", ")))
+			fmt.Sprintf("not finished within %s: %s", within, abridge(late)))
 	}
 	return facts
 }
 
-func (i *Inspector) validate(ctx, wait context.Context, slots chan struct{}, need readiness.Need) func(*api.NodeFacts) {
-	select {
-	case slots <- struct{}{}:
-		defer func() { <-slots }()
-	case <-wait.Done():
-		return func(f *api.NodeFacts) { f.Unchecked = append(f.Unchecked, "no time for validate-all of "+need.Owner) }
+// maxLate bounds the unfinished checks that are named.
+const maxLate = 12
+
+func abridge(names []string) string {
+	if len(names) > maxLate {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxLate], ", "), len(names)-maxLate)
 	}
-	need.Detail = i.Validate(ctx, need)
-	return func(f *api.NodeFacts) {
-		known := slices.ContainsFunc(f.Missing, func(p api.Prerequisite) bool { return p.Owner == need.Owner })
-		if need.Detail != "" && !known {
-			f.Missing = append(f.Missing, need.Prerequisite)
-		}
-	}
+	return strings.Join(names, ", ")
 }
 
 func (i *Inspector) askCorosync(ctx context.Context) func(*api.NodeFacts) {

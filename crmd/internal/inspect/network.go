@@ -11,8 +11,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/internal/readiness"
 	"github.com/holdfast-ha/holdfast/fencing/devices"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
@@ -63,6 +66,46 @@ func dial(ctx context.Context, address string) (problem string) {
 		return errno.Error()
 	}
 	return "no answer within " + dialTimeout.String()
+}
+
+// checkFencePath finds a fence device that a node of a pair reaches through the interface of its only link.
+func (i *Inspector) checkFencePath(ctx context.Context, r Request, need readiness.Need) func(*api.NodeFacts) {
+	nodes := r.File.Nodes
+	if len(nodes) != 2 || len(nodes[0].Links) != 1 {
+		return func(*api.NodeFacts) {}
+	}
+	peer := nodes[0]
+	if peer.Name == i.Node {
+		peer = nodes[1]
+	}
+	ips, err := net.DefaultResolver.LookupIP(ctx, "ip", need.Name)
+	if err != nil {
+		return func(f *api.NodeFacts) { f.Unchecked = append(f.Unchecked, "the route to "+need.Owner+": "+err.Error()) }
+	}
+	link := findPort(peer.Links[0].AsSlice())
+	isShared := link != 0 && findPort(ips[0]) == link
+	return func(f *api.NodeFacts) {
+		if isShared {
+			f.SharedFenceDevices = append(f.SharedFenceDevices, need.Owner)
+		}
+	}
+}
+
+// findPort returns the index of the interface through which an address is reached, 0 if there is none. A VLAN fails
+// with its parent.
+func findPort(ip net.IP) int {
+	routes, err := netlink.RouteGet(ip)
+	if err != nil || len(routes) == 0 {
+		return 0
+	}
+	link, err := netlink.LinkByIndex(routes[0].LinkIndex)
+	switch {
+	case err != nil || link.Attrs().Flags&net.FlagLoopback != 0:
+		return 0
+	case link.Type() == "vlan":
+		return link.Attrs().ParentIndex
+	}
+	return link.Attrs().Index
 }
 
 func devicesOf(h *api.FenceHealth) (ids []string) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/sched/account"
 	"github.com/holdfast-ha/holdfast/sched/isotime"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -135,15 +136,14 @@ func (c *checker) checkStopped() {
 	if !c.model.Quorum || c.model.Options.Fencing && !c.model.HasFenceDevice {
 		return // that is a finding already
 	}
-	stuck := []account.Cause{account.Blocked, account.Halted, account.Waiting, account.Forbidden, account.Multiple}
-	for _, x := range account.WithoutPassive(c.forecaster.Base.Result, c.forecaster.Base.Conditions(nil), c.Now) {
-		isService := slices.ContainsFunc(c.services, func(r *model.Resource) bool {
-			return r.XMLID == x.Resource && !c.isSpareReplica(r)
-		})
-		if x.Wanted && isService && slices.Contains(stuck, x.Cause) {
-			c.fail("service-down", x.Resource, x.Resource+" is already not running as configured",
-				"hcs explain "+x.Resource,
-				x.Why)
+	base := c.forecaster.Base
+	v := verdict.Judge(verdict.Input{Now: c.Now, Causes: &verdict.Causes{Plan: base.Result,
+		Conditions: base.Conditions(nil), Unpromoted: account.Unpromoted(base.Result)}})
+	// The cluster is already working on these.
+	passing := []account.Cause{"", account.Coming, account.Failed}
+	for _, s := range slices.Concat(v.List(verdict.Down), v.List(verdict.Duplicated)) {
+		if s.State == verdict.Duplicated || !slices.Contains(passing, s.Cause) {
+			c.fail("service-down", s.ID, s.ID+" is already not running as configured", "hcs explain "+s.ID, s.Why)
 		}
 	}
 }

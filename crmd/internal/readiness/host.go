@@ -63,7 +63,7 @@ func (c *checker) checkMissing(node string, p api.Prerequisite) {
 		api.NeedsAgent: "install the agent " + p.Name, api.NeedsProgram: "install " + p.Name,
 		api.NeedsDevice: "attach " + p.Name + " (lsblk)", api.NeedsInterface: "create the interface " + p.Name,
 		api.NeedsNetwork:   "configure an address in the network of " + p.Name,
-		api.NeedsSoftware:  "install the software that the agent reports as missing",
+		api.NeedsSoftware:  "provide what the agent reports as missing or invalid",
 		api.NeedsCarrier:   "check the cable and the switch port",
 		api.NeedsUser:      "create the user " + p.Name,
 		api.NeedsDirectory: "create " + p.Name,

@@ -34,17 +34,29 @@ func (c *checker) forecast(kind api.ScenarioKind, subject string, nodes ...strin
 	for _, l := range f.LostServices(c.model) {
 		s.Lost = append(s.Lost, api.ScenarioLoss(l))
 	}
-	s.Survives = len(s.Lost) == 0 && findBrokenRoute(&s) == nil
+	// Without quorum, nothing counts as lost that is stopped already.
+	policy := c.model.Options.NoQuorum
+	mayRun := s.Quorate || policy == model.QuorumIgnore || policy == model.QuorumFreeze
+	s.Survives = mayRun && !isHarmful(&s)
 	if len(s.Moves) > 0 {
 		detection := c.Facts.View.Token
 		if f.Quorum.NeedsDevice {
 			detection = max(detection, c.Facts.DeviceDelay)
 		}
 		s.Expected, s.Limit = detection+f.Expected.Milliseconds(), detection+c.Facts.View.Grace+f.Limit.Milliseconds()
+		if !slices.ContainsFunc(f.Routes, c.readsPower) {
+			s.Expected += c.Facts.View.Grace
+		}
+		for _, id := range f.Unmeasured {
+			c.unmeasured = appendOnce(c.unmeasured, id)
+		}
 	}
 	c.report.Scenarios = append(c.report.Scenarios, s)
 	return &s, f.Quorum
 }
+
+// isHarmful reports whether a failure makes the cluster worse than it is now.
+func isHarmful(s *api.Scenario) bool { return len(s.Lost) > 0 || findBrokenRoute(s) != nil }
 
 func findBrokenRoute(s *api.Scenario) *api.FenceRoute {
 	if i := slices.IndexFunc(s.Fences, func(r api.FenceRoute) bool { return r.Problem != "" }); i >= 0 {
@@ -69,7 +81,7 @@ func describeLosses(s *api.Scenario) (names, evidence []string) {
 func (c *checker) checkNodeLosses() {
 	for _, node := range slices.Concat(c.online, c.listForecastRemotes()) {
 		s, quorum := c.forecast(api.ScenarioNode, node, node)
-		if s == nil || s.Survives || len(c.Facts.View.Nodes) == 1 || c.model.Options.Maintenance {
+		if s == nil || !isHarmful(s) || len(c.Facts.View.Nodes) == 1 || c.model.Options.Maintenance {
 			continue
 		}
 		names, evidence := describeLosses(s)
@@ -162,7 +174,7 @@ func (c *checker) checkSiteLosses() {
 			return
 		}
 		s, quorum := c.forecast(api.ScenarioSite, site, sites[site]...)
-		if s == nil || s.Survives || c.model.Options.Maintenance {
+		if s == nil || !isHarmful(s) || c.model.Options.Maintenance {
 			continue
 		}
 		names, evidence := describeLosses(s)

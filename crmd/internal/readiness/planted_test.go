@@ -128,6 +128,18 @@ devices = ["power", "strip"]
 	{name: "an alert program is missing", facts: lacks(api.NeedsAlert, 0), want: "missing-alert n1"},
 	{name: "a program is on one node only", facts: lacks(api.NeedsProgram, 1, 2), want: "no-target n1",
 		says: "n2: /x does not exist"},
+	{name: "a second copy", want: "stray-copy n3", says: "web runs on n1, but is also active on n3",
+		facts: func(f *api.ReadinessFacts) { f.Nodes[2].Strays = []api.Prerequisite{{Owner: "web", Detail: "x"}} }},
+	{name: "validate-all fails on one node", want: "missing-software n2", says: "no configuration",
+		facts: func(f *api.ReadinessFacts) {
+			f.Nodes[0].Validations = []api.Validation{{Resource: "web"}}
+			f.Nodes[1].Validations = []api.Validation{{Resource: "web", RC: 6, Detail: "no configuration"}}
+		}},
+	{name: "a fence that is failing", want: "unfenceable n1", says: "no power",
+		facts: func(f *api.ReadinessFacts) { f.Nodes[1].Unfenced = map[string]string{"n1": "no power"} }},
+	{name: "BMCs behind the only link", want: "shared-fence-path ", says: "n1 reaches power",
+		file:  []string{thirdNode, "", `, "10.1.0.1"`, "", `, "10.1.0.2"`, ""},
+		facts: func(f *api.ReadinessFacts) { f.Nodes[0].SharedFenceDevices = []string{"power"} }},
 	{name: "constraints leave one node", file: []string{"", avoid("web", "n2") + avoid("web", "n3")},
 		want: "no-target n1"},
 	{name: "no stickiness", file: []string{"resource-stickiness = 100", ""}, want: "no-stickiness "},

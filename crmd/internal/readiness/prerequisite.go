@@ -22,8 +22,11 @@ const secretMark = "lrm://"
 type Need struct {
 	api.Prerequisite
 	Agent rule.Agent
-	// Params are set for api.NeedsSoftware. For api.NeedsImage they have the key runtime.
+	// Params are set for api.NeedsSoftware and api.NeedsNoCopy.
+	// For api.NeedsImage they have the key runtime.
 	Params map[string]string
+	// IsActive is set if the resource runs on the node, so that its validate-all only serves for comparison.
+	IsActive bool
 }
 
 // packagedUnits are the units of the distributions' packages that start the same service as an agent.
@@ -31,6 +34,8 @@ var packagedUnits = map[string][]string{
 	"nginx": {"nginx"}, "apache": {"apache2", "httpd"}, "haproxy": {"haproxy"}, "mysql": {"mysql", "mysqld", "mariadb"},
 	"galera": {"mysql", "mariadb"}, "redis": {"redis", "redis-server"}, "nfsserver": {"nfs-server"},
 }
+
+var addressAgents = []string{"vip", "IPaddr", "IPaddr2"}
 
 // deviceAgents make block devices appear, so that a device need not exist before they have started.
 var deviceAgents = []string{"vg", "LVM", "LVM-activate", "drbd", "iscsi", "crypt", "mdraid", "Raid1", "rbd", "ZFS"}
@@ -51,9 +56,20 @@ func ListNeeds(m *model.Model, node string) (needs []Need, unchecked []string) {
 	}
 	for _, r := range all {
 		isBuiltIn := r.FenceDevice || r.Connection
-		if role, _ := r.Top().TargetRole(); !isBuiltIn && !r.Bundled() && role != model.Stopped {
-			l.addResource(r)
+		params := map[string]string{}
+		for _, p := range l.conf.Params(r, n) {
+			params[p.Name] = p.Value
 		}
+		if address := cmp.Or(params["ip"], params["ipaddr"]); r.FenceDevice && address != "" {
+			l.add(r, api.NeedsOwnPath, address)
+		}
+		if isBuiltIn || r.Bundled() {
+			continue
+		}
+		if role, _ := r.Top().TargetRole(); role != model.Stopped {
+			l.addResource(r, params)
+		}
+		l.addStrayChecks(r, params)
 	}
 	for _, r := range m.Resources {
 		if role, _ := r.TargetRole(); r.Bundle != nil && role != model.Stopped {
@@ -77,6 +93,8 @@ type lister struct {
 	// mounts are the directories that resources mount; makesDevices is set when one activates block devices.
 	mounts       []string
 	makesDevices bool
+	// undiscovered are the resources with resource-discovery in a constraint. It is nil until needed.
+	undiscovered map[string]bool
 	needs        []Need
 	unchecked    []string
 }
@@ -86,11 +104,8 @@ func (l *lister) add(r *model.Resource, kind api.PrerequisiteKind, name string) 
 		Agent: r.Agent})
 }
 
-func (l *lister) addResource(r *model.Resource) {
-	a, params := r.Agent, map[string]string{}
-	for _, p := range l.conf.Params(r, l.node) {
-		params[p.Name] = p.Value
-	}
+func (l *lister) addResource(r *model.Resource, params map[string]string) {
+	a := r.Agent
 	name := strings.Join(slices.DeleteFunc([]string{a.Class, a.Provider, a.Type},
 		func(s string) bool { return s == "" }), ":")
 	l.add(r, api.NeedsAgent, name)
@@ -100,9 +115,25 @@ func (l *lister) addResource(r *model.Resource) {
 			l.add(r, api.NeedsSecret, key)
 		}
 	}
-	if a.Class != "ocf" || l.isActiveHere(r) {
+	if a.Class != "ocf" {
 		return
 	}
+	isActive := l.isActiveHere(r)
+	if !isActive {
+		l.addHostNeeds(r, params)
+	}
+	if !l.usesMount(r, params) {
+		l.add(r, api.NeedsSoftware, name)
+		l.needs[len(l.needs)-1].Params, l.needs[len(l.needs)-1].IsActive = params, isActive
+	} else if !isActive {
+		l.unchecked = append(l.unchecked,
+			"the software of "+r.XMLID+", which may be on a file system that is not mounted")
+	}
+}
+
+// addHostNeeds lists what well-known agents need, as far as it can be checked without running them.
+func (l *lister) addHostNeeds(r *model.Resource, params map[string]string) {
+	a := r.Agent
 	switch device := params["device"]; a.Type {
 	case "vip", "IPaddr", "IPaddr2":
 		ip, _, _ := strings.Cut(params["ip"], "/")
@@ -132,13 +163,6 @@ func (l *lister) addResource(r *model.Resource) {
 			l.add(r, api.NeedsDirectory, dir)
 		}
 	}
-	if l.usesMount(r, params) {
-		l.unchecked = append(l.unchecked,
-			"the software of "+r.XMLID+", which may be on a file system that is not mounted")
-		return
-	}
-	l.add(r, api.NeedsSoftware, name)
-	l.needs[len(l.needs)-1].Params = params
 }
 
 // addAutostart lists the services that must not start at boot. A plain clone runs on every node anyway.
@@ -179,12 +203,17 @@ func (l *lister) usesMount(r *model.Resource, params map[string]string) bool {
 	if r.Agent.Type == "Filesystem" || len(l.mounts) == 0 || slices.Contains(deviceAgents, r.Agent.Type) {
 		return r.Agent.Type == "Filesystem" && l.makesDevices
 	}
-	if slices.Contains([]string{"vip", "IPaddr", "IPaddr2", "ping"}, r.Agent.Type) {
+	if slices.Contains(addressAgents, r.Agent.Type) || r.Agent.Type == "ping" {
 		return false
 	}
 	tied := slices.ContainsFunc(slices.Collect(maps.Values(params)), l.isOnMount)
 	r.Top().Primitives(func(p *model.Resource) { tied = tied || p.Agent.Type == "Filesystem" })
-	for e := range l.model.Doc.Child("configuration").Child("constraints").Tags("rsc_order", "rsc_colocation") {
+	return tied || isDependent(l.model, r)
+}
+
+// isDependent reports whether an order or a colocation makes a resource follow another one.
+func isDependent(m *model.Model, r *model.Resource) (tied bool) {
+	for e := range m.Doc.Child("configuration").Child("constraints").Tags("rsc_order", "rsc_colocation") {
 		names := []string{e.Get("then"), e.Get("rsc")}
 		for set := range e.Tags("resource_set") {
 			for ref := range set.Tags("resource_ref") {

@@ -39,8 +39,10 @@ type checker struct {
 	online     []string
 	// services are the primitives that are no fence devices, one instance of each.
 	services []*model.Resource
-	report   api.Readiness
-	canceled bool
+	// unmeasured are the resources whose start has no known duration.
+	unmeasured []string
+	report     api.Readiness
+	canceled   bool
 }
 
 // Evaluate applies all rules. It returns false if it was canceled.
@@ -50,19 +52,20 @@ func Evaluate(in Input) (api.Readiness, bool) {
 	c := &checker{Input: &in, forecaster: f, model: f.Base.Model, online: f.Base.Online(),
 		report: api.Readiness{Findings: []api.Finding{}, Scenarios: []api.Scenario{}, Unchecked: []string{},
 			Facts: in.Facts}}
-	c.config = effective.New(in.Doc, in.Now)
-	c.coverage = devices.Coverage{Config: devices.Read(f.Base.Input.Doc, in.Now), Excludes: f.Base.Excludes,
-		Facts: &in.Facts}
-	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.coverage.Router(f.Base.IsRemote)})
 	c.services = slices.DeleteFunc(primitivesOf(c.model), func(r *model.Resource) bool {
 		return r.FenceDevice || r.Bundled() && isPlumbing(r)
 	})
+	c.judgeValidations()
+	c.config = effective.New(in.Doc, in.Now)
+	c.coverage = devices.Coverage{Config: devices.Read(f.Base.Input.Doc, in.Now), Excludes: f.Base.Excludes,
+		Facts: &in.Facts}
+	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.routeFence})
 	for _, check := range []func(){
 		c.checkMembers, c.checkFencing, c.checkNodeLosses, c.checkRemoteFencing, c.checkBundles,
 		c.checkSiteLosses, c.checkLinks, c.checkFenceDeviceLosses,
 		c.checkQuorumDevice, c.checkHosts, c.checkClocks, c.checkMaintenance, c.checkMoves, c.checkFailCounts,
 		c.checkMonitors, c.checkStickiness, c.checkStopped, c.checkDLM,
-		c.checkBooth, c.checkProperties, c.checkDeniedWrites,
+		c.checkBooth, c.checkProperties, c.checkDeniedWrites, c.checkStrays, c.checkFencePaths, c.listBlindSpots,
 	} {
 		check()
 	}

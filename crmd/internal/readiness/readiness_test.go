@@ -86,7 +86,11 @@ func running(t *testing.T, text string, more ...txtar.File) Input {
 			sections["nodes"] += " " + nv.Get("name") + "=" + nv.Get("value")
 		}
 		sections["nodes"] += "\n"
-		sections["attributes"] += n.Name + " pingd=1000\n"
+		sections["attributes"] += n.Name + " pingd=1000"
+		for clone := range config.Configuration.Child("resources").Tags("clone") {
+			sections["attributes"] += " master-" + clone.Child("primitive").ID() + "=10"
+		}
+		sections["attributes"] += "\n"
 		v.Nodes = append(v.Nodes, api.ConfiguredNode{ID: n.ID, Name: n.Name, Votes: 1})
 		v.Members = append(v.Members, api.Member{ID: n.ID, Name: n.Name, Votes: 1, Addrs: make([]string, len(n.Links))})
 		facts = append(facts, api.NodeFacts{Node: n.Name, Fencing: &api.FenceHealth{}})
@@ -98,7 +102,11 @@ func running(t *testing.T, text string, more ...txtar.File) Input {
 	r := sched.Schedule(sched.Input{Doc: readSketch(t, sections), Now: sketch.Now, Zone: time.UTC}, sched.Options{})
 	for _, x := range r.Model.All {
 		if n := r.Assignment.Node(x); n != nil && x.Kind == model.Primitive {
-			sections["history"] += fmt.Sprintf("%s %s start exec-time=1500\n", n.Name, x.XMLID)
+			task := "start"
+			if r.Assignment.S.Rsc(x).NextRole == model.Promoted {
+				task = "promote"
+			}
+			sections["history"] += fmt.Sprintf("%s %s %s exec-time=1500\n", n.Name, x.XMLID, task)
 		}
 	}
 	for _, f := range more {
@@ -179,10 +187,13 @@ func TestListNeeds_LeavesOutWhatOnlyTheActiveNodeCanHave(t *testing.T) {
 	needs, unchecked := ListNeeds(m, "db3")
 	var got []string
 	for _, n := range needs {
-		got = append(got, n.Owner+" "+string(n.Kind))
+		if n.Kind != api.NeedsOwnPath {
+			got = append(got, n.Owner+" "+string(n.Kind))
+		}
 	}
-	want := []string{"db-vg agent", "db-vg software", "db-fs agent", "db-server agent", "db-ip agent", "db-ip network",
-		"db-ip carrier", "db-ip software"}
+	want := []string{"db-vg agent", "db-vg software", "db-vg copy", "db-fs agent", "db-fs copy", "db-server agent",
+		"db-server copy", "db-ip agent", "db-ip network", "db-ip carrier", "db-ip software", "db-ip address",
+		"db-ip copy"}
 	if d := cmp.Diff(want, got); d != "" || len(unchecked) != 3 {
 		t.Errorf("unchecked %q; needs (-want +got)\n%s", unchecked, d)
 	}

@@ -86,14 +86,6 @@ func isPlumbing(r *model.Resource) bool {
 		bundle != nil && slices.ContainsFunc(bundle.List, func(rep *model.Replica) bool { return rep.IP == r })
 }
 
-// isSpareReplica reports whether a resource is a container of a bundle in which another container runs.
-func (c *checker) isSpareReplica(r *model.Resource) bool {
-	return r.Parent != nil && r.Parent.Bundle != nil &&
-		slices.ContainsFunc(r.Parent.Bundle.List, func(rep *model.Replica) bool {
-			return rep.Container != r && c.model.State.Current(rep.Container) != nil
-		})
-}
-
 // addBundle lists what a host needs for the containers of a bundle. The resource inside needs nothing on the host.
 func (l *lister) addBundle(r *model.Resource) {
 	b := r.Bundle
