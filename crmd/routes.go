@@ -52,6 +52,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Reader, "GET " + api.PathDetectors, vitals.detectors},
 		{ipc.Judged, "GET " + api.PathReadiness, ready.answer},
 		{ipc.Administrator, "POST " + api.PathReadiness, ready.answer},
+		{ipc.Administrator, "POST " + api.PathReadinessPreview, ready.preview},
 		{ipc.Judged, "GET " + api.PathNotes, incidents.notes},
 		{ipc.Judged, "GET " + api.PathTimeline, incidents.steps},
 		{ipc.Judged, "GET " + api.PathIncidents, incidents.list},

@@ -37,6 +37,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	d.remotes.handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
 	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
+	mux.HandleFunc("POST "+pathProposedFacts, d.readiness.serveProposedFacts)
 	mux.HandleFunc("GET "+pathProtocol, serveProtocol)
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)

@@ -53,6 +53,7 @@ crmd      GET    /v1/vitals               reader
 crmd      GET    /v1/detectors            reader
 crmd      GET    /v1/readiness            judged
 crmd      POST   /v1/readiness            administrator
+crmd      POST   /v1/readiness/preview    administrator
 crmd      GET    /v1/notes                judged
 crmd      GET    /v1/timeline             judged
 crmd      GET    /v1/incidents            judged
