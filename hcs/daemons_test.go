@@ -71,6 +71,7 @@ func (f *fake) crmd() *http.ServeMux {
 		return f.file, nil
 	})
 	f.handle(mux, "POST "+api.PathApply, f.applyBoth)
+	f.handle(mux, "POST "+api.PathReadinessPreview, func(*http.Request) (any, error) { return api.Readiness{}, nil })
 	f.handle(mux, "PUT "+api.PathApply, func(r *http.Request) (any, error) { return nil, f.endTrial(r) })
 	f.handle(mux, "DELETE "+api.PathApply, func(r *http.Request) (any, error) { return nil, f.endTrial(r) })
 	f.handle(mux, "GET "+api.PathTokens, func(*http.Request) (any, error) { return f.tokens, nil })

@@ -49,6 +49,7 @@ func PlanCommand(s *session.Session) *cobra.Command {
 			if err := p.compareRunning(ctx, s); err != nil {
 				return err
 			}
+			p.previewFindings(ctx, s, !skip)
 			if s.JSON {
 				return s.PrintJSON(p)
 			}
@@ -160,6 +161,7 @@ applied. Other configuration changes made in the meantime are kept.`,
 			if err := p.compareRunning(ctx, s); err != nil {
 				return err
 			}
+			p.previewFindings(ctx, s, !skip)
 			if !s.JSON {
 				p.print(s)
 			}

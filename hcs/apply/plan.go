@@ -35,6 +35,9 @@ type Plan struct {
 	// Effects are what the cluster would do, as its scheduler foresees; Foreseen is false when it could not be asked.
 	Effects  []session.Effect `json:"effects"`
 	Foreseen bool             `json:"foreseen"`
+	// Findings are those that hcs doctor would have in addition. Unchecked says what could not be checked for that.
+	Findings  []api.Finding `json:"findings,omitempty"`
+	Unchecked []string      `json:"unchecked,omitempty"`
 	// Restarts are changes of the cluster file that do not come into effect by themselves.
 	Restarts []clusterfile.Restart `json:"restarts,omitempty"`
 	// Applied tells that it has been done.

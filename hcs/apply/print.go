@@ -2,6 +2,7 @@ package apply
 
 import (
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/hcs/doctor"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/show"
@@ -71,6 +72,12 @@ func (p *Plan) print(s *session.Session) {
 		title("What the cluster would do")
 		p.printEffects(s, paint)
 	}
+	if len(p.Findings) > 0 {
+		s.Say("")
+		title("What hcs doctor would find in addition")
+		doctor.PrintFindings(s, p.Findings)
+	}
+	doctor.PrintUnchecked(s, p.Unchecked)
 	p.printKept(s)
 }
 

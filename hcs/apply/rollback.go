@@ -131,6 +131,7 @@ func restore(ctx context.Context, s *session.Session, target *saved, o restoreOp
 			target.name, harm[0])
 	}
 	p.Advice = slices.Concat(p.Advice, harm, warnings)
+	p.previewFindings(ctx, s, true)
 	if p.Empty() {
 		for _, a := range p.Advice {
 			s.Warn("%s", a)
@@ -159,6 +160,7 @@ func restore(ctx context.Context, s *session.Session, target *saved, o restoreOp
 	if s.Wait == 0 && !o.noWait {
 		s.Wait = applyLimit
 	}
+	current.Findings, current.Unchecked = p.Findings, p.Unchecked
 	return current.carryOut(ctx, s, 0)
 }
 

@@ -78,8 +78,16 @@ hcs resource enable web --wait`)
 	w.says(n2, "hcs doctor", "If node n1 fails: quorum holds", "fences n1 with power", "web goes to", "No findings.",
 		"exit 0")
 
+	// A plan shows what it would add, also what only another node can know.
+	w.sh(n1, `hcs config export | sed 's/"n1 n2 n3"/"n1 n2"/; s|/opt/site/server|/opt/site/v2|' >/tmp/next.toml
+cp /opt/site/server /opt/site/v2`)
+	w.says(n1, "hcs plan /tmp/next.toml", "What hcs doctor would find in addition",
+		"[unfenceable] the loss of n3", "[missing-program] app could not start on n2", "exit 0")
+
 	// A second copy is a critical incident, and a move that nobody has asked for is not "asked".
-	w.sh(n3, "touch /run/site.state; hcs resource refresh web")
+	w.sh(n3, "touch /run/site.state")
+	w.says(n2, "hcs doctor", "[stray-copy] web runs on n1, but is also active on n3", "exit 1")
+	w.sh(n3, "hcs resource refresh web")
 	w.says(n1, "hcs incidents --kind multiple-active", "web was found active on 2 nodes at once: n1 and n3",
 		"recovered")
 	w.sh(n1, `hcs resource create ping ocf:pacemaker:ping host_list=10.77.0.1 --disabled
@@ -124,4 +132,15 @@ ln -s /nowhere /etc/systemd/system/multi-user.target.wants/nginx.service`)
 		`holdfast_failover_ready{kind="node",subject="n3"} 0`)
 	w.sh(n1, `hcs stonith update power pcmk_host_list="n1 n2 n3"`)
 	w.says(n2, "hcs alarms | grep -c unfenceable", "exit 1")
+
+	// A fence that a person has ordered has their name, and is no network failure.
+	w.sh(n1, "hcs stonith fence n3 --off --yes")
+	w.says(n2, "hcs explain n3", "asked (certain)", "(user ", " on n1)")
+	for _, n := range []*lab.Node{n1, n2} {
+		w.says(n, "curl -s --unix-socket /run/holdfast/crmd.sock http://crmd/metrics",
+			`holdfast_service_up{resource="web"} 1`, `holdfast_availability{state="available"} 1`)
+	}
+	if alarms := w.sh(n1, "hcs alarms"); strings.Contains(alarms, "n3 was lost after") {
+		t.Errorf("the fence has raised an alarm:\n%s", alarms)
+	}
 }
