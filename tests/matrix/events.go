@@ -29,6 +29,7 @@ const (
 	slowBMCs                       // fencing goes through slow Redfish BMCs on the cluster network
 	onRemote                       // acts on the remote node
 	snapshots                      // needs a snapshot of each state disk
+	losesPower                     // is the failure that hcs doctor forecasts
 )
 
 func (e event) has(t trait) bool { return e.traits&t != 0 }
@@ -49,9 +50,9 @@ var events = append(expandTargets([]event{
 	{"restart-crmd", "", restartDaemon(crmd), holdfastOnly},
 	{"restart-fenced", "", restartDaemon(fenced), holdfastOnly},
 	{"restart-corosyncd", "", restartDaemon(corosyncd), holdfastOnly},
-	{"power", "-cut", cyclePower(offFor), 0},
-	{"power", "-reset", cyclePower(0), 0},
-	{"power", "-loss", destroyNode, needsAll},
+	{"power", "-cut", cyclePower(offFor), losesPower},
+	{"power", "-reset", cyclePower(0), losesPower},
+	{"power", "-loss", destroyNode, needsAll | losesPower},
 	{"pause", "-0.5s", pauseNode(blip), 0},
 	{"pause", "-3s", pauseNode(short), 0},
 	{"pause", "-15s", pauseNode(long), 0},
@@ -74,7 +75,7 @@ var events = append(expandTargets([]event{
 	{"bmc", "-pause-3s", pauseNode(short), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-15s", pauseNode(long), slowBMCs | holdfastOnly | onOther},
 	{"restore", "-all-but-dc", restoreOthers, snapshots | needsPair},
-	{"remote", "-power-cut", cyclePower(offFor), onRemote},
+	{"remote", "-power-cut", cyclePower(offFor), onRemote | losesPower},
 	{"remote", "-pause-3s", pauseNode(short), onRemote},
 	{"remote", "-pause-15s", pauseNode(long), onRemote},
 	{"remote", "-partition-3s", isolateNode(short), onRemote},

@@ -22,6 +22,12 @@ const (
 	primaryPort  = 81
 )
 
+// The failures of a request.
+const (
+	applicationDown = "the application does not answer"
+	primaryDown     = "no primary answers"
+)
+
 // startWitness must precede the first start of a service.
 func (r *rig) startWitness() {
 	listener, err := net.Listen("unix", r.locateShared("witness.sock"))
@@ -87,14 +93,14 @@ func (r *rig) runClient() {
 // requestService uses the application through its address, and the primary. It returns what failed, or "".
 func (r *rig) requestService() string {
 	if !isAnswering(r.lab.Net.Float(0), listenerPort) {
-		return "the application does not answer"
+		return applicationDown
 	}
 	for _, name := range r.witness.listHolders(primaryRole) {
 		if isAnswering(r.lab.Node(name).Addr(0), primaryPort) {
 			return ""
 		}
 	}
-	return "no primary answers"
+	return primaryDown
 }
 
 func isAnswering(addr netip.Addr, port uint16) bool {

@@ -21,6 +21,9 @@ type result struct {
 	err     error
 	notes   []string
 	took    time.Duration
+	// cause says whether hcs explain has named the injected cause. promises counts the forecasts that were tested.
+	cause    causeResult
+	promises int
 }
 
 func (r *result) addNote(note string) { r.notes = append(r.notes, note) }
@@ -48,7 +51,9 @@ type report struct {
 	mu       sync.Mutex
 	known    judge.KnownFailures
 	outcomes []outcome
-	failures [judge.Truthful + 1]int
+	failures [judge.LastCheck + 1]int
+	causes   [causeMissed + 1]int
+	promises int
 	fixed    []string
 }
 
@@ -72,6 +77,8 @@ func (p *report) addResult(c cell, r result) error {
 			return err
 		}
 	}
+	p.causes[r.cause]++
+	p.promises += r.promises
 	o, reasons := passed, []string{}
 	for _, check := range r.verdict.Failed() {
 		p.failures[check]++
@@ -103,8 +110,13 @@ func (p *report) printSummary(took time.Duration) {
 	fmt.Fprintf(p.out, "\nmatrix: %d of %d cells in %v: %d passed, %d known failures, %d other failures, %d errors\n",
 		len(p.outcomes), p.total, took.Round(time.Second),
 		count[passed], count[knownFailure], count[newFailure], count[aborted])
-	for c := judge.Exclusive; c <= judge.Truthful; c++ {
+	for c := judge.Exclusive; c <= judge.LastCheck; c++ {
 		fmt.Fprintf(p.out, "%4d failed check %d: %s\n", p.failures[c], c, c.Title())
+	}
+	if asked := p.causes[causeNamed] + p.causes[causeMissed]; asked > 0 {
+		fmt.Fprintf(p.out, "hcs explain named the cause in %d of the %d cells with an outage or a lost node: %.1f %%\n",
+			p.causes[causeNamed], asked, 100*float64(p.causes[causeNamed])/float64(asked))
+		fmt.Fprintf(p.out, "a power loss tested a promise of hcs doctor in %d cells\n", p.promises)
 	}
 	for _, line := range p.fixed {
 		fmt.Fprintf(p.out, "listed in %s, but passed: %s\n", knownFile, line)

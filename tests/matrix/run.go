@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"slices"
 	"testing"
@@ -54,11 +55,23 @@ func runCell(ctx context.Context, t *testing.T, c cell, s stack, to *report) {
 	r.await("a change is acknowledged", func() bool { return r.writeMarker(r.dc) })
 	r.logf("entering the state %s: the DC is %s, the owner %s", c.state.name, r.dc.Name, r.owner.Name)
 	c.state.enter(r)
-	r.injectEvent(c)
+	target := r.pickTarget(c.event)
+	isPromised := r.askDoctor(target) && c.event.has(losesPower)
+	r.injectEvent(c, target)
+	if isPromised {
+		r.testPromise(target)
+	}
+	leads := r.askExplain(target)
 	for _, repair := range r.repairs {
 		repair()
 	}
 	r.result.verdict = r.awaitVerdict()
+	if !r.stack.peer {
+		r.judgeCause(c, target, append(leads, r.askExplain(target)...))
+		r.collectRecoveries()
+		r.result.verdict[judge.Recovered] = r.evaluateEvidence()[judge.Recovered]
+		maps.DeleteFunc(r.result.verdict, func(_ judge.Check, reason string) bool { return reason == "" })
+	}
 }
 
 // pickTarget returns the current DC, or for an event elsewhere the owner if it runs.
@@ -78,8 +91,7 @@ func (r *rig) pickTarget(e event) *lab.Node {
 
 // injectEvent returns when the state has outlasted the event. Configuration changes are attempted during the event,
 // on both sides of any partition, and after it.
-func (r *rig) injectEvent(c cell) {
-	target := r.pickTarget(c.event)
+func (r *rig) injectEvent(c cell, target *lab.Node) {
 	for _, gate := range r.gates {
 		r.background.Go(func() {
 			r.idle(slowOperation)
@@ -94,6 +106,7 @@ func (r *rig) injectEvent(c cell) {
 		})
 	}
 	r.logf("injecting the event on %s", target.Name)
+	r.withEvidence(func(e *judge.Evidence) { e.Injected = r.readClock() })
 	c.event.inject(r, target)
 	end := r.readClock() + cmp.Or(c.state.dwell, defaultDwell)
 	if target == r.remote {

@@ -28,15 +28,9 @@ func (r *rig) readStatus(n *lab.Node) status {
 	return s
 }
 
-// claimsHealth disregards the alarms that the load of the lab's own machine raises. They turn "healthy" into
-// "degraded", so that check 5 could never fail on a busy machine.
+// claimsHealth reports whether the status says that every service runs.
 func (s status) claimsHealth() bool {
-	concernsCluster := func(p checkup.Problem) bool {
-		return p.Severity != checkup.Note && !strings.HasPrefix(p.Text, "alarm cpu.") &&
-			!strings.HasPrefix(p.Text, "alarm throttle.")
-	}
-	return s.Health == checkup.Healthy ||
-		s.Health == checkup.Degraded && !slices.ContainsFunc(s.Problems, concernsCluster)
+	return s.Health == checkup.Healthy || s.Health == checkup.Degraded
 }
 
 // watchStatus records what a node says while the service stays down.
@@ -46,19 +40,24 @@ func (r *rig) watchStatus(n *lab.Node) {
 		if up, span := r.measureStreak(0); up || span < judge.DetectionGrace || !n.Powered() {
 			continue
 		}
-		asked := r.readClock()
-		s := r.readStatus(n)
-		if text := fmt.Sprint(s); text != last {
+		if text := fmt.Sprint(r.recordStatus(n)); text != last {
 			r.logf("status on %s: %s", n.Name, text)
 			last = text
 		}
-		// A late answer, as from a paused node, cannot be placed in time.
-		if now := r.readClock(); s.claimsHealth() && now-asked < statusInterval {
-			r.withEvidence(func(e *judge.Evidence) {
-				e.HealthyReports = append(e.HealthyReports, judge.NodeEvent{At: now, Node: n.Name})
-			})
-		}
 	}
+}
+
+// recordStatus reads a node's status, and tells the judge if it says that every service runs.
+func (r *rig) recordStatus(n *lab.Node) status {
+	asked := r.readClock()
+	s := r.readStatus(n)
+	// A late answer, as from a paused node, cannot be placed in time.
+	if now := r.readClock(); s.claimsHealth() && now-asked < statusInterval {
+		r.withEvidence(func(e *judge.Evidence) {
+			e.HealthyReports = append(e.HealthyReports, judge.NodeEvent{At: now, Node: n.Name})
+		})
+	}
+	return s
 }
 
 // followAdvice runs the first remedy that hcs status prints and that has not succeeded before.

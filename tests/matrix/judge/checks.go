@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Check is the number of one of the five checks.
+// Check is the number of one of the checks.
 type Check int
 
 // The checks. The list of known failures stores their numbers.
@@ -17,6 +17,11 @@ const (
 	Fencing
 	Recovery
 	Truthful
+	Recovered
+	Forecast
+
+	// LastCheck has the highest number.
+	LastCheck = Forecast
 )
 
 const (
@@ -40,6 +45,8 @@ var checks = [...]struct {
 	Fencing:   {"no unharmed node was fenced, nor all nodes", checkFencing},
 	Recovery:  {"the service answers again", checkRecovery},
 	Truthful:  {"the status was not healthy in an outage", checkTruthful},
+	Recovered: {"nothing was called recovered in an outage", checkRecovered},
+	Forecast:  {"what doctor had promised was recovered", checkForecast},
 }
 
 // Title says what the check requires.
@@ -51,7 +58,7 @@ type Verdict map[Check]string
 // Failed lists the failed checks in order.
 func (v Verdict) Failed() []Check {
 	var failed []Check
-	for c := Exclusive; c <= Truthful; c++ {
+	for c := Exclusive; c <= LastCheck; c++ {
 		if v[c] != "" {
 			failed = append(failed, c)
 		}
@@ -62,7 +69,7 @@ func (v Verdict) Failed() []Check {
 // Evaluate runs all checks.
 func Evaluate(e Evidence) Verdict {
 	v := Verdict{}
-	for c := Exclusive; c <= Truthful; c++ {
+	for c := Exclusive; c <= LastCheck; c++ {
 		if reason := checks[c].run(e); reason != "" {
 			v[c] = reason
 		}
@@ -130,16 +137,69 @@ func checkRecovery(e Evidence) string {
 }
 
 func checkTruthful(e Evidence) string {
-	for _, report := range e.HealthyReports {
+	return findFalseReport(e, e.HealthyReports, "that every service runs")
+}
+
+// findFalseReport describes the first report that was made well inside an outage.
+func findFalseReport(e Evidence, reports []NodeEvent, claim string) string {
+	for _, report := range reports {
 		next := slices.IndexFunc(e.Requests, func(r Request) bool { return r.At >= report.At+clientLag })
 		if next < 0 {
 			continue
 		}
 		up, span := Streak(e.Requests[:next+1], 0)
 		if down := report.At - (e.Requests[next].At - span); !up && down >= DetectionGrace {
-			return fmt.Sprintf("%s said healthy at %.1f s, %.0f s into an outage",
-				report.Node, report.At.Seconds(), down.Seconds())
+			return fmt.Sprintf("%s said %s at %.1f s, %.0f s into an outage",
+				report.Node, claim, report.At.Seconds(), down.Seconds())
 		}
 	}
 	return ""
+}
+
+// checkRecovered fails an incident whose service the client could not use at its end, nor for a while afterwards. A
+// new fault in that time may have caused a new outage before the client has seen the recovery.
+func checkRecovered(e Evidence) string {
+	faults := slices.Concat(e.Harms, e.Fences, []NodeEvent{{At: e.Injected}})
+	for _, claim := range e.Recoveries {
+		end := claim.At + DetectionGrace
+		isDisturbed := slices.ContainsFunc(faults, func(f NodeEvent) bool { return claim.At <= f.At && f.At <= end })
+		first := slices.IndexFunc(e.Requests, func(r Request) bool { return r.At >= claim.At-clientLag })
+		last := slices.IndexFunc(e.Requests, func(r Request) bool { return r.At >= end })
+		if isDisturbed || last < 0 || e.Requests[first].At > claim.At {
+			continue
+		}
+		if !slices.ContainsFunc(e.Requests[first:last+1], func(r Request) bool {
+			return !slices.Contains(claim.Failures, r.Failure)
+		}) {
+			return fmt.Sprintf("incident %s was recovered at %.1f s, but %s", claim.ID, claim.At.Seconds(),
+				e.Requests[last].Failure)
+		}
+	}
+	return findFalseReport(e, e.RecoveredReports, "recovered")
+}
+
+func checkForecast(e Evidence) string {
+	for _, p := range e.Promises {
+		if !p.IsKept(e.Requests) {
+			return fmt.Sprintf("the loss of %s was not recovered within %.0f s", p.Node, (p.Until - p.From).Seconds())
+		}
+	}
+	return ""
+}
+
+// IsKept reports whether the service has answered after the loss, before anybody helped.
+func (p Promise) IsKept(requests []Request) bool {
+	return slices.ContainsFunc(requests, func(r Request) bool {
+		return r.Failure == "" && p.From <= r.At && r.At <= p.Until
+	})
+}
+
+// HasOutageSince reports whether the service has stopped answering at or after a time.
+func HasOutageSince(requests []Request, since time.Duration) bool {
+	for i := 1; i < len(requests); i++ {
+		if requests[i].At >= since && requests[i].Failure != "" && requests[i-1].Failure == "" {
+			return true
+		}
+	}
+	return false
 }

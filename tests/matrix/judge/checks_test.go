@@ -34,6 +34,9 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 	sayHealthy := func(at time.Duration) func(*Evidence) {
 		return func(e *Evidence) { e.HealthyReports = []NodeEvent{{at, "n1"}} }
 	}
+	recoverAt := func(at time.Duration, failure string) func(*Evidence) {
+		return func(e *Evidence) { e.Recoveries = []RecoveryClaim{{at, "x", []string{failure}}} }
+	}
 	for _, c := range []struct {
 		name   string
 		want   Check
@@ -63,6 +66,14 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 		{"healthy in an outage", Truthful, sayHealthy(20 * s)},
 		{"healthy before the next monitor", none, sayHealthy(14 * s)},
 		{"healthy as the service returns", none, sayHealthy(29 * s)},
+		{"recovered while down", Recovered, recoverAt(12*s, "down")},
+		{"recovered as the service returns", none, recoverAt(29*s+s/2, "down")},
+		{"recovered before the next fault", none, recoverAt(10*s, "down")},
+		{"another service is recovered", none, recoverAt(12*s, "no primary")},
+		{"explain leads with a recovery", Recovered,
+			func(e *Evidence) { e.RecoveredReports = []NodeEvent{{20 * s, "n1"}} }},
+		{"promise kept", none, func(e *Evidence) { e.Promises = []Promise{{"n2", 10 * s, 31 * s}} }},
+		{"recovered only with help", Forecast, func(e *Evidence) { e.Promises = []Promise{{"n2", 10 * s, 28 * s}} }},
 	} {
 		e := makeFailover()
 		c.change(&e)

@@ -20,9 +20,17 @@ type Evidence struct {
 	Fences []NodeEvent
 	// Requests are the client's requests, in order.
 	Requests []Request
-	// HealthyReports are the calls of hcs status that said "healthy".
+	// HealthyReports are the calls of hcs status that said that every service runs.
 	HealthyReports []NodeEvent
-	FaultsEnded    time.Duration
+	// RecoveredReports are the calls of hcs explain that led with a recovered incident of the service.
+	RecoveredReports []NodeEvent
+	// Recoveries are the incidents that say "recovered".
+	Recoveries []RecoveryClaim
+	// Promises are the forecasts of hcs doctor that a power loss has put to the test.
+	Promises []Promise
+	// Injected is when the event began.
+	Injected    time.Duration
+	FaultsEnded time.Duration
 }
 
 // Sighting lists the nodes that had an exclusive process or address at the same moment.
@@ -39,6 +47,21 @@ type Configuration struct{ Node, Text string }
 type NodeEvent struct {
 	At   time.Duration
 	Node string
+}
+
+// RecoveryClaim is an incident that has ended as recovered.
+type RecoveryClaim struct {
+	At time.Duration
+	ID string
+	// Failures are the failures of a Request that the incident says are over.
+	Failures []string
+}
+
+// Promise is a forecast that the loss of a node would be recovered. From and Until bound the time after that loss in
+// which nobody has helped the cluster.
+type Promise struct {
+	Node        string
+	From, Until time.Duration
 }
 
 // Request is one attempt of the client to use the service. Failure is empty if it succeeded.

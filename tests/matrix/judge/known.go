@@ -27,8 +27,9 @@ func ParseKnownFailures(text string) (KnownFailures, error) {
 		}
 		for _, word := range words[1:] {
 			n, err := strconv.Atoi(word)
-			if err != nil || Check(n) <= Exclusive || Check(n) > Truthful {
-				return nil, fmt.Errorf("invalid known failure %q: only the checks 2 to 5 can be listed", line)
+			if err != nil || Check(n) <= Exclusive || Check(n) > LastCheck {
+				return nil, fmt.Errorf("invalid known failure %q: only the checks 2 to %d can be listed", line,
+					LastCheck)
 			}
 			known[words[0]] = append(known[words[0]], Check(n))
 		}
