@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/value"
 	"github.com/holdfast-ha/holdfast/clusterfile/option"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
+	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
 // Finding is a remark about a parameter. Name is "" when it concerns no single parameter.
@@ -138,10 +139,8 @@ func IsSecret(a *metadata.Agent, name string) bool {
 	return LooksSecret(name) || name != "user" && slices.Contains(Secret(a), name)
 }
 
-var secretName = pattern(`(?i)passw|secret|token|community|credential|private|(^|[_-])(pass|key|apikey)($|[_-])`)
-
 // LooksSecret guesses from its name whether a parameter is secret. It is used when the agent is not installed.
-func LooksSecret(name string) bool { return secretName().MatchString(name) }
+func LooksSecret(name string) bool { return redact.IsSecretName(name) }
 
 func paramNames(a *metadata.Agent) []string {
 	names := make([]string, len(a.Params))

@@ -42,6 +42,19 @@ func (s Secrets) Values(e *cibxml.Element) (values []string) {
 	return values
 }
 
+// ListPublicNames lists the ids, node names, agent types and user names in a tree. Readers see them anyway, so hiding
+// a password that equals one of them in free text would reveal it.
+func ListPublicNames(e *cibxml.Element) (names []string) {
+	e.Walk(func(e *cibxml.Element) bool {
+		names = append(names, e.ID(), e.Get("uname"), e.Get("type"))
+		if redact.IsUserName(e.Get("name")) {
+			names = append(names, e.Get("value"))
+		}
+		return true
+	})
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
 // A secret is replaced by its number between two private-use characters while configurations are compared.
 var numbered = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("\ue000[0-9]+\ue001") })
 

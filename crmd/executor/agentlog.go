@@ -92,14 +92,11 @@ func (e *Executor) agentLogger(op Op, fromFiles map[string]string) func(line str
 		if op.IntervalMs > 0 && !e.repeats.isDue(op.Key(), bounded(message, maxLoggedLine), time.Now()) {
 			return
 		}
-		var secrets []string
 		a := e.cache.peek(op.Class + ":" + op.Provider + ":" + op.Type)
-		for name, value := range op.Params {
-			if _, fromFile := fromFiles[name]; fromFile || agent.IsSecret(a, name) {
-				secrets = append(secrets, value)
-			}
-		}
-		message = bounded(redact.Text(message, secrets), maxLoggedLine)
+		message = bounded(redact.AgentOutput(message, op.Params, func(name string) bool {
+			_, fromFile := fromFiles[name]
+			return fromFile || agent.IsSecret(a, name)
+		}), maxLoggedLine)
 		e.log.Log(context.Background(), level, "agent log", "op", op.Key(), "line", message)
 	}
 }

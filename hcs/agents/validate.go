@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
-	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/internal/redact"
 	tool "github.com/holdfast-ha/holdfast/tools/agent"
 	"github.com/holdfast-ha/holdfast/tools/cli"
 )
@@ -48,18 +48,8 @@ func (c *Catalogue) Validate(ctx context.Context, getenv func(string) string, su
 	for j, t := range attempts {
 		o := &opinions[at[j]]
 		a, _ := c.Describe(subjects[at[j]].Ref)
-		said := withoutSecrets(t.Stderr, a, ops[j].Params)
+		said := redact.AgentOutput(t.Stderr, ops[j].Params, func(name string) bool { return agent.IsSecret(a, name) })
 		o.Refused, o.Unsure = agent.Judge(agent.Answer{Code: int(t.RC), Ran: t.Status == lrm.Done, Said: said}, ops[j].Params)
 	}
 	return opinions, nil
-}
-
-// withoutSecrets hides the values of secret parameters in what an agent says.
-func withoutSecrets(text string, a *metadata.Agent, params map[string]string) string {
-	for name, value := range params {
-		if len(value) > 2 && agent.IsSecret(a, name) {
-			text = strings.ReplaceAll(text, value, "(secret)")
-		}
-	}
-	return text
 }

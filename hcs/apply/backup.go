@@ -190,14 +190,10 @@ func readBackup(name string, f io.Reader) (*saved, error) {
 		return nil, fmt.Errorf("the document is <%s>, not <cib>; a part of a CIB is restored with hcs cib push",
 			doc.Name)
 	}
-	if nv := findValue(doc, isMasked); nv != nil {
+	if nv := findValue(doc, redact.IsMasked); nv != nil {
 		return nil, fmt.Errorf("the value of %s is masked, as in a support bundle; fill in the secrets first", nv.ID())
 	}
 	return &saved{name: name, doc: doc, file: members[backupApplied]}, nil
-}
-
-func isMasked(value string) bool {
-	return len(value) >= 4 && strings.Trim(value, "*") == "" || strings.Contains(value, redact.Placeholder)
 }
 
 // readMembers reads the members that a restore needs, in whichever directory the archive has them.

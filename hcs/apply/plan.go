@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/removal"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
 // Plan is what applying a file would do; plan and apply print it with --json.
@@ -166,9 +167,6 @@ func (p *Plan) foresee(s *session.Session) {
 	}
 }
 
-// secretText stands for a value that is not shown.
-const secretText = "(secret)"
-
 // hidden replaces the values of secret parameters.
 func hidden(ctx context.Context, s *session.Session, conf *cibxml.Element, c *crm.Config, changes []outline.Change) []outline.Change {
 	catalogue := agents.New(ctx, s.Getenv)
@@ -196,7 +194,7 @@ func hidden(ctx context.Context, s *session.Session, conf *cibxml.Element, c *cr
 			}
 			for _, v := range []*string{&ch.Settings[j].Old, &ch.Settings[j].New} {
 				if *v != "" {
-					*v = secretText
+					*v = redact.Placeholder
 				}
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/clusterfile/export"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
 // newest brings a CIB to the schema that a cluster file is made from. It may come from Pacemaker 3.
@@ -146,15 +147,15 @@ func obsolete(path, text string, doc, upgraded *cibxml.Element) (notes []string)
 	return notes
 }
 
-// masked names the parameters that a report shows as asterisks, because they are secret.
+// masked names the parameters that a report or a support bundle has masked, because they are secret.
 func masked(conf *cibxml.Element) (notes []string) {
 	resource := ""
 	conf.Child("resources").Walk(func(e *cibxml.Element) bool {
 		if e.IsTag("primitive") || e.IsTag("template") {
 			resource = e.ID()
 		}
-		if v := e.Get("value"); e.IsTag("nvpair") && len(v) >= 4 && strings.Trim(v, "*") == "" {
-			notes = append(notes, fmt.Sprintf("A secret is masked with asterisks in the file: %s of %s. Fill it in.",
+		if e.IsTag("nvpair") && redact.IsMasked(e.Get("value")) {
+			notes = append(notes, fmt.Sprintf("A secret is masked in the file: %s of %s. Fill it in.",
 				e.Get("name"), resource))
 		}
 		return true

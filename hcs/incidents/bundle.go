@@ -17,10 +17,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/clusterfile/agent"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
 // maxBundled bounds the incidents in a bundle.
@@ -98,11 +98,11 @@ func write(ctx context.Context, s *session.Session, to string, list []api.Incide
 
 // bundle is a tar file that is being written. The first error stays.
 type bundle struct {
-	tar     *tar.Writer
-	now     time.Time
-	err     error
-	secrets outline.Secrets
-	values  []string // of the secrets that were found so far
+	tar      *tar.Writer
+	now      time.Time
+	err      error
+	secrets  outline.Secrets
+	redactor redact.Redactor // knows the secrets that were found so far
 }
 
 func (b *bundle) add(name string, data []byte) {
@@ -120,7 +120,7 @@ func (b *bundle) json(name string, v any) {
 	if err != nil {
 		raw = []byte(err.Error())
 	}
-	b.add(name, b.redactJSON(append(raw, '\n')))
+	b.add(name, b.redactor.JSON(append(raw, '\n')))
 }
 
 // input adds what the scheduler was given, without passwords.
@@ -138,9 +138,9 @@ func (b *bundle) input(ctx context.Context, s *session.Session, id string, trans
 	b.addCIB(name+".xml", doc)
 }
 
-// masked is a CIB in which the values of secret parameters are replaced.
+// masked writes the placeholders of a CIB as asterisks, by which importers recognize them.
 func masked(e *cibxml.Element) *cibxml.Element {
-	if agent.LooksSecret(e.Get("name")) && e.Get("value") != "" {
+	if e.Get("value") == redact.Placeholder {
 		return e.WithAttr("value", "****")
 	}
 	children := make([]*cibxml.Element, 0, len(e.Children))

@@ -3,7 +3,6 @@ package incidents
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
@@ -21,7 +19,6 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/hcs/agents"
 	"github.com/holdfast-ha/holdfast/hcs/session"
-	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
 // Bounds of the logs in a bundle. The newest lines are kept.
@@ -45,7 +42,7 @@ func (b *bundle) addConfiguration(ctx context.Context, s *session.Session) {
 	if fileErr == nil {
 		var values []string
 		file, values, fileErr = b.secrets.HideFile(file)
-		b.values = append(b.values, values...)
+		b.redactor.AddSecrets(values...)
 	}
 	if fileErr != nil {
 		b.addError("cluster", fileErr)
@@ -83,29 +80,15 @@ func privateParams(ctx context.Context, s *session.Session, doc *cibxml.Element)
 }
 
 func (b *bundle) addCIB(name string, doc *cibxml.Element) {
-	b.values = append(b.values, b.secrets.Values(doc)...)
+	b.redactor.AddSecrets(b.secrets.Values(doc)...)
+	b.redactor.AddPublicNames(outline.ListPublicNames(doc)...)
 	b.add(name, []byte(masked(b.secrets.Hide(doc)).String()))
 }
 
 func (b *bundle) addError(name string, err error) { b.addText(name+".error", []byte(err.Error()+"\n")) }
 
 func (b *bundle) addText(name string, text []byte) {
-	b.add(name, []byte(redact.Text(string(text), b.values)))
-}
-
-var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"[:,\n]`)
-
-// redactJSON hides secrets in the string values of indented JSON, which stays valid.
-func (b *bundle) redactJSON(raw []byte) []byte {
-	return jsonString.ReplaceAllFunc(raw, func(match []byte) []byte {
-		var text string
-		end := match[len(match)-1]
-		if end == ':' || json.Unmarshal(match[:len(match)-1], &text) != nil {
-			return match
-		}
-		hidden, _ := json.Marshal(redact.Text(text, b.values)) // of a string
-		return append(hidden, end)
-	})
+	b.add(name, []byte(b.redactor.Text(string(text))))
 }
 
 // journalDir exists where journald runs.

@@ -1,140 +1,176 @@
-// Package redact removes secrets from command lines and free text.
+// Package redact removes secrets from command lines, free text and JSON.
+//
+// A secret is found by its context (patterns.go), or because its value is known. A known value is searched for only
+// if it cannot be mistaken for ordinary text: "(secret) on n1" in place of "root on n1" would reveal the password.
 package redact
 
 import (
 	"cmp"
+	"encoding/json"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Placeholder replaces a secret.
 const Placeholder = "(secret)"
 
-// minValue is the shortest secret that is searched for in free text. Shorter ones match too much.
-const minValue = 4
-
+// Lengths of known values in bytes.
 const (
-	secretWord = `(?:passw|secret|token|community|credential|api[_-]?key)`
-	// secretOption is followed by its value, unlike --password-file.
-	secretOption = `--(?:[\w-]*-)?(?:passw(?:or)?d|passphrase|secret|token|api-?key)[ \t]+`
-	// secretValue may be in quotes, which are escaped inside a string of TOML or JSON.
-	secretValue = `"[^"]*"|'[^']*'|\\"(?:[^"\\]|\\[^"])*\\"|(?:[^\s"';&\\]|\\[^"\s])+`
+	// minToken is the shortest value that is hidden wherever it is a token of its own.
+	minToken = 4
+	// minSubstring is the shortest value that is also hidden inside a longer token.
+	minSubstring = 8
+	// maxPlain is the longest word or number that counts as ordinary text.
+	maxPlain = 11
 )
 
-// embedded matches a secret inside a longer text: a setting, as in a connection string or a log line, the option of a
-// command, or the password of a URL. The secret is the second or the fourth group.
-var embedded = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)(` + secretWord + `[\w.-]*["']?\s*=\s*|` + secretOption + `)(` + secretValue +
-		`)|(://[^\s:/@]*:)([^\s/]+)@`)
+// Redactor hides secrets. The zero value finds them by their context only.
+type Redactor struct {
+	// Mask is written instead of Placeholder.
+	Mask string
+
+	values []string
+	public map[string]bool
+	extra  []pattern
+	// isEcho is set for the output of a program that was given the values, where a match is rarely a coincidence.
+	isEcho bool
+}
+
+// AddSecrets adds known values.
+func (r *Redactor) AddSecrets(values ...string) {
+	for _, v := range values {
+		if v = strings.Trim(v, `"'`); v != "" && v != Placeholder && !slices.Contains(r.values, v) {
+			r.values = append(r.values, v)
+		}
+	}
+}
+
+// AddPublicNames adds names that the reader sees anyway. A known value that equals one is treated as ordinary text.
+func (r *Redactor) AddPublicNames(names ...string) {
+	if r.public == nil {
+		r.public = map[string]bool{}
+	}
+	for _, name := range names {
+		r.public[name] = true
+	}
+}
+
+// AddNamePattern also hides the values of settings whose names contain a match.
+func (r *Redactor) AddNamePattern(name *regexp.Regexp) {
+	r.extra = append(r.extra,
+		pattern{re: regexp.MustCompile(`(?:` + name.String() + `)[\w.-]*["']?\s*[=:]\s*` + secretValue)})
+}
+
+// isPlain reports whether a value is a short number, or a short word in ordinary capitalization.
+func isPlain(v string) bool {
+	consistsOf := func(text string, class func(rune) bool) bool { return strings.TrimFunc(text, class) == "" }
+	first, size := utf8.DecodeRuneInString(v)
+	return len(v) <= maxPlain && (consistsOf(v, unicode.IsDigit) || consistsOf(v, unicode.IsUpper) ||
+		unicode.IsLetter(first) && consistsOf(v[size:], unicode.IsLower))
+}
+
+func isToken(text string, s span) bool {
+	before, _ := utf8.DecodeLastRuneInString(text[:s.start])
+	after, _ := utf8.DecodeRuneInString(text[s.end:])
+	return !unicode.In(before, unicode.Letter, unicode.Digit) && !unicode.In(after, unicode.Letter, unicode.Digit)
+}
+
+// label matches the end of a text after which a password follows, as in "wrong password 'x'".
+var label = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)(?:passw(?:or)?d|passphrase|secret|community)(?: is)?[ \t:="']+$`)
 })
 
-// harmless matches what only looks like a secret: the timeouts of the membership's token, and options without a value.
-var harmless = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^token[a-z_]*["']?\s*=\s*"?[\d.]{1,7}(?:ms|s)?"?[,)]?$|^--no-[\w-]+\s|^--[\w-]+\s+--`)
-})
+const maxLabel = 24
 
-// Embedded replaces each secret that a text names as one, such as password=x, --token x or the password of a URL.
-func Embedded(text string, replace func(secret string) string) string {
-	if !strings.ContainsAny(text, "=@") && !strings.Contains(text, "--") {
+func (r *Redactor) findValue(text, v string) (spans []span) {
+	isDistinct := len(v) >= minToken && !r.public[v] && (r.isEcho || !isPlain(v))
+	for from := 0; ; {
+		i := strings.Index(text[from:], v)
+		if i < 0 {
+			return spans
+		}
+		s := span{from + i, from + i + len(v)}
+		switch from = s.end; {
+		case isDistinct && len(v) >= minSubstring && !isPlain(v),
+			isToken(text, s) && (isDistinct || label().MatchString(text[max(0, s.start-maxLabel):s.start])):
+			spans = append(spans, s)
+		}
+	}
+}
+
+// Replace replaces each secret in a text with the result of a function.
+func (r *Redactor) Replace(text string, replace func(secret string) string) string {
+	spans := append(findByContext(text, patterns()), findByContext(text, r.extra)...)
+	for _, v := range r.values {
+		spans = append(spans, r.findValue(text, v)...)
+	}
+	return replaceSpans(text, spans, replace)
+}
+
+// Text hides the secrets in a text.
+func (r *Redactor) Text(text string) string {
+	if r.public[text] {
 		return text
 	}
-	return embedded().ReplaceAllStringFunc(text, func(match string) string {
-		switch m := embedded().FindStringSubmatch(match); {
-		case m[3] != "":
-			return m[3] + replace(m[4]) + "@"
-		case harmless().MatchString(match):
-			return match
-		default:
-			return m[1] + replace(m[2])
-		}
-	})
+	return r.Replace(text, func(string) string { return cmp.Or(r.Mask, Placeholder) })
 }
 
-// Text hides embedded secrets and the given values.
+// JSON hides the secrets in the string values of a document, which stays valid. Keys stay.
+func (r *Redactor) JSON(raw []byte) []byte {
+	out, done := make([]byte, 0, len(raw)), 0
+	for start := 0; start < len(raw); start++ {
+		if raw[start] != '"' {
+			continue
+		}
+		end, hasEscape := start+1, false
+		for ; end < len(raw) && raw[end] != '"'; end++ {
+			if raw[end] == '\\' {
+				end, hasEscape = end+1, true
+			}
+		}
+		if end >= len(raw) {
+			break
+		}
+		text := string(raw[start+1 : end])
+		if hasEscape {
+			_ = json.Unmarshal(raw[start:end+1], &text) // an invalid literal is searched as it is
+		}
+		if isKey := end+1 < len(raw) && raw[end+1] == ':'; !isKey {
+			if hidden := r.Text(text); hidden != text {
+				literal, _ := json.Marshal(hidden) // of a string
+				out, done = append(append(out, raw[done:start]...), literal...), end+1
+			}
+		}
+		start = end
+	}
+	return append(out, raw[done:]...)
+}
+
+// Text hides the secrets in one text, among them the given values.
 func Text(text string, values []string) string {
-	longestFirst := func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) }
-	for _, v := range slices.Compact(slices.SortedFunc(slices.Values(values), longestFirst)) {
-		if v = strings.Trim(v, `"'`); len(v) >= minValue && !strings.Contains(Placeholder, v) {
-			text = strings.ReplaceAll(text, v, Placeholder)
+	var r Redactor
+	r.AddSecrets(values...)
+	return r.Text(text)
+}
+
+// AgentOutput hides an agent's secret parameters in its output, plain words and numbers too.
+func AgentOutput(text string, params map[string]string, isSecret func(name string) bool) string {
+	r := Redactor{isEcho: true}
+	for name, value := range params {
+		if isSecret(name) {
+			r.AddSecrets(value)
+		} else if IsUserName(name) {
+			r.AddPublicNames(value)
 		}
 	}
-	return Embedded(text, func(string) string { return Placeholder })
+	return r.Text(text)
 }
 
-// valueOptions carry the value of a name that another option gives, as in crm_attribute -n NAME -v VALUE. Pacemaker's
-// commands accept any unambiguous prefix of them.
-var valueOptions = []string{"--update", "--attr-value", "--parameter-value", "--property-value", "--value"}
-
-// Args hides the secrets in the arguments of a command. XML is left out, because it may hold any.
-func Args(args []string, isSecret func(name string) bool) []string {
-	named := slices.ContainsFunc(args, func(arg string) bool { return namesSecret(arg, isSecret) })
-	out := slices.Clone(args)
-	for i, arg := range args {
-		previous := ""
-		if i > 0 {
-			previous = args[i-1]
-		}
-		name, value, isPair := strings.Cut(arg, "=")
-		switch {
-		case i == len(args)-1 && setsSecret(args):
-			out[i] = Placeholder
-		case strings.Contains(arg, "<") && strings.Contains(arg, ">"):
-			out[i] = "(XML)"
-		case named && isValueOption(previous):
-			out[i] = Placeholder
-		case named && strings.HasPrefix(arg, "-v") && len(arg) > 2:
-			out[i] = "-v" + Placeholder
-		case isPair && value != "" && isName(name) && (isSecret(name) || named && isValueOption(name)):
-			out[i] = name + "=" + Placeholder
-		case i > 1 && isName(previous) && isSecret(previous) && !strings.HasPrefix(arg, "-") &&
-			(strings.HasPrefix(previous, "--") || args[i-2] == "set"):
-			out[i] = Placeholder // --token VALUE, and crmsh's set NAME VALUE
-		default:
-			out[i] = Text(arg, nil)
-		}
-	}
-	return out
-}
-
-// setsSecret recognises cibsecret set and crm resource secret, whose last argument is a secret whatever its name.
-func setsSecret(args []string) bool {
-	at := slices.IndexFunc(args, func(arg string) bool { return arg == "cibsecret" || arg == "secret" })
-	return at >= 0 && slices.Contains(args[at:], "set")
-}
-
-// namesSecret reports whether an argument is the name of a secret, alone or attached to its option.
-func namesSecret(arg string, isSecret func(string) bool) bool {
-	if _, value, isPair := strings.Cut(arg, "="); isPair {
-		return strings.HasPrefix(arg, "--") && isSecret(value)
-	}
-	return isSecret(arg) || len(arg) > 2 && arg[0] == '-' && isSecret(arg[2:])
-}
-
-func isValueOption(arg string) bool {
-	if !strings.HasPrefix(arg, "--") {
-		return len(arg) > 1 && arg[0] == '-' && strings.HasSuffix(arg, "v")
-	}
-	return len(arg) > 2 && slices.ContainsFunc(valueOptions, func(o string) bool { return strings.HasPrefix(o, arg) })
-}
-
-func isName(word string) bool { return word != "" && !strings.ContainsAny(word, "= \t\n:/") }
-
-// Join writes arguments as one line, with quotes where a shell needs them and without control characters.
-func Join(args []string) string {
-	words := make([]string, len(args))
-	for i, arg := range args {
-		switch {
-		case strings.ContainsFunc(arg, func(r rune) bool { return !unicode.IsPrint(r) }):
-			words[i] = strconv.Quote(arg)
-		case arg == "" || strings.ContainsAny(arg, " \"'$&;|<>*#\\`"):
-			words[i] = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-		default:
-			words[i] = arg
-		}
-	}
-	return strings.Join(words, " ")
+// IsMasked reports whether a value comes from a support bundle or a report, which have replaced its secret.
+func IsMasked(value string) bool {
+	return len(value) >= 4 && strings.Trim(value, "*") == "" || strings.Contains(value, Placeholder)
 }

@@ -44,6 +44,7 @@ func TestText_HidesTheSecretsOfACommandLine(t *testing.T) {
 		"app --password abc --db-secret 'd e' run": "app --password (secret) --db-secret (secret) run",
 		`x = "env DB_PASSWORD=\"a b\" app"`:        `x = "env DB_PASSWORD=(secret) app"`,
 		`x = "sh -c \"app passwd=a\\b\" run"`:      `x = "sh -c \"app passwd=(secret)\" run"`,
+		"login with password: hunter2 failed":      "login with password: (secret) failed",
 		"app --password-file /etc/pw":              "",
 		"psql --no-password shop":                  "",
 		"psql --password --host db":                "",
@@ -52,5 +53,72 @@ func TestText_HidesTheSecretsOfACommandLine(t *testing.T) {
 		if got := Text(text, nil); got != cmp.Or(want, text) {
 			t.Errorf("%s\n got %s", text, got)
 		}
+	}
+}
+
+func TestText_KnowsThePasswordOptionsOfPrograms(t *testing.T) {
+	for _, pattern := range []string{
+		"mysqldump -u root -p% -P 3306 shop",
+		"/usr/bin/ipmitool -I lanplus -U admin -P % -p 623 chassis status",
+		"sshpass -p % ssh -p 22 host",
+		"redis-cli -h db -a % ping; ls -a /tmp",
+		"fence_ipmilan -a 10.0.0.1 -l admin -p % -o status",
+		"curl -s -u me:% https://host:8443/",
+		"curl -H 'Authorization: Bearer %' https://host/",
+		"ldapsearch -x -w % -b dc=shop",
+		"snmpget -v2c -c % pdu",
+		"redis-server --requirepass % --port 6379",
+		"keytool -storepass % -list",
+		"env MYSQL_PWD=% DB_PASS=% AWS_ACCESS_KEY=% PWD=/tmp app",
+		`{"user": "me", "password": "%"}`,
+		"db:\n  password: %\n",
+	} {
+		got := Text(strings.ReplaceAll(pattern, "%", "calvin"), nil)
+		if strings.ReplaceAll(got, `"`, "") != strings.NewReplacer("%", Placeholder, `"`, "").Replace(pattern) {
+			t.Errorf("%s\n got %s", pattern, got)
+		}
+	}
+	for _, text := range []string{"mkdir -p /srv; mysql -p shop", "cannot read the password: permission denied",
+		"  token: 3000", "fsck --bypass all", "op key=db_start_0 bypass=1", "ssh -p 22 host",
+		"token-service: move from n2 to n1, vault-secrets: n1 was lost",
+		"fence_ipmilan: failed; mkdir -p /run/x"} {
+		if got := Text(text, nil); got != text {
+			t.Errorf("%s\n got %s", text, got)
+		}
+	}
+}
+
+func TestRedactor_DoesNotRevealAShortSecretByReplacingItEverywhere(t *testing.T) {
+	var r Redactor
+	r.AddSecrets("root", "1000", "node1", "pa55", "online", "xKqPzm", "correcthorsebattery")
+	r.AddPublicNames("node1")
+	for text, want := range map[string]string{
+		"root on node1 is online after 1000 ms": "",
+		"disk pa550 has failed":                 "",
+		"password=root user=root":               "password=(secret) user=root",
+		"the password 'online' was refused":     "the password '(secret)' was refused",
+		"called with pa55, then xKqPzm":         "called with (secret), then (secret)",
+		"app -xcorrecthorsebattery":             "app -x(secret)",
+	} {
+		if got := r.Text(text); got != cmp.Or(want, text) {
+			t.Errorf("%s\n got %s", text, got)
+		}
+	}
+}
+
+func TestAgentOutput_HidesPlainWordsButNotTheUserName(t *testing.T) {
+	params := map[string]string{"username": "admin", "password": "admin", "community": "public"}
+	got := AgentOutput("admin cannot use public or republic", params, IsSecretName)
+	if want := "admin cannot use (secret) or republic"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestJSON_HidesValuesAndKeepsKeys(t *testing.T) {
+	var r Redactor
+	r.AddSecrets("hunter2", `a"b<c`)
+	got := string(r.JSON([]byte(`{"hunter2": ["with hunter2", "a\"b\u003cc", "\\"], "n": 1} "unfinished`)))
+	if want := `{"hunter2": ["with (secret)", "(secret)", "\\"], "n": 1} "unfinished`; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

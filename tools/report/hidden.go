@@ -9,10 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/BurntSushi/toml"
-
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
 // stars stands for what nobody may read.
@@ -21,28 +20,14 @@ const stars = "******"
 // maxLine bounds a line of a log. The rest of a longer one is another line.
 const maxLine = 1 << 20
 
-// leastSecret is the length from which a secret is masked wherever it appears. Shorter ones are masked where they are set.
-const leastSecret = 4
-
-// hidden masks secrets: what is set under a telling name, and the values that were found so, anywhere.
+// hidden masks the files of a report, and remembers the secrets of the configuration for the files after it.
 type hidden struct {
 	patterns []string // what the caller has added
 	more     []*regexp.Regexp
-	settings *regexp.Regexp // NAME=VALUE and NAME: VALUE in a text
-	values   []string       // the longest first
+	redactor redact.Redactor
 }
 
-func newHidden() *hidden {
-	h := &hidden{}
-	h.settings = h.named(nil)
-	return h
-}
-
-// named finds settings in a text. It looks for fewer names than the configuration's: a token is a time there.
-func (h *hidden) named(patterns []string) *regexp.Regexp {
-	names := strings.Join(append([]string{"passw", "secret", "community", "credential"}, patterns...), "|")
-	return regexp.MustCompile(`(?i)([\w.-]*(?:` + names + `)[\w.-]*["']?\s*[=:]\s*)("[^"]*"|'[^']*'|[^\s"',;&]+)`)
-}
+func newHidden() *hidden { return &hidden{redactor: redact.Redactor{Mask: stars}} }
 
 // also masks settings whose names match another pattern.
 func (h *hidden) also(pattern string) error {
@@ -51,69 +36,35 @@ func (h *hidden) also(pattern string) error {
 		return fmt.Errorf("-p: %w", err)
 	}
 	h.patterns, h.more = append(h.patterns, pattern), append(h.more, re)
-	h.settings = h.named(h.patterns)
+	h.redactor.AddNamePattern(re)
 	return nil
 }
 
-// secret reports whether a parameter of this name is masked.
-func (h *hidden) secret(name string) bool {
-	return agent.LooksSecret(name) || slices.ContainsFunc(h.more, func(re *regexp.Regexp) bool { return re.MatchString(name) })
-}
-
-func (h *hidden) value(v string) {
-	if len(v) >= leastSecret && !slices.Contains(h.values, v) {
-		h.values = append(h.values, v)
-		slices.SortFunc(h.values, func(a, b string) int { return len(b) - len(a) })
-	}
+// findPrivate treats the names that match the caller's patterns as private parameters.
+func (h *hidden) findPrivate(names []string) outline.Secrets {
+	return outline.Secrets{Private: slices.DeleteFunc(names, func(name string) bool {
+		return !slices.ContainsFunc(h.more, func(re *regexp.Regexp) bool { return re.MatchString(name) })
+	})}
 }
 
 // cib masks the values of a CIB and remembers them.
 func (h *hidden) cib(doc *cibxml.Element) string {
+	var names []string
 	doc.Walk(func(e *cibxml.Element) bool {
-		if v := e.Get("value"); e.Kind == cibxml.Tag && v != "" && h.secret(e.Get("name")) {
-			h.value(v)
-			e.Set("value", stars)
-		}
+		names = append(names, e.Get("name"))
 		return true
 	})
-	return doc.String()
+	secrets := h.findPrivate(names)
+	h.redactor.AddSecrets(secrets.Values(doc)...)
+	h.redactor.AddPublicNames(outline.ListPublicNames(doc)...)
+	return strings.ReplaceAll(secrets.Hide(doc).String(), redact.Placeholder, stars)
 }
 
 // clusterFile remembers the secrets of a cluster file. One with mistakes is masked by the names alone.
 func (h *hidden) clusterFile(text string) {
-	var file map[string]any
-	if _, err := toml.Decode(text, &file); err == nil {
-		h.table("", file)
-	}
-}
-
-func (h *hidden) table(name string, v any) {
-	switch v := v.(type) {
-	case map[string]any:
-		for key, x := range v {
-			h.table(key, x)
-		}
-	case []map[string]any:
-		for _, x := range v {
-			h.table(name, x)
-		}
-	case []any:
-		for _, x := range v {
-			h.table(name, x)
-		}
-	case string:
-		if h.secret(name) {
-			h.value(v)
-		}
-	}
-}
-
-// line masks one line of any text.
-func (h *hidden) line(text string) string {
-	for _, v := range h.values {
-		text = strings.ReplaceAll(text, v, stars)
-	}
-	return h.settings.ReplaceAllString(text, "${1}"+stars)
+	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\n=.,{\"'", r) })
+	_, values, _ := h.findPrivate(words).HideFile(text)
+	h.redactor.AddSecrets(values...)
 }
 
 // copy masks a text on its way.
@@ -121,7 +72,7 @@ func (h *hidden) copy(to io.Writer, from io.Reader) error {
 	in, out := bufio.NewReaderSize(from, maxLine), bufio.NewWriter(to)
 	for {
 		line, err := in.ReadSlice('\n')
-		if _, failed := out.WriteString(h.line(string(line))); failed != nil {
+		if _, failed := out.WriteString(h.redactor.Text(string(line))); failed != nil {
 			return failed
 		}
 		if errors.Is(err, io.EOF) {

@@ -116,10 +116,14 @@ func Describe(c Commit, private func(*cibxml.Element) []string) Header {
 	secrets = secrets.WithFile(c.After.File)
 
 	o := c.Origin()
-	values := slices.Concat(secrets.Values(before), secrets.Values(after))
+	var redactor redact.Redactor
+	for _, conf := range []*cibxml.Element{before, after} {
+		redactor.AddSecrets(secrets.Values(conf)...)
+		redactor.AddPublicNames(outline.ListPublicNames(conf)...)
+	}
 	args := redact.Args(o.Args, secrets.Has)
 	for i := range args {
-		args[i] = redact.Text(args[i], values)
+		args[i] = redactor.Text(args[i])
 	}
 	o.Command = redact.Join(args)
 

@@ -97,7 +97,7 @@ func (h *helper) planJob(ctx context.Context, j *job) (*protocol.Plan, error) {
 		p.Warnings[i] = j.trimDir(text)
 	}
 	raw, err := json.Marshal(protocol.Plan{Command: p.Command, Changes: p.Changes, Steps: p.Steps})
-	p.Digest = hashText(string(h.secrets.hideJSON(raw)))
+	p.Digest = hashText(string(h.secrets.redactor.JSON(raw)))
 	return p, err
 }
 
@@ -190,7 +190,7 @@ func (h *helper) planCleanup(ctx context.Context, p *protocol.Plan, id string) e
 }
 
 func (h *helper) planFence(ctx context.Context, p *protocol.Plan, node string) error {
-	if !h.secrets.names[node] {
+	if state.Read(h.secrets.doc, h.s.Now()).Node(node) == nil {
 		return session.Fail(api.CodeNoSuchObject, "there is no node %s", node)
 	}
 	p.Steps = []string{"Reboot " + node + " by force"}

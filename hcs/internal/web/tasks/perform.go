@@ -48,9 +48,9 @@ func Perform(ctx context.Context, s *session.Session, main Main, task protocol.T
 		err = session.Fail(api.CodeUsage, "invalid task: it is empty")
 	}
 	if err != nil {
-		return nil, session.Fail(session.Code(err), "%s", h.secrets.hideText(err.Error()))
+		return nil, session.Fail(session.Code(err), "%s", h.secrets.redactor.Text(err.Error()))
 	}
-	return h.secrets.hideJSON(document), nil
+	return h.secrets.redactor.JSON(document), nil
 }
 
 func encode[T any](document T, err error) (json.RawMessage, error) {

@@ -58,12 +58,7 @@ func (x *secrets) maskFile(text string) (*maskedFile, error) {
 		assignment, key, value := parts[1], parts[2]+parts[3]+parts[4], parts[5]
 		switch {
 		case token[0] == '#':
-			for _, secret := range x.values {
-				if len(secret) >= 4 && strings.Contains(token, secret) {
-					token = strings.ReplaceAll(token, secret, m.number(secret, false))
-				}
-			}
-			return m.maskEmbedded(token)
+			return x.redactor.Replace(token, func(secret string) string { return m.number(secret, false) })
 		case key != "" && names.Has(key) && x.isSecretLiteral(value):
 			return assignment + `"` + m.number(value, true) + `"`
 		}
