@@ -72,6 +72,7 @@ func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 		{ipc.Administrator, "DELETE " + api.PathTokens, tokens.remove},
 		{ipc.Administrator, "POST " + api.PathRenew, d.certificates.answer},
 		{ipc.Administrator, "POST " + api.PathSecrets, secrets.change},
+		{ipc.Judged, "POST " + api.PathWebLogins, d.relayWebLogins},
 		{ipc.Administrator, "GET " + api.PathBooth, booth.read},
 		{ipc.Administrator, "PUT " + api.PathBooth, booth.write},
 	} {

@@ -38,6 +38,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
 	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("GET "+pathProtocol, serveProtocol)
+	mux.HandleFunc("POST "+pathWebLogins, d.deliverWebLogins)
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)
 	mux.HandleFunc("POST "+pathCertificate, d.certificates.sign)

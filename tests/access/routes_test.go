@@ -73,6 +73,7 @@ crmd      GET    /v1/tokens               administrator
 crmd      DELETE /v1/tokens               administrator
 crmd      POST   /v1/renew                administrator
 crmd      POST   /v1/secrets              administrator
+crmd      POST   /v1/web-logins           judged
 crmd      GET    /v1/booth                administrator
 crmd      PUT    /v1/booth                administrator
 crmd      POST   /v1/cib                  judged
