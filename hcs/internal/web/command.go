@@ -36,7 +36,7 @@ const (
 func Command(s *session.Session, main tasks.Main) *cobra.Command {
 	return verb.Default(verb.Noun("web", "Show and operate the cluster in a browser",
 		"Every node serves the web interface and its JSON API over HTTPS. A login has the rights of the user who "+
-			"created it, and is valid on one node. The settings are section [web] of the cluster file.",
+			"created it, and is valid on all nodes. The settings are section [web] of the cluster file.",
 		statusCommand(s), enableCommand(s), disableCommand(s), loginCommand(s), tokenCommand(s), loginsCommand(s),
 		revokeCommand(s), openCommand(s, main), serveCommand(s), httpsCommand(s), helperCommand(s, main)), "status")
 }
@@ -177,7 +177,7 @@ func awaitSettings(ctx context.Context, s *session.Session, want clusterfile.Web
 func disableCommand(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "disable", Short: "Stop the web interface on every node, and revoke its logins",
-		Long: "A node that is down meanwhile keeps its logins if the interface is enabled again before it returns.",
+		Long: "If the interface is enabled again, a node that was down learns of the revocations when it returns.",
 		Run: func(ctx context.Context, _ []string) error {
 			old, changed, err := fileedit.Change(ctx, s, subject, func(f *fileedit.File) (string, error) {
 				if !f.Parsed.Web.Configured {

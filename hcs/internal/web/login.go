@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,7 +48,17 @@ func createLogin(ctx context.Context, s *session.Session, req protocol.LoginRequ
 		}
 	}
 	grant, err := callBroker[protocol.LoginRequest, protocol.Grant](ctx, s, http.MethodPost, protocol.PathLogins, req)
+	if err == nil {
+		warnOfUnreached(ctx, s, "the login is not valid there yet")
+	}
 	return granted{grant, site.URL}, err
+}
+
+// warnOfUnreached names the nodes that a change of the logins has not reached. They fetch it when they can.
+func warnOfUnreached(ctx context.Context, s *session.Session, consequence string) {
+	if site, _ := fetchSite(ctx, s); len(site.Unreached) > 0 {
+		s.Warn("cannot reach the web interface of %s: %s", strings.Join(site.Unreached, ", "), consequence)
+	}
 }
 
 // formatLink puts the secret into the fragment, which neither proxies nor link previews of chat programs get.
@@ -57,8 +68,8 @@ func loginCommand(s *session.Session) *cobra.Command {
 	req := protocol.LoginRequest{Kind: protocol.Link}
 	return verb.New(verb.Verb{
 		Use: "login", Short: "Print a single-use link that logs a browser in as you",
-		Long: `The link works once, on this node, within 5 minutes. Your ACL role applies to everything that the browser
-does, and changes are recorded under your name.`,
+		Long: `The link works once, within 5 minutes. The login is valid on every node that has your account. Your ACL
+role applies to everything that the browser does, and changes are recorded under your name.`,
 		Examples: "  hcs web login\n  hcs web login --read-only --label 'wall screen'",
 		Flags: func(f *pflag.FlagSet) {
 			addLoginFlags(f, &req, "how long the browser stays logged in; by default 12h, or 30 days if read-only")
@@ -82,7 +93,7 @@ func tokenCommand(s *session.Session) *cobra.Command {
 	req := protocol.LoginRequest{Kind: protocol.Token}
 	return verb.New(verb.Verb{
 		Use: "token", Short: "Print a token with your rights for the JSON API",
-		Long: `Send it as the header "Authorization: Bearer TOKEN". It is valid on this node only.
+		Long: `Send it as the header "Authorization: Bearer TOKEN". It is valid on every node.
 /api/v1/openapi.json describes the API.`,
 		Examples: "  hcs web token --read-only --label monitoring",
 		Flags: func(f *pflag.FlagSet) {
@@ -111,7 +122,7 @@ func describeAccess(l protocol.Login) string {
 
 func loginsCommand(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
-		Use: "logins", Short: "List the links, sessions and tokens that are valid on this node",
+		Use: "logins", Short: "List the links, sessions and tokens that are valid",
 		Long: "An administrator sees those of all users.",
 		Run: func(ctx context.Context, _ []string) error {
 			list, err := callBroker[struct{}, []protocol.Login](ctx, s, http.MethodGet, protocol.PathLogins, struct{}{})
@@ -123,7 +134,7 @@ func loginsCommand(s *session.Session) *cobra.Command {
 				table.Text(l.ID, string(l.Kind), l.User, describeAccess(l),
 					l.Expires.In(s.Now().Location()).Format(time.DateTime), l.Label)
 			}
-			return table.Print(list, "There are no logins on this node.")
+			return table.Print(list, "There are no logins.")
 		},
 	})
 }
@@ -131,7 +142,7 @@ func loginsCommand(s *session.Session) *cobra.Command {
 func revokeCommand(s *session.Session) *cobra.Command {
 	var all bool
 	return verb.New(verb.Verb{
-		Use: "revoke [ID]", Short: "Revoke a link, session or token of this node", Max: 1,
+		Use: "revoke [ID]", Short: "Revoke a link, session or token on all nodes", Max: 1,
 		Long: "Its open pages are logged out within seconds. An administrator can revoke those of all users.",
 		Flags: func(f *pflag.FlagSet) {
 			f.BoolVar(&all, "all", false, "revoke everything that hcs web logins lists")
@@ -149,6 +160,7 @@ func revokeCommand(s *session.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			warnOfUnreached(ctx, s, "the revocation applies there once the nodes are connected again")
 			if s.JSON {
 				return s.PrintJSON(revoked)
 			}

@@ -22,16 +22,25 @@ type Account struct {
 	AuditUID string
 }
 
-// LookupAccount reads the user database on every request, so that deleting a user, or removing one from the group
-// haclient, ends all their logins.
+// LookupAccount reads this node's user database on every request, so that deleting a user, or removing one from the
+// group haclient, ends all their logins here. It goes by name, like the ACLs: uids may differ between the nodes.
 func LookupAccount(login protocol.Login) (Account, error) {
-	account := Account{UID: login.UID, AuditUID: login.AuditUID}
-	if login.UID == 0 || int(login.UID) == os.Geteuid() {
+	account := Account{AuditUID: login.AuditUID}
+	if login.AuditUID == "" && login.AuditUser != "" {
+		if u, err := user.Lookup(login.AuditUser); err == nil {
+			account.AuditUID = u.Uid
+		}
+	}
+	if login.UID == 0 {
 		return account, nil
 	}
-	name, groups := lookupUser(strconv.FormatUint(uint64(login.UID), 10))
+	id, groups := lookupUser(login.User)
+	uid, _ := strconv.ParseUint(id, 10, 32) // 0 for an unknown user
+	if account.UID = uint32(uid); uid != 0 && int(uid) == os.Geteuid() {
+		return account, nil
+	}
 	admins, err := user.LookupGroup(ipc.AdminGroup)
-	if err != nil || name != login.User || !slices.Contains(groups, admins.Gid) {
+	if err != nil || uid == 0 || !slices.Contains(groups, admins.Gid) {
 		return account, ipc.Errorf(protocol.CodeUnauthenticated,
 			"not logged in: %s is not a user in the group %s on this node", login.User, ipc.AdminGroup)
 	}
@@ -43,18 +52,24 @@ func LookupAccount(login protocol.Login) (Account, error) {
 	return account, nil
 }
 
-// lookupUser returns the name that the daemons use for a uid, and its groups. There are none for an unknown user.
-func lookupUser(uid string) (name string, groups []string) {
-	if u, err := user.LookupId(uid); err == nil {
+// lookupUser returns the uid and the groups of a name as the daemons use it. There are none for an unknown user.
+func lookupUser(name string) (uid string, groups []string) {
+	if u, err := user.Lookup(name); err == nil {
 		others, _ := u.GroupIds() // without them, their permissions do not apply
-		return u.Username, append([]string{u.Gid}, others...)
+		return u.Uid, append([]string{u.Gid}, others...)
 	}
-	// A static program sees only /etc/passwd. id(1) also asks LDAP and the like.
+	// A static program sees only /etc/passwd, and names other users by their uid. id(1) also asks LDAP and the like.
+	if _, err := strconv.ParseUint(name, 10, 32); err != nil {
+		return "", nil
+	}
+	if _, err := user.LookupId(name); err == nil { // on this node, the number belongs to a local user
+		return "", nil
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, "id", "-G", uid).Output()
+	out, err := exec.CommandContext(ctx, "id", "-G", name).Output()
 	if err != nil {
-		return uid, nil
+		return "", nil
 	}
-	return uid, strings.Fields(string(out))
+	return name, strings.Fields(string(out))
 }

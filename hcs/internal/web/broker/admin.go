@@ -1,9 +1,11 @@
 package broker
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"os"
+	"os/user"
 	"strings"
 	"time"
 	"unicode"
@@ -20,7 +22,13 @@ const maxLabel = 64
 func (b *Broker) AdminHandler() *ipc.Mux {
 	mux := ipc.NewMux(access.Told(b.cfg.Dirs))
 	mux.Handle(ipc.Anyone, "GET "+protocol.PathStatus, func(w http.ResponseWriter, _ *http.Request) {
-		ipc.Reply(w, b.site.Load())
+		site := *b.site.Load()
+		site.Unreached = *b.unreached.Load()
+		ipc.Reply(w, site)
+	})
+	mux.Handle(ipc.Judged, "POST "+api.PathWebLogins, func(w http.ResponseWriter, r *http.Request) {
+		own, err := b.receiveLogins(r)
+		finish(w, own, err)
 	})
 	mux.Handle(ipc.Judged, "POST "+protocol.PathLogins, func(w http.ResponseWriter, r *http.Request) {
 		grant, err := b.createLogin(r)
@@ -38,9 +46,10 @@ func (b *Broker) AdminHandler() *ipc.Mux {
 
 // matchManaged selects the logins that the caller may list and revoke.
 func matchManaged(r *http.Request) func(protocol.Login) bool {
-	cred, local := ipc.Peer(r.Context())
+	_, local := ipc.Peer(r.Context())
+	caller := ipc.Who(r.Context()).User
 	isAdmin := ipc.Require(r.Context(), ipc.Administrator) == nil
-	return func(l protocol.Login) bool { return local && (isAdmin || l.UID == cred.UID) }
+	return func(l protocol.Login) bool { return local && (isAdmin || l.User == caller) }
 }
 
 // createLogin takes the user from the kernel's credentials of the connection, never from the request.
@@ -59,6 +68,9 @@ func (b *Broker) createLogin(r *http.Request) (protocol.Grant, error) {
 	auditUID, _ := os.ReadFile(fmt.Sprintf("/proc/%d/loginuid", cred.PID)) // absent without kernel auditing
 	login := protocol.Login{Kind: req.Kind, User: ipc.Who(r.Context()).User, UID: cred.UID, ReadOnly: req.ReadOnly,
 		Label: req.Label, AuditUID: strings.TrimSpace(string(auditUID))}
+	if u, err := user.LookupId(login.AuditUID); err == nil {
+		login.AuditUser = u.Username
+	}
 	if _, err := b.cfg.Lookup(login); err != nil {
 		return protocol.Grant{}, err
 	}
@@ -66,12 +78,14 @@ func (b *Broker) createLogin(r *http.Request) (protocol.Grant, error) {
 	if err == nil {
 		b.cfg.Log.Info("created a login", "user", grant.User, "login", grant.ID, "kind", grant.Kind,
 			"read_only", grant.ReadOnly)
+		b.publishLogins(context.Background())
 	}
 	return grant, err
 }
 
 func (b *Broker) revokeLogins(r *http.Request) ([]protocol.Login, error) {
 	isManaged, id, all := matchManaged(r), r.URL.Query().Get("id"), r.URL.Query().Has("all")
+	b.exchangeLogins(context.Background()) // another node may know a login that this one has missed
 	revoked, err := b.cfg.Logins.Revoke(time.Now(), func(l protocol.Login) bool {
 		return isManaged(l) && (all || l.ID == id)
 	})
@@ -80,8 +94,9 @@ func (b *Broker) revokeLogins(r *http.Request) ([]protocol.Login, error) {
 	}
 	if len(revoked) == 0 && !all {
 		return nil, ipc.Errorf(api.CodeNoSuchObject,
-			"cannot revoke %q: this node has no such login that you may revoke; see hcs web logins", id)
+			"cannot revoke %q: there is no such login that you may revoke; see hcs web logins", id)
 	}
 	b.cfg.Log.Info("revoked logins", "by", ipc.Who(r.Context()).User, "count", len(revoked))
+	b.publishLogins(context.Background())
 	return revoked, nil
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -38,6 +39,9 @@ type Broker struct {
 	monitor *monitor
 	cache   cache
 	actions chan struct{} // semaphore
+
+	exchangeDue chan struct{}
+	unreached   atomic.Pointer[[]string]
 }
 
 const (
@@ -53,12 +57,18 @@ const (
 func New(cfg Config) *Broker {
 	b := &Broker{cfg: cfg, monitor: newMonitor(cfg.Dirs), actions: make(chan struct{}, maxActions),
 		cache: cache{entries: map[cacheKey]*cacheEntry{}, running: make(chan struct{}, maxQueries)}}
+	b.exchangeDue = make(chan struct{}, 1)
 	b.site.Store(&protocol.Site{})
+	b.unreached.Store(new([]string))
 	return b
 }
 
 // SetSite changes what the broker says about this node's web interface.
-func (b *Broker) SetSite(site protocol.Site) { b.site.Store(&site) }
+func (b *Broker) SetSite(site protocol.Site) {
+	if b.site.Swap(&site).Settings != site.Settings {
+		b.scheduleExchange()
+	}
+}
 
 // FollowViews passes corosyncd's membership to the pages until ctx ends.
 func (b *Broker) FollowViews(ctx context.Context) { b.monitor.followViews(ctx) }
@@ -109,12 +119,31 @@ func (b *Broker) authenticate(secret string) (protocol.Login, Account, error) {
 	return login, account, err
 }
 
-func (b *Broker) redeem(_ context.Context, req protocol.Request) (protocol.Grant, error) {
-	grant, err := b.cfg.Logins.Redeem(time.Now(), req.Secret)
-	if err == nil {
-		b.cfg.Log.Info("logged in", "user", grant.User, "login", grant.ID, "read_only", grant.ReadOnly)
+// describeHandover has tickets for a session only: a script sends its token to any node by itself.
+func (b *Broker) describeHandover(login protocol.Login, secret string) protocol.Handover {
+	site := b.site.Load()
+	h := protocol.Handover{Node: site.Node, URL: site.URL, Peers: slices.Clone(site.Peers)}
+	for i, peer := range h.Peers {
+		h.Peers[i].Unreached = slices.Contains(*b.unreached.Load(), peer.Node)
+		if login.Kind == protocol.Session {
+			h.Peers[i].Ticket = logins.SealTicket(login.ID, secret, peer.Node)
+		}
 	}
-	return grant, err
+	return h
+}
+
+func (b *Broker) redeem(ctx context.Context, req protocol.Request) (entry protocol.Entry, err error) {
+	if logins.IsTicket(req.Secret) {
+		entry.Grant, err = b.cfg.Logins.RedeemTicket(time.Now(), req.Secret, b.site.Load().Node)
+	} else if entry.Grant, err = b.cfg.Logins.Redeem(time.Now(), req.Secret); err == nil {
+		b.publishLogins(ctx)
+	}
+	if err != nil {
+		return entry, err
+	}
+	b.cfg.Log.Info("logged in", "user", entry.User, "login", entry.ID, "read_only", entry.ReadOnly)
+	entry.Handover = b.describeHandover(entry.Login, entry.Secret)
+	return entry, nil
 }
 
 func (b *Broker) identify(_ context.Context, req protocol.Request) (protocol.Identity, error) {
@@ -122,15 +151,17 @@ func (b *Broker) identify(_ context.Context, req protocol.Request) (protocol.Ide
 	if err != nil {
 		return protocol.Identity{}, err
 	}
-	return protocol.Identity{Login: login, Site: *b.site.Load(), Pulse: b.monitor.read(pollInterval)}, nil
+	return protocol.Identity{Login: login, Site: *b.site.Load(), Pulse: b.monitor.read(pollInterval),
+		Handover: b.describeHandover(login, req.Secret)}, nil
 }
 
-func (b *Broker) logout(_ context.Context, req protocol.Request) ([]protocol.Login, error) {
+func (b *Broker) logout(ctx context.Context, req protocol.Request) ([]protocol.Login, error) {
 	login, err := b.cfg.Logins.Find(time.Now(), req.Secret)
 	if err != nil {
 		return nil, err
 	}
 	b.cfg.Log.Info("logged out", "user", login.User, "login", login.ID)
+	defer b.publishLogins(ctx)
 	return b.cfg.Logins.Revoke(time.Now(), func(l protocol.Login) bool { return l.ID == login.ID })
 }
 
@@ -168,6 +199,12 @@ func (b *Broker) perform(ctx, request context.Context, req protocol.Request) (js
 	default:
 		return nil, ipc.Errorf(api.CodeNotConnected, "cannot start the action: %d others are running; retry later",
 			maxActions)
+	}
+	if req.Task.Run != nil { // this node may have missed a revocation
+		b.exchangeLogins(ctx)
+		if _, _, err := b.authenticate(req.Secret); err != nil {
+			return nil, err
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
 	defer cancel()

@@ -1,4 +1,4 @@
-// Package logins keeps the links, sessions and tokens of one node's web interface.
+// Package logins keeps the links, sessions and tokens of the web interface. Every node has a copy of them all.
 package logins
 
 import (
@@ -27,6 +27,8 @@ const (
 	// MaxLifetime bounds sessions and tokens.
 	MaxLifetime = 366 * 24 * time.Hour
 	maxPerUser  = 200
+	// maxRevokedPerUser bounds the tombstones, which stay until their logins would have expired.
+	maxRevokedPerUser = 2000
 )
 
 // ErrUnauthenticated does not say which case applies, so that it tells nothing about other secrets.
@@ -36,9 +38,12 @@ var ErrUnauthenticated = ipc.Errorf(protocol.CodeUnauthenticated,
 // record is a stored login. Secrets have 130 random bits, so an unsalted hash is enough.
 type record struct {
 	protocol.Login
+	// Hash is "" in the tombstone of a revoked login, which no secret matches.
 	Hash string `json:"hash"`
 	// Lifetime is that of the session which a link becomes.
 	Lifetime time.Duration `json:"lifetime,omitempty"`
+	// TicketUsed is set when this node has accepted a ticket of the session.
+	TicketUsed bool `json:"ticket_used,omitempty"`
 }
 
 // Store is safe for concurrent use. A change is on disk before it takes effect.
@@ -59,7 +64,8 @@ func Open(path string) (*Store, error) {
 		err = json.Unmarshal(raw, &s.records)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the logins in %s: %w; delete the file to revoke them all", path, err)
+		return nil, fmt.Errorf("cannot read the logins in %s: %w; delete the file to fetch them from the other nodes",
+			path, err)
 	}
 	return s, nil
 }
@@ -95,11 +101,17 @@ func (s *Store) Create(now time.Time, login protocol.Login, lifetime time.Durati
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	records, owned := s.listUnexpired(now), 0
+	records, owned, revoked := s.listUnexpired(now), 0, 0
 	for _, r := range records {
-		if r.UID == login.UID {
+		if r.User == login.User && r.isRevoked() {
+			revoked++
+		} else if r.User == login.User {
 			owned++
 		}
+	}
+	if revoked >= maxRevokedPerUser {
+		return protocol.Grant{}, ipc.Errorf(api.CodeError, "cannot create a login: %s has revoked %d that have not "+
+			"expired yet; wait for them, and use a shorter --ttl", login.User, revoked)
 	}
 	if owned >= maxPerUser {
 		return protocol.Grant{}, ipc.Errorf(api.CodeError,
@@ -110,7 +122,8 @@ func (s *Store) Create(now time.Time, login protocol.Login, lifetime time.Durati
 		login.Expires = now.Add(LinkLifetime)
 	}
 	secret := rand.Text()
-	if err := s.save(append(records, record{login, hashSecret(secret), lifetime})); err != nil {
+	records = append(records, record{Login: login, Hash: hashSecret(secret), Lifetime: lifetime})
+	if err := s.save(records); err != nil {
 		return protocol.Grant{}, err
 	}
 	return protocol.Grant{Login: login, Secret: secret}, nil
@@ -152,24 +165,22 @@ func (s *Store) List(now time.Time, matches func(protocol.Login) bool) []protoco
 	defer s.mu.Unlock()
 	list := []protocol.Login{}
 	for _, r := range s.listUnexpired(now) {
-		if matches(r.Login) {
+		if !r.isRevoked() && matches(r.Login) {
 			list = append(list, r.Login)
 		}
 	}
 	return list
 }
 
-// Revoke removes the logins that match, and returns them.
+// Revoke ends the logins that match, and returns them.
 func (s *Store) Revoke(now time.Time, matches func(protocol.Login) bool) ([]protocol.Login, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	revoked := []protocol.Login{}
-	kept := slices.DeleteFunc(s.listUnexpired(now), func(r record) bool {
-		if matches(r.Login) {
-			revoked = append(revoked, r.Login)
-			return true
+	revoked, records := []protocol.Login{}, s.listUnexpired(now)
+	for i, r := range records {
+		if !r.isRevoked() && matches(r.Login) {
+			revoked, records[i] = append(revoked, r.Login), r.revoke()
 		}
-		return false
-	})
-	return revoked, s.save(kept)
+	}
+	return revoked, s.save(records)
 }

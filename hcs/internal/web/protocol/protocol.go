@@ -10,7 +10,7 @@ import (
 
 // Routes that the broker serves to the web server. Each takes a Request.
 const (
-	PathRedeem   = "/v1/redeem"   // -> Grant: exchange the secret of a link for that of a session
+	PathRedeem   = "/v1/redeem"   // -> Entry: exchange a link or a ticket for the secret of a session
 	PathIdentify = "/v1/identify" // -> Identity
 	PathLogout   = "/v1/logout"
 	PathPulse    = "/v1/pulse" // -> Pulse, as soon as it differs from Request.After
@@ -98,6 +98,8 @@ type Login struct {
 	Expires  time.Time `json:"expires"`
 	// AuditUID is the kernel's login uid of whoever asked for it, which sudo does not change.
 	AuditUID string `json:"audit_uid,omitempty"`
+	// AuditUser is the name of AuditUID. Other nodes go by names, because their uids may differ.
+	AuditUser string `json:"audit_user,omitempty"`
 }
 
 // LoginRequest asks for a link or a token of the calling user.
@@ -114,6 +116,20 @@ type Grant struct {
 	Secret string `json:"secret"`
 }
 
+// Entry is a session that a browser has just entered.
+type Entry struct {
+	Grant
+	Handover
+}
+
+// Handover says where else a login is valid.
+type Handover struct {
+	// Node and URL are those of the serving node.
+	Node  string `json:"node"`
+	URL   string `json:"url,omitempty"`
+	Peers []Peer `json:"peers,omitempty"`
+}
+
 // Site describes one node's web interface.
 type Site struct {
 	Cluster string `json:"cluster"`
@@ -124,6 +140,8 @@ type Site struct {
 	// Problem says why the interface is not served.
 	Problem string `json:"problem,omitempty"`
 	Peers   []Peer `json:"peers,omitempty"`
+	// Unreached are the nodes that have missed the last exchange of logins.
+	Unreached []string `json:"unreached,omitempty"`
 	// Settings are those that the node has tried last.
 	Settings clusterfile.Web `json:"settings,omitzero"`
 	// BundleTime is set when a support bundle is shown. It is when the bundle was made.
@@ -134,13 +152,17 @@ type Site struct {
 type Peer struct {
 	Node string `json:"node"`
 	URL  string `json:"url"`
+	// Ticket and Unreached are set in a Handover. The ticket takes a session to that node, once.
+	Ticket    string `json:"ticket,omitempty"`
+	Unreached bool   `json:"unreached,omitempty"`
 }
 
 // Identity says who is logged in, and where.
 type Identity struct {
-	Login Login `json:"login"`
-	Site  Site  `json:"site"`
-	Pulse Pulse `json:"pulse"`
+	Login    Login    `json:"login"`
+	Site     Site     `json:"site"`
+	Pulse    Pulse    `json:"pulse"`
+	Handover Handover `json:"handover"`
 }
 
 // Pulse tells a page when to refresh, and whether its node can be trusted to be current.

@@ -41,8 +41,8 @@ func makeJail(dirs paths.Dirs) error {
 
 // serverConfig is the standard input of the web server. The server exits when that is closed.
 type serverConfig struct {
-	Node, Address, Jail string
-	Certificate         certificate
+	Cluster, Node, Address, Jail string
+	Certificate                  certificate
 }
 
 // server is the process of the web server.
@@ -142,7 +142,8 @@ func ServeHTTPS(ctx context.Context, stdin io.Reader, stdout io.Writer, log *slo
 		cancel()
 	}()
 	go activity.releaseWhenIdle(ctx, func() {})
-	handler := site.NewHandler(site.Config{Broker: socket, Instance: config.Node, Secure: true})
+	handler := site.NewHandler(site.Config{Broker: socket, Instance: "cluster " + config.Cluster,
+		FormerInstance: config.Node, Secure: true})
 	return site.Serve(ctx, listener, activity.track(handler), &pair, log)
 }
 

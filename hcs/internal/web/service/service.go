@@ -1,7 +1,8 @@
 // Package service runs the web interface of a node: the broker as root, and the web server in a jail.
 //
 // Goroutines, all joined before Run returns: the loop, which follows the cluster file and the certificate, the two
-// socket servers, the reader of views, the idle timer, the watchdog, and one that waits for the web server's process.
+// socket servers, the reader of views, the exchange of logins, the idle timer, the watchdog, and one that waits for
+// the web server's process.
 package service
 
 import (
@@ -84,6 +85,10 @@ func (s *Service) Run(ctx context.Context) error {
 	group.Go(func() error { return ipc.Serve(ctx, jailed, activity.track(s.broker.Handler(ctx)), s.Log) })
 	group.Go(func() error {
 		s.broker.FollowViews(ctx)
+		return nil
+	})
+	group.Go(func() error {
+		s.broker.ReplicateLogins(ctx)
 		return nil
 	})
 	group.Go(func() error {
@@ -190,7 +195,8 @@ func (s *Service) applyFile() (site protocol.Site, enabled bool, err error) {
 			site.Peers = append(site.Peers, protocol.Peer{Node: file.Nodes[i].Name, URL: url})
 		}
 	}
-	want := serverConfig{Node: self.Name, Address: file.Web.Address(self), Jail: jailDir(s.Dirs)}
+	want := serverConfig{Cluster: site.Cluster, Node: self.Name, Address: file.Web.Address(self),
+		Jail: jailDir(s.Dirs)}
 	// With an unusable certificate, as in the middle of its renewal, a running server keeps its old one.
 	want.Certificate, err = loadCertificate(s.Dirs, file, self, identity, time.Now())
 	if s.server != nil && (err == nil && !reflect.DeepEqual(s.server.config, want) ||

@@ -70,9 +70,3 @@ func newPage[T any](path, name string, load func(*request) (T, error)) route {
 		return templates().ExecuteTemplate(w, "layout", p)
 	}}
 }
-
-func renderLogin(w http.ResponseWriter, status int) {
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(status)
-	_ = templates().ExecuteTemplate(w, "login", nil) // fails only if the browser has left
-}

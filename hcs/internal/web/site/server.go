@@ -3,7 +3,6 @@ package site
 
 import (
 	"context"
-	"crypto/sha256"
 	"crypto/tls"
 	"embed"
 	"encoding/json"
@@ -38,17 +37,20 @@ const (
 type Config struct {
 	// Broker is the path of the broker's socket.
 	Broker string
-	// Instance keeps apart the cookies of servers that share a host name.
+	// Instance keeps apart the cookies of servers that share a host name. It is the same on all nodes, so that a
+	// session follows a floating address.
 	Instance string
+	// FormerInstance names the cookie that earlier versions have set, which is still read.
+	FormerInstance string
 	// Secure is set for HTTPS.
 	Secure bool
 }
 
 type server struct {
-	broker  *ipc.Client
-	cookie  string
-	secure  bool
-	streams chan struct{} // semaphore
+	broker               *ipc.Client
+	cookie, formerCookie string
+	secure               bool
+	streams              chan struct{} // semaphore
 }
 
 // request is a request of somebody who is logged in.
@@ -62,13 +64,10 @@ type request struct {
 // NewHandler returns all routes. Only the login page and the assets work without a login.
 func NewHandler(cfg Config) http.Handler {
 	s := &server{broker: ipc.NewClient(cfg.Broker), secure: cfg.Secure, streams: make(chan struct{}, maxStreams),
-		cookie: fmt.Sprintf("holdfast-%.4x", sha256.Sum256([]byte(cfg.Instance)))}
-	if cfg.Secure {
-		s.cookie = "__Host-" + s.cookie
-	}
+		cookie: nameCookie(cfg.Instance, cfg.Secure), formerCookie: nameCookie(cfg.FormerInstance, cfg.Secure)}
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/{file}", http.FileServerFS(files))
-	mux.HandleFunc("GET /login", func(w http.ResponseWriter, _ *http.Request) { renderLogin(w, http.StatusOK) })
+	mux.HandleFunc("GET /login", func(w http.ResponseWriter, _ *http.Request) { renderLogin(w, http.StatusOK, "") })
 	mux.HandleFunc("POST /login", s.login)
 	for _, r := range listRoutes() {
 		mux.HandleFunc(r.method+" "+r.path, s.requireLogin(r))
@@ -86,10 +85,11 @@ func NewHandler(cfg Config) http.Handler {
 	})
 }
 
-// isCrossSite lets other sites do one thing only: link to a page.
+// isCrossSite lets other sites do two things only: link to a page, and load the logo, as other nodes do.
 func isCrossSite(r *http.Request) bool {
 	if from := r.Header.Get("Sec-Fetch-Site"); from == "cross-site" || from == "same-site" {
-		return r.Method != http.MethodGet || r.Header.Get("Sec-Fetch-Dest") != "document" || isAPI(r.URL.Path)
+		isPage := r.Header.Get("Sec-Fetch-Dest") == "document" && !isAPI(r.URL.Path)
+		return r.Method != http.MethodGet || !isPage && r.URL.Path != "/assets/logo.svg"
 	}
 	origin := r.Header.Get("Origin")
 	return origin != "" && origin != "https://"+r.Host && origin != "http://"+r.Host
@@ -125,43 +125,6 @@ func perform[T any](r *request, task protocol.Task) (T, error) {
 
 func ask[T any](r *request, q protocol.Query) (T, error) {
 	return perform[T](r, protocol.Task{Query: &q})
-}
-
-func (s *server) requireLogin(route route) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		secret, isToken := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-		if cookie, err := r.Cookie(s.cookie); !isToken && err == nil {
-			secret = cookie.Value
-		}
-		id, err := call[protocol.Identity](r.Context(), s, protocol.PathIdentify, protocol.Request{Secret: secret})
-		if err == nil {
-			err = route.serve(w, &request{r, id, s, secret})
-		}
-		if session.Code(err) == protocol.CodeUnauthenticated && !isAPI(route.path) {
-			renderLogin(w, http.StatusUnauthorized)
-		} else if err != nil {
-			writeError(w, err)
-		}
-	}
-}
-
-func (s *server) setCookie(w http.ResponseWriter, secret string, maxAge int) {
-	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: secret, Path: "/", MaxAge: maxAge, HttpOnly: true,
-		Secure: s.secure, SameSite: http.SameSiteLaxMode})
-}
-
-func (s *server) login(w http.ResponseWriter, r *http.Request) {
-	link, err := readBody[struct{ Secret string }](w, r, 1<<10)
-	var grant protocol.Grant
-	if err == nil {
-		grant, err = call[protocol.Grant](r.Context(), s, protocol.PathRedeem, protocol.Request{Secret: link.Secret})
-	}
-	if err != nil {
-		writeError(w, err)
-		return
-	}
-	s.setCookie(w, grant.Secret, int(time.Until(grant.Expires).Seconds()))
-	ipc.Reply(w, grant.Login)
 }
 
 // readBody insists on JSON, which a form of another site cannot send.

@@ -1,4 +1,4 @@
-// Logs in, keeps a page current, and asks before actions. Text from the cluster is only ever set as textContent.
+// Keeps a page current, and asks before actions. Text from the cluster is only ever set as textContent.
 "use strict";
 const $ = (selector) => document.querySelector(selector);
 const root = document.documentElement;
@@ -9,13 +9,6 @@ async function post(path, body) {
   const reply = await response.json();
   if (!response.ok) throw new Error(reply.error.message);
   return reply;
-}
-
-function logIn() {
-  const secret = location.hash.slice(1);
-  if (!secret || location.pathname !== "/login") return;
-  history.replaceState(null, "", "/login");
-  post("/login", { secret }).then(() => location.replace("/"), (error) => ($("#login-error").textContent = error.message));
 }
 
 // morph updates a tree in place, so that focus, scrolling, open details and edits survive a refresh.
@@ -133,10 +126,17 @@ async function ask(button) {
   });
 }
 
-if ($("#login-error")) {
-  logIn();
-  addEventListener("hashchange", logIn);
-} else {
+// continueOn opens this page on another node. The ticket joins the link only now, so that a copied link has none.
+function continueOn(event) {
+  const link = event.target.closest(".peers a");
+  if (!link?.dataset.ticket) return;
+  event.preventDefault();
+  const query = new URLSearchParams({ page: location.pathname + location.search });
+  location.assign(`${link.origin}/login?${query}#${link.dataset.ticket}`);
+}
+
+if (!$("#login-error")) {
+  document.addEventListener("click", continueOn);
   const section = "/" + location.pathname.split("/")[1];
   for (const link of document.querySelectorAll("header nav a")) if (link.pathname === section) link.ariaCurrent = "page";
   $("#theme").onclick = () => {
