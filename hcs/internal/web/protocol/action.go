@@ -13,15 +13,16 @@ import (
 // Verb names an action.
 type Verb string
 
-// The verbs that are not planned by running their command on a copy of the CIB.
+// The verbs that need a special plan or a confirmation.
 const (
-	Cleanup  Verb = "cleanup"
 	Fence    Verb = "fence"
 	Apply    Verb = "apply"
 	Rollback Verb = "rollback"
 	Confirm  Verb = "confirm"
 	Revert   Verb = "revert"
 	Doctor   Verb = "doctor"
+	// Command runs Action.Args, if CheckCommand allows them.
+	Command Verb = "command"
 )
 
 // Action is a change that a user asks for.
@@ -30,6 +31,8 @@ type Action struct {
 	Resource string `json:"resource,omitempty"`
 	Node     string `json:"node,omitempty"`
 	Revision string `json:"revision,omitempty"`
+	// Args are the words of a command after "hcs".
+	Args []string `json:"args,omitempty"`
 	// Text is the cluster file to apply. Base is Config.Base of the file that was edited.
 	Text string `json:"text,omitempty"`
 	Base string `json:"base,omitempty"`
@@ -43,7 +46,7 @@ type command struct {
 	line string
 }
 
-// commands is everything that the web interface can do to a cluster.
+// commands and allowed are everything that the web interface can do to a cluster.
 var commands = []command{
 	{"standby", "node standby NODE"},
 	{"unstandby", "node unstandby NODE"},
@@ -57,7 +60,7 @@ var commands = []command{
 	{"clear", "resource clear RESOURCE"},
 	{"enable", "resource enable RESOURCE"},
 	{"disable", "resource disable RESOURCE"},
-	{Cleanup, "resource cleanup RESOURCE"},
+	{"cleanup", "resource cleanup RESOURCE"},
 	{"switchover", "database switchover RESOURCE [NODE]"},
 	{Fence, "stonith fence NODE"},
 	{Apply, "apply"},
@@ -65,6 +68,7 @@ var commands = []command{
 	{Confirm, "apply --confirm"},
 	{Revert, "apply --revert"},
 	{Doctor, "doctor"},
+	{Command, ""},
 }
 
 // ListVerbs returns the names of all actions.
@@ -106,6 +110,12 @@ func (a Action) BuildArgs() ([]string, error) {
 	if (a.Verb == Apply) != (a.Text != "") {
 		return nil, ipc.Errorf(api.CodeUsage, "invalid action: apply needs a text, and no other verb takes one")
 	}
+	if a.Verb == Command {
+		return a.Args, CheckCommand(a.Args)
+	}
+	if len(a.Args) > 0 {
+		return nil, ipc.Errorf(api.CodeUsage, "invalid action: %s takes no args", a.Verb)
+	}
 	return args, nil
 }
 
@@ -131,6 +141,12 @@ type Plan struct {
 	// Steps are what the cluster would do in response.
 	Steps    []string `json:"steps"`
 	Warnings []string `json:"warnings"`
+	// Pending is what the cluster has yet to do, with or without the action.
+	Pending []string `json:"pending,omitempty"`
+	// Interruption says how the action takes away the page or the API that has asked for it.
+	Interruption string `json:"interruption,omitempty"`
+	// Attestation is what the user vouches for by running the action, because the cluster cannot check it.
+	Attestation string `json:"attestation,omitempty"`
 	// Digest identifies the changes and steps.
 	Digest string `json:"digest"`
 }

@@ -56,6 +56,28 @@ type Relation struct {
 	Text  string `json:"text"`
 }
 
+// Fencing is what the serving node knows of the fence devices.
+type Fencing struct {
+	Devices []FenceDevice `json:"devices"`
+	// History has the newest entry first.
+	History []api.FenceEvent `json:"history"`
+	// Problem says why the probes or the history are missing.
+	Problem string `json:"problem,omitempty"`
+}
+
+// FenceDevice is a configured fence device.
+type FenceDevice struct {
+	ID       string    `json:"id"`
+	Agent    string    `json:"agent"`
+	Disabled bool      `json:"disabled"`
+	Params   []Setting `json:"params"`
+	// Fault says that its probe or its last fence has failed.
+	Fault string `json:"fault,omitempty"`
+	// Probe is nil if this node does not use the device.
+	Probe    *api.FenceWay      `json:"probe,omitempty"`
+	Mappings []api.FenceMapping `json:"mappings"`
+}
+
 // Vitals is the recent health of the nodes.
 type Vitals struct {
 	Nodes []NodeVitals `json:"nodes"`

@@ -36,11 +36,18 @@ type Request struct {
 	Task   Task   `json:"task,omitzero"`
 }
 
-// Task is the input of "hcs web helper". Exactly one field is set.
+// Task is the input of "hcs web helper". Exactly one of the pointers is set.
 type Task struct {
 	Query *Query  `json:"query,omitempty"`
 	Plan  *Action `json:"plan,omitempty"`
 	Run   *Action `json:"run,omitempty"`
+	Via   Via     `json:"via,omitzero"`
+}
+
+// Via is where a request has arrived. It only selects the warnings of a plan.
+type Via struct {
+	Node    string `json:"node"`
+	Address string `json:"address"`
 }
 
 // Topic is what a query asks for.
@@ -54,6 +61,8 @@ const (
 	TopicResources Topic = "resources"
 	TopicExplain   Topic = "explain"
 	TopicDatabases Topic = "databases"
+	TopicAlarms    Topic = "alarms"
+	TopicFencing   Topic = "fencing"
 	TopicIncidents Topic = "incidents"
 	TopicIncident  Topic = "incident"
 	TopicVitals    Topic = "vitals"

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
@@ -12,10 +14,14 @@ import (
 
 // timeline has incidents above charts with the same time axis. X is in percent.
 type timeline struct {
-	Marks  []mark
-	Ticks  []int64
-	Charts []chart
-	Legend []line
+	// From is the start in Unix ms, and ZoneOffset that of the node's time zone in seconds.
+	From       int64
+	ZoneOffset int
+	Seconds    float64
+	Marks      []mark
+	Ticks      []int64
+	Charts     []chart
+	Legend     []line
 }
 
 type mark struct {
@@ -24,11 +30,15 @@ type mark struct {
 }
 
 type chart struct {
-	Title, Scale, Peak string
-	Lines              []line
+	Title, Unit, Peak string
+	// Scale is the value at the top. Axis has the labels from there down.
+	Scale float64
+	Axis  []string
+	Lines []line
 }
 
-// line is the SVG path of one node in a box of 1000 by 100. Style selects its colour and dashes.
+// line is the SVG path of one node in seconds and values, so that the script can read them. Style
+// selects its colour and dashes.
 type line struct {
 	Node, Path string
 	Style      int
@@ -54,8 +64,26 @@ const (
 	maxGap = 3500
 )
 
+// roundScale returns the next of 1, 2, 5, 10, 20 and so on, or least.
+func roundScale(peak, least float64) float64 {
+	if peak <= least {
+		return least
+	}
+	magnitude := math.Pow(10, math.Floor(math.Log10(peak)))
+	for _, step := range []float64{1, 2, 5} {
+		if peak <= step*magnitude {
+			return step * magnitude
+		}
+	}
+	return 10 * magnitude
+}
+
+func formatValue(v float64) string { return strconv.FormatFloat(math.Round(v*100)/100, 'f', -1, 64) }
+
 func drawTimeline(from, to int64, incidents []api.Incident, vitals protocol.Vitals) (t timeline) {
 	position := func(at int64) float64 { return float64(at-from) / float64(max(to-from, 1)) }
+	_, t.ZoneOffset = time.UnixMilli(to).Zone()
+	t.From, t.Seconds = from, float64(max(to-from, 1))/1000
 	t.Ticks = []int64{from, (from + to) / 2, to}
 	for _, in := range incidents {
 		if in.Started >= from && in.Started <= to {
@@ -69,7 +97,7 @@ func drawTimeline(from, to int64, incidents []api.Incident, vitals protocol.Vita
 		})
 	}
 	for _, m := range metrics {
-		c, peak := chart{Title: m.title, Peak: "no data", Lines: slices.Clone(t.Legend)}, -1.0
+		c, peak := chart{Title: m.title, Unit: m.unit, Peak: "no data", Lines: slices.Clone(t.Legend)}, -1.0
 		for _, n := range vitals.Nodes {
 			for _, s := range n.Samples {
 				if v := m.read(s); v != nil && *v > peak {
@@ -77,7 +105,8 @@ func drawTimeline(from, to int64, incidents []api.Incident, vitals protocol.Vita
 				}
 			}
 		}
-		scale := max(m.scale, math.Ceil(peak))
+		c.Scale = roundScale(peak, m.scale)
+		c.Axis = []string{formatValue(c.Scale) + m.unit, formatValue(c.Scale/2) + m.unit, "0" + m.unit}
 		for i, n := range vitals.Nodes {
 			var path strings.Builder
 			var last int64
@@ -87,13 +116,12 @@ func drawTimeline(from, to int64, incidents []api.Incident, vitals protocol.Vita
 					if s.At-last > maxGap {
 						command = 'M'
 					}
-					fmt.Fprintf(&path, "%c%.1f %.1f", command, position(s.At)*1000, 97-94**v/scale)
+					fmt.Fprintf(&path, "%c%.1f %s", command, float64(s.At-from)/1000, formatValue(*v))
 					last = s.At
 				}
 			}
 			c.Lines[i].Path = path.String()
 		}
-		c.Scale = fmt.Sprintf("0 to %g%s", scale, m.unit)
 		t.Charts = append(t.Charts, c)
 	}
 	return t

@@ -32,6 +32,7 @@ type nodeCard struct {
 
 type overviewPage struct {
 	protocol.Overview
+	Verdict                badge
 	Cards                  []nodeCard
 	Notes                  []checkup.Problem
 	Stopped                []string
@@ -40,10 +41,22 @@ type overviewPage struct {
 	Survived, Forecasts    int
 }
 
+// deriveVerdict is the only source of the word that heads the overview. A stale view is never good news.
+func deriveVerdict(o protocol.Overview, pulse protocol.Pulse) badge {
+	verdict := newBadge(string(o.Health))
+	if verdict.Tone == "good" && pulse.Stale != "" {
+		return newBadge("unknown")
+	}
+	return verdict
+}
+
+func isKnownToRun(p state.Place) bool { return p.Role != "Stopped" && !p.Unclean && !p.Failed }
+
 func loadOverview(r *request) (p overviewPage, err error) {
 	if p.Overview, err = ask[protocol.Overview](r, protocol.Query{Topic: protocol.TopicOverview}); err != nil {
 		return p, err
 	}
+	p.Verdict = deriveVerdict(p.Overview, r.Pulse)
 	var forecast api.Readiness
 	isRecovering := slices.ContainsFunc(p.Cluster.Nodes, func(n state.Node) bool { return n.Unclean })
 	if !isRecovering && r.Pulse.Settled && r.Site.BundleTime.IsZero() { // a bundle has no crmd to forecast
@@ -57,9 +70,9 @@ func loadOverview(r *request) (p overviewPage, err error) {
 	p.Problems = slices.DeleteFunc(p.Problems, func(x checkup.Problem) bool { return x.Severity == checkup.Note })
 	chips := map[string][]chip{}
 	p.Cluster.Primitives(func(rsc *state.Resource) {
-		if p.Total++; rsc.Runs() {
+		if p.Total++; slices.ContainsFunc(rsc.Active, isKnownToRun) {
 			p.Running++
-		} else {
+		} else if !rsc.Runs() {
 			p.Stopped = append(p.Stopped, rsc.ID)
 		}
 		for _, place := range rsc.Active {

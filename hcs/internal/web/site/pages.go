@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/hcs/database"
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 	"github.com/holdfast-ha/holdfast/hcs/show"
 	"github.com/holdfast-ha/holdfast/hcs/state"
@@ -24,12 +23,12 @@ type resourceRow struct {
 }
 
 type resourcesPage struct {
-	Filter   string
-	Rows     []resourceRow
-	Omitted  int
-	Failures []state.Failure
-	Servers  []database.Server
-	Graph    graph
+	Filter    string
+	Rows      []resourceRow
+	Omitted   int
+	Failures  []state.Failure
+	Databases []databaseSection
+	Graph     graph
 }
 
 func listRows(list []state.Resource, parent *state.Resource, depth int) (rows []resourceRow) {
@@ -52,9 +51,7 @@ func loadResources(r *request) (p resourcesPage, err error) {
 	p.Rows, p.Omitted = rows[:min(len(rows), maxRows)], max(0, len(rows)-maxRows)
 	config, err := ask[protocol.Resources](r, protocol.Query{Topic: protocol.TopicResources})
 	p.Graph = layOutGraph(config.Relations, p.Rows)
-	if err == nil && len(o.Databases) > 0 { // the resources matter most when the servers cannot be listed
-		p.Servers, _ = ask[[]database.Server](r, protocol.Query{Topic: protocol.TopicDatabases})
-	}
+	p.Databases = loadDatabases(r, o.Databases, p.Rows)
 	return p, err
 }
 
@@ -82,6 +79,7 @@ func loadExplanation(r *request) (p explanationPage, err error) {
 	if p.Resource != nil {
 		p.Rows = listRows([]state.Resource{*p.Resource}, nil, 0)
 	}
+	p.Databases = loadDatabases(r, o.Databases, p.Rows)
 	p.Failures = slices.DeleteFunc(o.Cluster.Failures, func(f state.Failure) bool {
 		id, _, _ := strings.Cut(f.Resource, ":")
 		return f.Node != p.Subject && !slices.ContainsFunc(p.Rows, func(x resourceRow) bool { return x.ID == id })

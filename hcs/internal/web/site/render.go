@@ -2,6 +2,7 @@ package site
 
 import (
 	"bytes"
+	"encoding/json"
 	"html/template"
 	"net/http"
 	"net/url"
@@ -24,6 +25,15 @@ var tones = map[string]string{
 	"blocked": "bad", "degraded": "warn", "attention": "warn", "warning": "warn", "open": "warn", "standby": "warn",
 	"maintenance": "warn", "pending": "warn",
 	"granted": "good", "expired": "bad", "overdue": "bad", "unknown": "warn",
+	"verified": "good", "unverified": "warn", "wrong": "bad", "done": "good", "querying": "warn", "executing": "warn",
+}
+
+func newBadge(word string) badge { return badge{word, tones[word]} }
+
+// encodeList writes a list into an attribute, for the script.
+func encodeList[T string | protocol.Setting](list []T) (string, error) {
+	raw, err := json.Marshal(list)
+	return string(raw), err
 }
 
 func describePlace(p state.Place) badge {
@@ -36,7 +46,10 @@ func describePlace(p state.Place) badge {
 
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"badge": func(word string) badge { return badge{word, tones[word]} },
+		"badge": newBadge, "device": describeDevice, "lags": describeLags, "bytes": formatBytes,
+		"advice": splitAdvice, "alarmAdvice": splitAlarmAdvice, "note": describeNote, "score": describeScore,
+		"words": encodeList[string], "settings": encodeList[protocol.Setting],
+		"args":  func(words ...string) (string, error) { return encodeList(words) },
 		"place": describePlace, "effect": show.Effect, "join": strings.Join, "path": url.PathEscape,
 		"when":  func(ms int64) string { return time.UnixMilli(ms).Format("Jan 2 15:04:05") },
 		"clock": func(ms int64) string { return time.UnixMilli(ms).Format("15:04:05.000") },

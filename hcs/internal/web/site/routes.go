@@ -2,6 +2,7 @@ package site
 
 import (
 	"encoding/json"
+	"net"
 	"net/http"
 	"reflect"
 	"strings"
@@ -29,6 +30,8 @@ func listRoutes() []route {
 		newPage("/explain/{id}", "explain", loadExplanation),
 		newPage("/incidents", "incidents", loadIncidents),
 		newPage("/incidents/{id}", "incident", loadIncident),
+		newPage("/alarms", "alarms", loadAlarms),
+		newPage("/fencing", "fencing", loadFencing),
 		newPage("/what-if", "whatif", loadWhatIf),
 		newPage("/config", "config", loadConfig),
 		newPage("/config/{id}", "revision", loadRevision),
@@ -36,6 +39,8 @@ func listRoutes() []route {
 		newQuery[protocol.Resources]("resources", protocol.TopicResources, "Settings and constraints of the resources"),
 		newQuery[status.Explanation]("explain/{id}", protocol.TopicExplain, "hcs explain of a resource or node"),
 		newQuery[[]database.Server]("databases", protocol.TopicDatabases, "hcs database status"),
+		newQuery[api.AlarmStatus]("alarms", protocol.TopicAlarms, "hcs alarms --ended"),
+		newQuery[protocol.Fencing]("fencing", protocol.TopicFencing, "Fence devices, their checks, and the history"),
 		newQuery[[]api.Incident]("incidents", protocol.TopicIncidents, "hcs incidents; ?window=1h limits the age"),
 		newQuery[api.Incident]("incidents/{id}", protocol.TopicIncident, "One incident with its evidence"),
 		newQuery[protocol.Vitals]("vitals", protocol.TopicVitals, "Vitals of all nodes; ?window=5m limits the age"),
@@ -99,7 +104,12 @@ func newAction[T any](path, summary string, task func(*protocol.Action) protocol
 			if err != nil {
 				return err
 			}
-			return relay(w, r, task(&action))
+			t := task(&action)
+			t.Via.Node = r.Site.Node
+			if local, isTCP := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); isTCP {
+				t.Via.Address = local.IP.String()
+			}
+			return relay(w, r, t)
 		}}
 }
 

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -20,20 +21,23 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/show"
-	"github.com/holdfast-ha/holdfast/hcs/state"
 	"github.com/holdfast-ha/holdfast/internal/redact"
 )
 
-const editedFile = "cluster.toml"
+const editedFile, clusterFileKind = "cluster.toml", "cluster file"
 
 // job is an action with a private directory for its files.
 type job struct {
 	protocol.Action
 	args []string
-	dir  string
+	// shown are the args without secrets.
+	shown []string
+	dir   string
+	// effects are what the plan has found.
+	effects []session.Effect
 }
 
-func (j *job) describeCommand() string { return redact.Join(append([]string{"hcs"}, j.args...)) }
+func (j *job) describeCommand() string { return redact.Join(append([]string{"hcs"}, j.shown...)) }
 
 // withJob prepares an action, and removes its files afterwards.
 func withJob[T any](ctx context.Context, h *helper, a protocol.Action, do func(*job) (T, error)) (out T, err error) {
@@ -55,6 +59,12 @@ func withJob[T any](ctx context.Context, h *helper, a protocol.Action, do func(*
 		}
 		j.args = append(j.args, editedFile)
 	}
+	j.shown = redact.Args(j.args, h.secrets.Has)
+	for _, arg := range j.args {
+		if name, value, isSetting := strings.Cut(arg, "="); isSetting && h.secrets.Has(name) {
+			h.secrets.add([]string{value})
+		}
+	}
 	if out, err = do(j); err != nil {
 		err = session.Fail(session.Code(err), "%s", j.trimDir(err.Error()))
 	}
@@ -73,13 +83,9 @@ func (h *helper) planJob(ctx context.Context, j *job) (*protocol.Plan, error) {
 	var err error
 	switch j.Verb {
 	case protocol.Apply:
-		err = h.planFile(ctx, p, "plan", filepath.Join(j.dir, editedFile))
+		err = h.planFile(ctx, p, j, "plan", filepath.Join(j.dir, editedFile))
 	case protocol.Rollback:
-		err = h.planFile(ctx, p, append(slices.Clone(j.args), "--dry-run")...)
-	case protocol.Cleanup:
-		err = h.planCleanup(ctx, p, j.Resource)
-	case protocol.Fence:
-		err = h.planFence(ctx, p, j.Node)
+		err = h.planFile(ctx, p, j, append(slices.Clone(j.args), "--dry-run")...)
 	case protocol.Confirm:
 		p.Steps = []string{"Keep the unconfirmed change"}
 	case protocol.Revert:
@@ -88,7 +94,7 @@ func (h *helper) planJob(ctx context.Context, j *job) (*protocol.Plan, error) {
 		p.Steps = []string{"Run validate-all of the agents on every node", "Test the fence devices, without fencing",
 			"Connect to the cluster's ports"}
 	default:
-		err = h.planOnCopy(ctx, p, j)
+		err = h.planCommand(ctx, p, j)
 	}
 	if err != nil {
 		return nil, err
@@ -96,21 +102,23 @@ func (h *helper) planJob(ctx context.Context, j *job) (*protocol.Plan, error) {
 	for i, text := range p.Warnings {
 		p.Warnings[i] = j.trimDir(text)
 	}
+	p.Interruption = describeInterruption(h.via, h.findAddressHolders(), j.effects, p.Changes)
 	raw, err := json.Marshal(protocol.Plan{Command: p.Command, Changes: p.Changes, Steps: p.Steps})
 	p.Digest = hashText(string(h.secrets.redactor.JSON(raw)))
 	return p, err
 }
 
 // planFile runs a command that prints an apply.Plan.
-func (h *helper) planFile(ctx context.Context, p *protocol.Plan, args ...string) error {
+func (h *helper) planFile(ctx context.Context, p *protocol.Plan, j *job, args ...string) error {
 	plan, warnings, err := runJSON[apply.Plan](ctx, h, args...)
 	if err != nil {
 		return err
 	}
 	p.Changes = append(p.Changes, plan.Changes...)
 	if len(plan.File) > 0 {
-		p.Changes = append(p.Changes, outline.Change{Op: outline.Changed, Kind: "cluster file", Settings: plan.File})
+		p.Changes = append(p.Changes, outline.Change{Op: outline.Changed, Kind: clusterFileKind, Settings: plan.File})
 	}
+	j.effects = plan.Effects
 	for _, e := range plan.Effects {
 		p.Steps = append(p.Steps, show.Effect(e))
 	}
@@ -119,7 +127,7 @@ func (h *helper) planFile(ctx context.Context, p *protocol.Plan, args ...string)
 		p.Warnings = append(p.Warnings, r.Key+" needs a restart: "+r.How)
 	}
 	if len(plan.Changes) > 0 && !plan.Foreseen {
-		p.Warnings = append(p.Warnings, "The cluster's response cannot be predicted.")
+		p.Warnings = append(p.Warnings, unpredictable)
 	}
 	return nil
 }
@@ -155,73 +163,19 @@ func (h *helper) planOnCopy(ctx context.Context, p *protocol.Plan, j *job) error
 	p.Warnings = append(p.Warnings, warnings...)
 	pending, next := h.s.Foresee(before), h.s.Foresee(after)
 	if pending == nil || next == nil {
-		p.Warnings = append(p.Warnings, "The cluster's response cannot be predicted.")
+		p.Warnings = append(p.Warnings, unpredictable)
 		return nil
 	}
 	for _, e := range next.Effects {
-		if !slices.Contains(pending.Effects, e) {
-			p.Steps = append(p.Steps, show.Effect(e))
+		if slices.Contains(pending.Effects, e) {
+			p.Pending = append(p.Pending, show.Effect(e))
+		} else {
+			p.Steps, j.effects = append(p.Steps, show.Effect(e)), append(j.effects, e)
 		}
 	}
 	return nil
 }
 
-func (h *helper) planCleanup(ctx context.Context, p *protocol.Plan, id string) error {
-	doc, err := h.s.Document(ctx)
-	if err != nil {
-		return err
-	}
-	c := state.Read(doc, h.s.Now())
-	r := c.Find(id)
-	if r == nil {
-		return session.Fail(api.CodeNoSuchObject, "there is no resource %s", id)
-	}
-	within := &state.Cluster{Resources: []state.Resource{*r}}
-	for _, f := range c.Failures {
-		if name, _, _ := strings.Cut(f.Resource, ":"); within.Find(name) != nil {
-			p.Steps = append(p.Steps, fmt.Sprintf("Forget the failed %s of %s on %s, and probe it there",
-				f.Operation, f.Resource, f.Node))
-		}
-	}
-	if len(p.Steps) > 0 {
-		p.Warnings = append(p.Warnings, id+" may then start on, or move back to, a node where it failed.")
-	}
-	return nil
-}
-
-func (h *helper) planFence(ctx context.Context, p *protocol.Plan, node string) error {
-	if state.Read(h.secrets.doc, h.s.Now()).Node(node) == nil {
-		return session.Fail(api.CodeNoSuchObject, "there is no node %s", node)
-	}
-	p.Steps = []string{"Reboot " + node + " by force"}
-	p.Warnings = []string{"Everything that runs on " + node + " is killed."}
-	r, err := h.readReadiness(ctx)
-	i := slices.IndexFunc(r.Scenarios, func(x api.Scenario) bool {
-		return x.Kind == api.ScenarioNode && x.Subject == node
-	})
-	if err != nil || i < 0 { // fencing must stay possible when the cluster is too broken for a forecast
-		p.Warnings = append(p.Warnings, "The cluster's response cannot be predicted.")
-		return nil
-	}
-	for _, m := range r.Scenarios[i].Moves {
-		verb := "Start"
-		if m.Role != "" {
-			verb = "Promote"
-		}
-		p.Steps = append(p.Steps, verb+" "+m.Resource+" on "+m.To)
-	}
-	for _, l := range r.Scenarios[i].Lost {
-		p.Warnings = append(p.Warnings, l.Resource+" is lost: "+l.Why)
-	}
-	for _, route := range r.Scenarios[i].Fences {
-		if route.Problem != "" {
-			p.Warnings = append(p.Warnings, route.Problem)
-		}
-	}
-	return nil
-}
-
-// run starts hcs as a process of its own, because crmd takes the command for the history from /proc.
 func (h *helper) run(ctx context.Context, a protocol.Action) (*protocol.Result, error) {
 	return withJob(ctx, h, a, func(j *job) (*protocol.Result, error) {
 		if a.Plan != "" {
@@ -232,22 +186,37 @@ func (h *helper) run(ctx context.Context, a protocol.Action) (*protocol.Result, 
 					"was confirmed, because the cluster has changed. Check it again")
 			}
 		}
-		args := j.args
-		if slices.Contains([]protocol.Verb{protocol.Apply, protocol.Rollback, protocol.Fence}, a.Verb) {
-			args = append(slices.Clone(args), "--yes")
-		}
-		cmd := exec.CommandContext(ctx, h.s.Program, args...)
-		cmd.Dir = j.dir
-		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-		output, err := cmd.CombinedOutput()
+		output, code, err := h.execute(ctx, j)
 		text := strings.TrimSpace(string(output))
-		if exit, failed := errors.AsType[*exec.ExitError](err); failed {
-			if hasFindings := a.Verb == protocol.Doctor && exit.ExitCode() == api.CodeError; !hasFindings {
-				return nil, session.Fail(max(exit.ExitCode(), api.CodeError), "%s", cmp.Or(text, err.Error()))
-			}
-		} else if err != nil {
+		switch hasFindings := a.Verb == protocol.Doctor && code == api.CodeError; {
+		case err != nil:
 			return nil, fmt.Errorf("cannot run hcs: %w", err)
+		case code != api.CodeOK && !hasFindings:
+			return nil, session.Fail(max(code, api.CodeError), "%s",
+				cmp.Or(text, fmt.Sprintf("hcs exited with status %d", code)))
 		}
 		return &protocol.Result{Command: j.describeCommand(), Output: text}, nil
 	})
+}
+
+// execute starts hcs as a process of its own, because crmd takes the command for the history from /proc. A command
+// with a secret runs in this process instead, because every user of the node can read /proc.
+func (h *helper) execute(ctx context.Context, j *job) (output []byte, code int, err error) {
+	args := j.args
+	if slices.Contains([]protocol.Verb{protocol.Apply, protocol.Rollback, protocol.Fence, protocol.Command}, j.Verb) {
+		args = append(slices.Clone(args), "--yes")
+	}
+	if !slices.Equal(j.shown, j.args) {
+		var both bytes.Buffer
+		code = h.runHere(ctx, &both, &both, args)
+		return both.Bytes(), code, nil
+	}
+	cmd := exec.CommandContext(ctx, h.s.Program, args...)
+	cmd.Dir = j.dir
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	output, err = cmd.CombinedOutput()
+	if exit, failed := errors.AsType[*exec.ExitError](err); failed {
+		return output, exit.ExitCode(), nil
+	}
+	return output, api.CodeOK, err
 }

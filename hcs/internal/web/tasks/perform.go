@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
@@ -22,12 +23,13 @@ type Main func(ctx context.Context, s *session.Session, args []string) int
 type helper struct {
 	s       *session.Session
 	main    Main
+	via     protocol.Via
 	secrets *secrets
 }
 
 // Perform returns the JSON document that answers a task. Neither it nor the error contains a secret.
 func Perform(ctx context.Context, s *session.Session, main Main, task protocol.Task) (json.RawMessage, error) {
-	h := &helper{s: s, main: main}
+	h := &helper{s: s, main: main, via: task.Via}
 	var err error
 	if h.secrets, err = loadSecrets(ctx, s); err != nil {
 		return nil, err
@@ -60,12 +62,17 @@ func encode[T any](document T, err error) (json.RawMessage, error) {
 	return json.Marshal(document)
 }
 
+// runHere runs a command in this process, and returns its exit status.
+func (h *helper) runHere(ctx context.Context, stdout, stderr io.Writer, args []string) int {
+	s := *h.s
+	s.In, s.Out, s.Err, s.Terminal, s.AnswerFrom = strings.NewReader(""), stdout, stderr, false, false
+	return h.main(ctx, &s, args)
+}
+
 // runJSON runs a command with --json in this process, and decodes its output.
 func runJSON[T any](ctx context.Context, h *helper, args ...string) (out T, warnings []string, err error) {
 	var stdout, stderr bytes.Buffer
-	s := *h.s
-	s.In, s.Out, s.Err, s.Terminal, s.AnswerFrom = strings.NewReader(""), &stdout, &stderr, false, false
-	if code := h.main(ctx, &s, append([]string{"--json"}, args...)); code != api.CodeOK {
+	if code := h.runHere(ctx, &stdout, &stderr, append([]string{"--json"}, args...)); code != api.CodeOK {
 		if reported := protocol.ParseError(stderr.String()); reported != nil {
 			return out, nil, reported
 		}

@@ -52,6 +52,10 @@ func (h *helper) query(ctx context.Context, q protocol.Query) (json.RawMessage, 
 		return encode(e, err)
 	case protocol.TopicDatabases:
 		return encode(readJSON[[]database.Server](ctx, h, "database", "status"))
+	case protocol.TopicAlarms:
+		return encode(get[api.AlarmStatus](ctx, h.s.CRM(), api.PathAlarms))
+	case protocol.TopicFencing:
+		return json.Marshal(h.readFencing(ctx))
 	case protocol.TopicIncidents:
 		return encode(incidents.List(ctx, h.s, incidents.Query{Since: h.s.Now().Add(-cmp.Or(q.Window, week))}))
 	case protocol.TopicIncident:
@@ -105,9 +109,12 @@ func (h *helper) listFenceRoutes(ctx context.Context, c *state.Cluster) []api.Fe
 	if !c.Fencing || h.s.Blind(h.secrets.doc) {
 		return routes
 	}
+	ctx, cancel := context.WithTimeout(ctx, fencedTimeout)
+	defer cancel()
 	coverage := devices.Coverage{Config: devices.Read(h.secrets.doc, h.s.Now()), Facts: &api.ReadinessFacts{}}
 	health, unhealthy := get[api.FenceHealth](ctx, h.s.Fencer(), api.PathFenceHealth)
 	fencer, _ := get[api.FenceStatus](ctx, h.s.Fencer(), api.PathFenceStatus) // only says whose watchdog is armed
+	history, _ := h.readFenceHistory(ctx)                                     // it fails together with the health
 	var online []string
 	for _, n := range c.Nodes {
 		if !n.Online || n.Unclean || n.Kind != "member" {
@@ -127,7 +134,7 @@ func (h *helper) listFenceRoutes(ctx context.Context, c *state.Cluster) []api.Fe
 			if n.Remote != nil {
 				route = coverage.RouteRemote
 			}
-			routes = append(routes, route(n.Name, others, c.Quorate))
+			routes = append(routes, addDeviceFault(route(n.Name, others, c.Quorate), health, history))
 		}
 	}
 	return routes

@@ -100,18 +100,32 @@ func (e endpoint) describeRole() string {
 	return strings.ToLower(e.qualifier) + " " + e.id
 }
 
+// describeStrength words a score. The verbs are for INFINITY, -INFINITY, and positive and negative scores.
+func describeStrength(subject, object, score string, verbs [4]string) string {
+	i := 0
+	if strings.HasPrefix(score, "-") {
+		i = 1
+	}
+	if strings.HasSuffix(score, "INFINITY") {
+		return subject + " " + verbs[i] + " " + object
+	}
+	return fmt.Sprintf("%s %s %s (score %s)", subject, verbs[2+i], object, score)
+}
+
 func describeColocation(c *cibxml.Element) (list []protocol.Relation) {
 	pairs := listPairs(c, "role")
 	if c.Get("rsc") != "" {
 		pairs = [][2]endpoint{{{c.Get("with-rsc"), c.Get("with-rsc-role")}, {c.Get("rsc"), c.Get("rsc-role")}}}
 	}
-	score, label, verb := cmp.Or(c.Get("score"), "0"), "together", "runs with"
+	score, label := cmp.Or(c.Get("score"), "0"), "together"
 	if strings.HasPrefix(score, "-") {
-		label, verb = "apart", "runs apart from"
+		label = "apart"
 	}
 	for _, p := range pairs {
+		text := describeStrength(p[1].describeRole(), p[0].describeRole(), score,
+			[4]string{"must run with", "never runs with", "prefers to run with", "prefers to run apart from"})
 		list = append(list, protocol.Relation{Constraint: c.ID(), Kind: protocol.Colocation, From: p[0].id, To: p[1].id,
-			Label: label, Text: fmt.Sprintf("%s %s %s (%s)", p[1].describeRole(), verb, p[0].describeRole(), score)})
+			Label: label, Text: text})
 	}
 	return list
 }
@@ -135,7 +149,8 @@ func describeLocation(c *cibxml.Element) (list []protocol.Relation) {
 	}
 	for _, s := range subjects {
 		list = append(list, protocol.Relation{Constraint: c.ID(), Kind: protocol.Location, From: s.id, To: target,
-			Label: label, Text: fmt.Sprintf("%s %s %s (%s)", s.describeRole(), label, target, score)})
+			Label: label, Text: describeStrength(s.describeRole(), target, score,
+				[4]string{"is pinned to", "is banned from", "prefers", "avoids"})})
 	}
 	return list
 }

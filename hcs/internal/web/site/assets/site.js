@@ -1,13 +1,18 @@
-// Keeps a page current, and asks before actions. Text from the cluster is only ever set as textContent.
+// Keeps a page current, and offers the other nodes when this one is gone. Text from the cluster is only ever set as textContent.
 "use strict";
 const $ = (selector) => document.querySelector(selector);
 const root = document.documentElement;
 if (localStorage.theme) root.dataset.theme = localStorage.theme;
 
+const create = (tag, textContent, more) => Object.assign(document.createElement(tag), { textContent }, more);
+
+// Refusal is an error that the node has reported, unlike a lost connection.
+class Refusal extends Error {}
+
 async function post(path, body) {
   const response = await fetch(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
   const reply = await response.json();
-  if (!response.ok) throw new Error(reply.error.message);
+  if (!response.ok) throw new Refusal(reply.error.message);
   return reply;
 }
 
@@ -43,7 +48,10 @@ async function refresh() {
     const text = await response.text();
     if ($("#file")?.value === $("#file")?.defaultValue) { // an error or login page must not replace unsaved edits
       if (response.status === 401) return location.reload();
-      morph($("main"), new DOMParser().parseFromString(text, "text/html").querySelector("main"));
+      const next = new DOMParser().parseFromString(text, "text/html");
+      morph($("main"), next.querySelector("main"));
+      const peers = next.querySelector(".peers");
+      for (const old of peers ? document.querySelectorAll(".peers") : []) morph(old, peers.cloneNode(true));
       markLostNodes();
     }
   } catch { /* the watchdog of follow() reports a node that does not answer */ }
@@ -80,49 +88,18 @@ function follow() {
   setInterval(() => {
     if (document.hidden || Date.now() - heard < 6000 || Date.now() - shown < 1000) return;
     showStale(`This node has not answered since ${new Date(heard).toLocaleTimeString()}.`);
-    if (Date.now() - opened > 5000) connect();
+    $("#elsewhere").hidden = false; // an open dialog covers the banner
+    if ($(".health")) {
+      $(".health").textContent = "unknown";
+      $(".hero").classList.replace("good", "warn");
+    }
+    if (Date.now() - opened <= 5000) return;
+    loading?.abort(); // a floating address may lead to another node by now
+    connect();
   }, 500);
   document.addEventListener("visibilitychange", () => {
     shown = Date.now(); // a tab that was hidden has heard nothing, although its node is up
     document.hidden ? events.close() : connect();
-  });
-}
-
-function show(title, tag, lines) {
-  if (!lines.length) return;
-  const create = (name, textContent) => Object.assign(document.createElement(name), { textContent });
-  $("#dialog-body").append(create("h3", title), ...lines.map((line) => create(tag, line)));
-}
-
-let asked = 0;
-async function ask(button) {
-  const { resource, node, revision } = { ...button.parentElement.dataset, ...button.dataset };
-  const action = { verb: button.dataset.verb, resource, node, revision }, turn = ++asked;
-  if (action.verb === "move") action.node = $("#target").value;
-  if (action.verb === "apply") Object.assign(action, { text: $("#file").value, base: $("#file").dataset.base });
-  const step = async (waiting, path, present) => {
-    $("#run").hidden = true;
-    $("#dialog-body").textContent = waiting;
-    const reply = await post(path, action).catch((error) => error);
-    if (turn !== asked) return;
-    $("#dialog-body").textContent = "";
-    reply instanceof Error ? show("Failed", "pre", [reply.message]) : present(reply);
-  };
-  $("#dialog-title").textContent = [button.textContent, resource || node || revision].filter(Boolean).join(": ");
-  $("dialog").showModal();
-  await step("Planning…", "/api/v1/plan", (plan) => {
-    action.plan = plan.digest;
-    show("What the cluster would do", "p", plan.steps.length ? plan.steps : ["Nothing is started or stopped."]);
-    show("Warnings", "p", plan.warnings);
-    show("Changes", "pre", plan.changes.map((c) => [`${c.op} ${c.kind} ${c.id || ""}`,
-      ...(c.settings || []).map((s) => `  ${s.key}: ${s.old ? s.old + " → " : ""}${s.new || "(unset)"}`)].join("\n")));
-    show("Equivalent command", "pre", [plan.command]);
-    $("#run").hidden = false;
-  });
-  if (turn === asked) $("#run").onclick = () => step("Running… It continues if you close this.", "/api/v1/actions", (result) => {
-    show("Done", "pre", [result.output || result.command]);
-    if (action.verb === "apply") $("dialog").onclose = () => location.reload(); // the editor needs the new base
-    refresh();
   });
 }
 
@@ -143,8 +120,6 @@ if (!$("#login-error")) {
     const dark = root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
     localStorage.theme = root.dataset.theme = dark ? "light" : "dark";
   };
-  $("#cancel").onclick = () => $("dialog").close();
   $("#logout")?.addEventListener("click", () => post("/api/v1/logout", {}).finally(() => location.replace("/login")));
-  document.addEventListener("click", ({ target }) => target.dataset?.verb && ask(target));
   if ("live" in document.body.dataset) follow();
 }
