@@ -5,30 +5,32 @@ import (
 	"strings"
 )
 
-// perform runs an action and waits until the cluster shows its effect.
-func (w *world) perform(token, action string, isDone func(running map[string]string) bool) {
-	w.T.Helper()
-	w.want(200, token, "POST /api/v1/actions", action)
-	w.Until(action, func(ctx context.Context) (bool, error) { return isDone(w.Running(ctx)), nil })
-	w.Idle()
-}
-
-func (w *world) checkActions() {
-	admin, node := w.sh("hcs web token"), w.Running(w.Ctx)["queue"]
-	runs := func(at map[string]string) bool { return at["queue"] != "" }
-	w.perform(admin, `{"verb":"standby","node":"`+node+`"}`,
-		func(at map[string]string) bool { return runs(at) && at["queue"] != node })
-	w.perform(admin, `{"verb":"unstandby","node":"`+node+`"}`, func(map[string]string) bool {
-		return strings.Contains(w.sh("crm_standby -G -N "+node), "value=off")
-	})
-	w.perform(admin, `{"verb":"disable","resource":"queue"}`, func(at map[string]string) bool { return !runs(at) })
-	w.perform(admin, `{"verb":"enable","resource":"queue"}`, runs)
+// checkCommands sends what no button does.
+func (w *world) checkCommands() {
+	admin := w.sh("hcs web token")
+	command := func(line string) string {
+		return `{"verb":"command","args":["` + strings.ReplaceAll(line, " ", `","`) + `"]}`
+	}
+	for _, line := range []string{"cluster destroy", "resource update app --cib=/tmp/x", "stonith confirm",
+		"resource update app password=(secret)"} {
+		w.want(400, admin, "POST /api/v1/actions", command(line))
+	}
+	w.want(404, admin, "POST /api/v1/plan", command("stonith confirm n9"))
+	w.want(200, admin, "POST /api/v1/plan", command("resource cleanup app --node n2"))
+	// request fails for a response that has the password in it.
+	secret := command("resource update broken password=" + password + "-2")
+	w.want(200, admin, "POST /api/v1/plan", secret)
+	w.want(200, admin, "POST /api/v1/actions", secret)
+	if got := w.sh("crm_resource -r broken -g password"); got != password+"-2" {
+		w.T.Errorf("the password is %q", got)
+	}
 }
 
 // brokenAgent cannot start, and puts markup into its exit reason.
 const brokenAgent = `#!/bin/sh
 case $1 in
-meta-data) echo '<resource-agent name="broken"><parameters/><actions/></resource-agent>' ;;
+meta-data) echo '<resource-agent name="broken"><parameters><parameter name="note"/>
+	<parameter name="password"/></parameters><actions/></resource-agent>' ;;
 start) echo 'ocf-exit-reason:<marquee>reason' >&2; exit 1 ;;
 monitor) exit 7 ;;
 esac
@@ -60,9 +62,6 @@ func (w *world) checkMarkup() {
 	}
 	w.sh("hcs resource disable broken")
 	w.Idle()
-	w.perform(admin, `{"verb":"cleanup","resource":"broken"}`, func(map[string]string) bool {
-		return !strings.Contains(w.sh("cibadmin -Q -o status"), "fail-count-broken")
-	})
 
 	// The CIB refuses such ids, but a bundle can contain them.
 	if _, err := w.n1.Exec(w.Ctx, "cibadmin", "-C", "-o", "resources", "-X",

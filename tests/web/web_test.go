@@ -15,7 +15,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -127,35 +126,72 @@ func (w *world) want(status int, token, route, body string, header ...string) st
 	return text
 }
 
-func TestWeb(t *testing.T) {
-	chromium := findChromium(t)
-	before, file := "", resources
+// startWorld forms a cluster whose nodes run a script before they start, and serve the page once it is enabled.
+func startWorld(t *testing.T, nodes int, before string) *world {
 	if *update {
-		before, file = idleHost, resources+scenery
+		before += idleHost
 	}
-	x := trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3},
+	x := trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: nodes},
 		Before: before + `grep -q ^haclient: /etc/group || echo haclient:x:4200: >>/etc/group
 			while :; do hcs web serve; sleep 1; done &`})
-	w := &world{Trial: x, n1: x.Node("n1"), url: fmt.Sprintf("https://%s:5443", x.Node("n1").Addr(0))}
 	x.Power.Behave("", power.Behaviour{KeepOff: true})
-	x.Must(w.n1.WriteFile("/tmp/shop.toml", []byte(x.File+file), 0o600))
-	w.sh(`hcs apply --yes --no-agents /tmp/shop.toml; hcs constraint order app then queue; hcs web enable`)
-	roots := x509.NewCertPool()
+	w, roots := (&world{Trial: x}).on("n1"), x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(w.sh("cat /etc/holdfast/pki/ca.crt")))
 	w.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	x.AllRun(strings.Count(file, "[[resource]]"))
-	x.Idle()
+	return w
+}
+
+// on returns the world as seen from another node, which takes the place of n1.
+func (w *world) on(name string) *world {
+	return &world{w.Trial, w.Node(name), fmt.Sprintf("https://%s:5443", w.Node(name).Addr(0)), w.client}
+}
+
+func (w *world) apply(file string) {
+	w.Must(w.n1.WriteFile("/tmp/shop.toml", []byte(w.File+file), 0o600))
+	w.sh(`hcs apply --yes --no-agents /tmp/shop.toml; hcs constraint order app then queue; hcs web enable`)
+	w.AllRun(strings.Count(file, "[[resource]]"))
+	w.Idle()
+}
+
+// awaitLoginExchange waits until a new login reaches every node.
+func (w *world) awaitLoginExchange() {
+	w.Until("the web interface on every node", func(context.Context) (bool, error) {
+		out := w.sh("hcs web token --ttl 1s 2>&1 >/dev/null")
+		return out == "", errors.New(out)
+	})
+}
+
+// logIn opens a new link, and returns its secret.
+func (w *world) logIn(b *browser) string {
+	var link struct{ URL, Secret string }
+	w.Must(json.Unmarshal([]byte(w.sh("hcs --json web login")), &link))
+	w.Must(chromedp.Do(b.ctx, chromedp.Navigate(link.URL))) // a link works once, so it cannot be retried
+	b.await("#live.good")
+	if got := b.run("location.href"); got != w.url+"/" {
+		w.T.Errorf("the login has led to %s", got)
+	}
+	return link.Secret
+}
+
+func TestWeb(t *testing.T) {
+	chromium, file := findChromium(t), resources
+	if *update {
+		file += scenery
+	}
+	w := startWorld(t, 3, "")
+	w.apply(file)
+	w.awaitLoginExchange()
 	if *update {
 		w.sh("hcs constraint order app then frontend")
 	} else { // their failures and markup do not belong in the screenshots
-		w.checkActions()
 		w.checkMarkup()
+		w.checkCommands()
 	}
 	w.checkRoutes()
 	if !room.Mapped() {
 		w.checkPrivileges()
 	}
-	w.checkBrowser(startBrowser(x, chromium))
+	w.checkBrowser(startBrowser(w.Trial, chromium))
 }
 
 // checkRoutes takes the API's routes from its OpenAPI description, so that none can be left out.
@@ -166,7 +202,7 @@ func (w *world) checkRoutes() {
 	}
 	w.Must(json.Unmarshal([]byte(w.want(200, reader, "GET /api/v1/openapi.json", "")), &description))
 	routes := []string{"GET /", "GET /resources", "GET /explain/app", "GET /explain/n1", "GET /incidents",
-		"GET /incidents/{id}", "GET /what-if", "GET /config", "GET /config/{id}"}
+		"GET /incidents/{id}", "GET /what-if", "GET /config", "GET /config/{id}", "GET /alarms", "GET /fencing"}
 	for _, path := range slices.Sorted(maps.Keys(description.Paths)) {
 		for method := range description.Paths[path] {
 			routes = append(routes, strings.ToUpper(method)+" "+path)
@@ -215,7 +251,9 @@ func (w *world) checkRoutes() {
 	if strings.Contains(w.sh("cat /var/lib/holdfast/web/logins.json"), admin) {
 		w.T.Error("a token is stored in clear")
 	}
-	w.sh("hcs web revoke --all")
+	w.on("n2").want(200, admin, "GET /api/v1/overview", "")
+	w.on("n3").sh("hcs web revoke --all")
+	w.on("n2").want(401, admin, "GET /api/v1/overview", "")
 	w.want(401, admin, "GET /api/v1/overview", "")
 }
 
@@ -234,104 +272,20 @@ func (w *world) checkPrivileges() {
 	w.Until("alice in the history", func(context.Context) (bool, error) {
 		return strings.Contains(w.sh("hcs config history --limit 1"), "alice"), nil
 	})
+	// Each node looks her up by name: she has another uid on n2, and no account on n3.
+	w.on("n2").sh(`echo "alice:x:4202:$(getent group haclient | cut -d: -f3)::/:/bin/sh" >>/etc/passwd`)
+	w.on("n2").want(200, token, "GET /", "")
+	w.on("n2").want(403, token, "POST /api/v1/actions", `{"verb":"disable","resource":"app"}`)
+	w.on("n3").want(401, token, "GET /", "")
 	w.sh("sed -i /^alice:/d /etc/passwd")
 	w.want(401, token, "GET /", "")
-}
-
-func (w *world) checkBrowser(b *browser) {
-	var link struct{ URL, Secret string }
-	w.Must(json.Unmarshal([]byte(w.sh("hcs --json web login")), &link))
-	w.Must(chromedp.Do(b.ctx, chromedp.Navigate(link.URL))) // a link works once, so it cannot be retried
-	b.await("#live.good")
-	w.want(401, "", "POST /login", `{"secret":"`+link.Secret+`"}`)
-	if *update { // the forecast appears when the cluster has settled
-		b.await(`.node a[href^="/what-if"]`)
-	}
-	b.inspect("overview")
-
-	w.Idle()
-	target := "n3"
-	if w.Running(w.Ctx)["app"] == target {
-		target = "n2"
-	}
-	b.open(w.url + "/explain/app")
-	b.run(`document.querySelector("#target").value = "` + target + `"`)
-	b.click(`[data-verb=move]`)
-	b.await("#run:not([hidden])")
-	b.inspect("move")
-	b.click("#run")
-	b.awaitTrue(`/Done|Failed/.test(document.querySelector("#dialog-body").textContent)`)
-	if got := w.Running(w.Ctx)["app"]; got != target {
-		w.T.Fatalf("app runs on %s: %s", got, b.run(`document.querySelector("#dialog-body").textContent`))
-	}
-	for _, page := range []string{"resources", "what-if", "config"} {
-		b.open(w.url + "/" + page)
-		b.await("#live.good")
-		b.inspect(page)
-	}
-	w.checkApplyAndRollback(b)
-	b.open(w.url + "/config")
-	b.run(`document.querySelector("#file").value += "# unsaved"`)
-	b.run(`(history.replaceState(null, "", "/explain/missing"), loading = null, refresh())`)
-	if b.run(`document.querySelector("#file")?.value.endsWith("# unsaved")`) != "true" {
-		w.T.Error("an error page replaced the unsaved edits")
-	}
-
-	b.open(w.url)
-	b.await("#live.good")
-	lost := `[data-node=` + target + `]:not([data-state=online])`
-	b.run("new MutationObserver(() => { if (document.querySelector(`" + lost + "`)) window.seen ??= Date.now() })" +
-		".observe(document.body, {subtree: true, attributes: true, childList: true})")
-	w.Must(w.Node(target).PowerOff())
-	b.await(lost)
-	seen, err := strconv.ParseInt(b.run("window.seen"), 10, 64)
-	w.Must(err)
-	view, err := holdfast.View(w.Ctx, w.n1)
-	w.Must(err)
-	w.T.Logf("the page showed the loss %d ms after the new view", seen-view.At)
-	b.run(`document.querySelector("#theme").click()`)
-	b.await(`a[data-kind=node-lost]`)
-	b.open(b.run(`document.querySelector("a[data-kind=node-lost]").href`))
-	b.await(".timeline .chart path")
-	if *update { // the vitals are read again when the cluster has settled
-		b.awaitTrue(`/peak 100 %/.test(document.querySelector(".timeline").textContent)`)
-	}
-	b.inspect("incident")
-
-	w.Must(chromedp.Do(b.ctx, chromedp.EmulateViewport(390, 800)))
-	b.open(w.url)
-	b.await("#live.good")
-	b.inspect("phone")
-	if b.run("document.documentElement.scrollWidth > innerWidth") == "true" {
-		w.T.Error("the overview is wider than a phone")
-	}
-	w.checkBundle()
-	w.Must(w.n1.PowerOff())
-	b.await(`#stale:not([hidden]) a[href^=https]`)
-}
-
-// checkApplyAndRollback starts on the configuration page. Neither plan has a warning.
-func (w *world) checkApplyAndRollback(b *browser) {
-	perform := func(verb string, wantExtra bool) {
-		b.click("[data-verb=" + verb + "]")
-		b.click("#run:not([hidden])")
-		b.awaitTrue(`/Done|Failed/.test(document.querySelector("#dialog-body").textContent)`)
-		if strings.Contains(w.sh("cibadmin -Q -o resources"), `id="extra"`) != wantExtra {
-			w.T.Fatalf("%s: %s", verb, b.run(`document.querySelector("#dialog-body").textContent`))
-		}
-	}
-	before := b.run(`document.querySelector(".history a").href`)
-	b.run(`document.querySelector("#file").value +=
-		'\n[[resource]]\nid = "extra"\nagent = "ocf:pacemaker:Dummy"\nmeta = { target-role = "Stopped" }\n'`)
-	perform("apply", true)
-	b.open(before)
-	perform("rollback", false)
 }
 
 func (w *world) checkBundle() {
 	w.sh("rm -f /tmp/bundle.tar.gz; hcs incidents bundle --no-logs --to /tmp/bundle.tar.gz")
 	laptop := w.openBundle()
-	for _, page := range []string{"", "resources", "explain/app", "incidents", "what-if", "config"} {
+	for _, page := range []string{"", "resources", "explain/app", "incidents", "alarms", "fencing", "what-if",
+		"config"} {
 		laptop.want(200, "", "GET /"+page, "")
 	}
 }
