@@ -33,7 +33,7 @@ func Bundle(s *session.Session) *cobra.Command {
 		Use: "bundle [ID]", Short: "Write a support bundle as a tar file", Min: 0, Max: 1,
 		Long: `The file has the incident, or all incidents of the last day, as JSON and as text. It also has the
 scheduler's input (for crm_simulate), the CIB, the cluster file, the configuration history, and this node's logs, state,
-links, vitals, alarms and timeline. Secrets are replaced. It also works while the daemons are down.`,
+links, vitals, alarms and timeline. Known secrets are hidden. It also works while the daemons are down.`,
 		Examples: `  hcs incidents bundle --to /tmp/shop.tar.gz
   hcs incidents bundle 20241017-103838-n2-1`,
 		Flags: func(f *pflag.FlagSet) {
