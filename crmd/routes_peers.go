@@ -39,6 +39,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("GET "+pathProtocol, d.abilities.serveProtocol)
 	mux.HandleFunc("POST "+pathProposedFacts, d.readiness.serveProposedFacts)
+	mux.HandleFunc("POST "+pathWebLogins, d.deliverWebLogins)
 	mux.HandleFunc("POST "+pathEnlist, d.enlistment.serve)
 	mux.HandleFunc("POST "+pathPropose, d.raft.takeProposal)
 	mux.HandleFunc("POST "+pathCertificate, d.certificates.sign)
