@@ -4,6 +4,7 @@ import "encoding/json"
 
 // PathWebLogins exchanges the logins of the web interface, for root only. On crmd's socket it is POST WebLogins ->
 // []WebLoginsReply of the other nodes. On the web interface's socket it is POST WebLogins -> WebLogins.
+// With ?neighbours=1, crmd asks only the members that are its neighbours in the ring.
 const PathWebLogins = "/v1/web-logins"
 
 // WebLogins are all logins that a node knows. crmd passes them on without reading them.

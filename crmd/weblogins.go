@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/ring"
 )
 
 const (
@@ -29,16 +30,22 @@ func (d *Daemon) relayWebLogins(r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), webLoginsTimeout)
 	defer cancel()
+	asked := slices.DeleteFunc(v.ListMemberNames(), func(node string) bool { return node == d.node })
+	if r.URL.Query().Has("neighbours") {
+		asked = ring.New(asked).ListNeighbours(d.node)
+	}
 	replies := onEach(v, func(node string) api.WebLoginsReply {
 		reply := api.WebLoginsReply{Node: node, Away: !hasMember(v, node)}
-		if node != d.node && !reply.Away {
+		if slices.Contains(asked, node) {
 			if err := d.peers.Client(node).Call(ctx, http.MethodPost, pathWebLogins, in, &reply.WebLogins); err != nil {
 				reply.Error = err.Error()
 			}
 		}
 		return reply
 	})
-	return slices.DeleteFunc(replies, func(x api.WebLoginsReply) bool { return x.Node == d.node }), nil
+	return slices.DeleteFunc(replies, func(x api.WebLoginsReply) bool {
+		return x.Node == d.node || !x.Away && !slices.Contains(asked, x.Node)
+	}), nil
 }
 
 // deliverWebLogins passes a peer's logins to this node's web interface.

@@ -19,13 +19,17 @@ const (
 // exchangeLogins sends this node's logins to the other members through crmd, and merges theirs. It reports whether
 // every member has answered. A failure is no error: logins must work while the cluster does not.
 func (b *Broker) exchangeLogins(ctx context.Context) (isComplete bool) {
+	return b.exchangeLoginsAt(ctx, api.PathWebLogins)
+}
+
+func (b *Broker) exchangeLoginsAt(ctx context.Context, path string) (isComplete bool) {
 	if !b.isEnabled() {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	var replies []api.WebLoginsReply
-	err := b.monitor.crm.Call(ctx, http.MethodPost, api.PathWebLogins,
+	err := b.monitor.crm.Call(ctx, http.MethodPost, path,
 		api.WebLogins{Records: b.cfg.Logins.Export(time.Now())}, &replies)
 	var unreached []string
 	if isComplete = err == nil; !isComplete {
@@ -83,12 +87,13 @@ func (b *Broker) receiveLogins(r *http.Request) (in api.WebLogins, err error) {
 	return api.WebLogins{Records: b.cfg.Logins.Export(time.Now())}, err
 }
 
-// ReplicateLogins exchanges the logins at the start, after news and with each new membership, until ctx ends.
+// ReplicateLogins exchanges the logins at the start, after news and with each new membership, until ctx ends. Every
+// node does that at the same time, so in a large cluster it asks only its neighbours, which pass news on.
 func (b *Broker) ReplicateLogins(ctx context.Context) {
 	for backoff := minBackoff; ; {
 		view := b.monitor.membership.Load()
 		var retry <-chan time.Time
-		if !b.exchangeLogins(ctx) {
+		if !b.exchangeLoginsAt(ctx, api.PathWebLogins+"?neighbours=1") {
 			retry = time.After(backoff)
 		}
 		select {

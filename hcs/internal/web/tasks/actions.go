@@ -123,6 +123,12 @@ func (h *helper) planFile(ctx context.Context, p *protocol.Plan, j *job, args ..
 		p.Steps = append(p.Steps, show.Effect(e))
 	}
 	p.Warnings = append(p.Warnings, slices.Concat(plan.Advice, warnings)...) // an empty list must not become null
+	for _, f := range plan.Findings {
+		p.Warnings = append(p.Warnings, "hcs doctor would find: "+f.Summary)
+	}
+	for _, text := range plan.Unchecked {
+		p.Warnings = append(p.Warnings, "Not checked: "+text)
+	}
 	for _, r := range plan.Restarts {
 		p.Warnings = append(p.Warnings, r.Key+" needs a restart: "+r.How)
 	}
