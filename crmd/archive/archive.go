@@ -25,6 +25,7 @@ import (
 type Config struct {
 	Dir string
 	// Count and Age bound what is kept; what is open is kept in any case. 0 are 500 incidents and 90 days.
+	// Alarms are counted apart from the other incidents.
 	Count int
 	Age   time.Duration
 	Log   *slog.Logger
@@ -319,8 +320,14 @@ func (a *Archive) write(name string, in api.Incident, whole bool, data []byte) e
 
 // prune removes what is too old or too much.
 func (a *Archive) prune(now time.Time) {
-	for i, in := range a.List() {
-		if in.Ended == 0 || i < a.cfg.Count && now.UnixMilli()-in.Started < a.cfg.Age.Milliseconds() {
+	var alarms, others int
+	for _, in := range a.List() {
+		count := &others
+		if in.Kind == api.IncidentAlarm { // an alarm on every node must not evict the failovers
+			count = &alarms
+		}
+		*count++
+		if in.Ended == 0 || *count <= a.cfg.Count && now.UnixMilli()-in.Started < a.cfg.Age.Milliseconds() {
 			continue
 		}
 		a.mu.Lock()

@@ -117,6 +117,20 @@ func TestPrune_KeepsTheNewestAndWhatIsOpen(t *testing.T) {
 	}
 }
 
+func TestPrune_AlarmsDoNotEvictOtherIncidents(t *testing.T) {
+	a := open(t, Config{Dir: t.TempDir(), Count: 2})
+	a.Put(one("failover", 1))
+	for i := range 5 {
+		in := one(fmt.Sprint("alarm", i), 1)
+		in.Kind, in.Started = api.IncidentAlarm, in.Started+int64(i+1)
+		a.Put(in)
+	}
+	a.prune(time.Now())
+	if left := a.List(); len(left) != 3 || left[2].ID != "failover" {
+		t.Errorf("left: %+v", left)
+	}
+}
+
 func TestOpen_ABrokenFileIsSetAside(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/a.json", []byte("{"), 0o600); err != nil {

@@ -64,8 +64,9 @@ func Command(s *session.Session) *cobra.Command {
 	q, since := Query{}, 7*24*time.Hour
 	c := verb.New(verb.Verb{
 		Use: "incidents [RESOURCE|NODE|ALARM]", Short: "List what happened to the cluster", Min: 0, Max: 1,
-		Long: `An incident is a fencing, a failover, a failure, an alarm, or a change of quorum or of the throttle. Each node keeps all incidents.
-hcs explain describes one of them in detail.`,
+		Long: `An incident is a fencing, a failover, a failure, an alarm, or a change of quorum or of the throttle.
+hcs explain describes one of them in detail. An alarm that more than three nodes raise within a minute takes one line;
+--json and hcs incidents NODE list each of them.`,
 		Examples: `  hcs incidents --since 24h
   hcs incidents db
   hcs explain 20241017-103838-n2-1`,
@@ -92,7 +93,7 @@ hcs explain describes one of them in detail.`,
 				s.Say("Nothing happened %sin the last %s.", about, render.Span(since))
 				return nil
 			}
-			Table(s, list)
+			Table(s, groupAlarms(list))
 			return nil
 		},
 	})
