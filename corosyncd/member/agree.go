@@ -203,6 +203,9 @@ func (m *Machine) noteExpelled() {
 
 // notePartial tells of two nodes that are both heard here and do not hear each other.
 func (m *Machine) notePartial(now time.Time, i, j int) {
+	if m.peers[i].suspect || m.peers[j].suspect {
+		return // it is silent here too, and the others have only decided earlier
+	}
 	if last, ok := m.told[[2]int{i, j}]; ok && now.Sub(last) < tellAgain {
 		return
 	}
