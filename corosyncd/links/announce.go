@@ -39,8 +39,8 @@ func hasAddress(nic *net.Interface, addr netip.Addr) bool {
 	})
 }
 
-// packetSocket only sends, and stays open. Closing one blocks for some 15 ms, during which the daemon's one thread for Go
-// code would serve no heartbeats.
+// packetSocket only sends, and stays open. Closing one blocks for some 15 ms, during which the daemon's one thread for
+// Go code would serve no heartbeats.
 var packetSocket = sync.OnceValues(func() (int, error) {
 	return unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 })

@@ -133,8 +133,8 @@ func (q *Queue) next(now time.Time) *Call {
 	call := Call{Parcel: q.waiting[0]}
 	if q.waiting = q.waiting[1:]; call.Orders == nil {
 		call.Entries = slices.Clip(call.Entries) // other members' queues have the same slice
-		for ; len(q.waiting) > 0 && q.waiting[0].Orders == nil && len(call.Entries) < maxBatch; q.waiting = q.waiting[1:] {
-			call.Entries = append(call.Entries, q.waiting[0].Entries...)
+		for len(q.waiting) > 0 && q.waiting[0].Orders == nil && len(call.Entries) < maxBatch {
+			call.Entries, q.waiting = append(call.Entries, q.waiting[0].Entries...), q.waiting[1:]
 		}
 		return &call
 	}

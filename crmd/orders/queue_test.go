@@ -51,3 +51,15 @@ func TestQueue_KeepsTheOrderAndRetries(t *testing.T) {
 		}
 	}
 }
+
+func TestQueue_SendsWaitingAttributesInOneCall(t *testing.T) {
+	shared := append(make([]attrs.Entry, 0, 2), attrs.Entry{Name: "a"})
+	var q Queue
+	out := q.Step(time.Unix(0, 0), Put{[]Parcel{{Entries: shared}, {Entries: []attrs.Entry{{Name: "b"}}}}})
+	if got := out[0].(Call).Entries; len(got) != 2 || got[1].Name != "b" {
+		t.Errorf("sent %v", got)
+	}
+	if shared[:2][1].Name != "" {
+		t.Error("the slice of other members' queues was changed")
+	}
+}

@@ -220,3 +220,27 @@ func TestCompaction_BoundsTheLogBySize(t *testing.T) {
 		c.add(c.leader(), "a")
 	})
 }
+
+func TestPromote_ConcurrentCallsDoNotExceedMaxVoters(t *testing.T) {
+	inBubble(t, func(t *testing.T, c *cluster) {
+		c.form(MaxVoters - 1)
+		leader, learners := c.nodes["n1"], []string{"a", "b", "c"}
+		for _, name := range learners {
+			c.start(name)
+			c.must(leader.AddLearner(t.Context(), name))
+		}
+		results := make(chan error)
+		for _, name := range learners {
+			go func() { results <- leader.Promote(t.Context(), name) }()
+		}
+		promoted := 0
+		for range learners {
+			if <-results == nil {
+				promoted++
+			}
+		}
+		if promoted != 1 {
+			t.Errorf("%d learners got the last seat", promoted)
+		}
+	})
+}

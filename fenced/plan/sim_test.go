@@ -267,7 +267,8 @@ func (s *sim) device(n *node, in device.Input) {
 				continue
 			}
 			s.back(n, asker, func(to *node) {
-				s.plan(to, plan.Offered{Op: op, Peer: n.name, Offers: o.Offers, Problems: o.Problems, Done: o.Done})
+				s.plan(to, plan.Offered{Op: op, Peer: n.name, Offers: o.Offers, Problems: o.Problems,
+					Refused: o.Refused, Done: o.Done})
 			})
 		case device.Finished:
 			s.finished(n, o)

@@ -17,8 +17,8 @@ import (
 )
 
 // A precheck takes the duplicate check out of the pause of a failover. While the holder of the address is suspect, the
-// other nodes ask for the address, and record for how long nobody has answered. A start counts that time towards its own
-// check. The precheck changes nothing on the node or on the network.
+// other nodes ask for the address, and record for how long nobody has answered. A start counts that time towards its
+// own check. The precheck changes nothing on the node or on the network.
 const (
 	// precheckRound is how often the record is renewed, and maxPrecheckAge for how long it counts after that.
 	precheckRound  = 4 * time.Millisecond
@@ -133,7 +133,7 @@ func countSilence(text string, want silence) time.Duration {
 	var ip string
 	var got silence
 	_, err := fmt.Sscanln(text, &ip, &got.nic, &got.since, &got.until)
-	if age := want.until - got.until; err != nil || ip != want.ip.String() || got.nic != want.nic || age > maxPrecheckAge {
+	if err != nil || ip != want.ip.String() || got.nic != want.nic || want.until-got.until > maxPrecheckAge {
 		return 0
 	}
 	return max(0, min(got.until, want.until)-got.since)

@@ -34,7 +34,8 @@ func compareNodeCounts(ctx context.Context, repeats int, log *slog.Logger) error
 	for _, word := range strings.Split(or(os.Getenv("BENCH_NODES"), "32,64"), ",") {
 		size, err := strconv.Atoi(word)
 		if err != nil || size < referenceSize {
-			return fmt.Errorf("invalid size %q in BENCH_NODES: use numbers from %d, separated by commas", word, referenceSize)
+			return fmt.Errorf("invalid size %q in BENCH_NODES: use numbers from %d, separated by commas",
+				word, referenceSize)
 		}
 		sizes = append(sizes, size)
 	}

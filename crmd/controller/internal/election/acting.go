@@ -47,9 +47,9 @@ func (m *Machine) chooseActingDC(now time.Time) {
 // maxShortlist is how many members every node of a large cluster compares itself with.
 const maxShortlist = 7
 
-// listCandidates returns the members that this node has to compare itself with. Any member can be the best, because logs
-// that differ may name different voters. But one better member is enough to resign, so a node asks all members only if
-// it is ahead of a shortlist. Otherwise a cluster that is too busy to elect a leader would connect every pair of nodes.
+// listCandidates returns the members that this node has to compare itself with. Any member can be the best, because
+// logs that differ may name different voters. But one better member is enough to resign, so a node asks all members
+// only if it is ahead of a shortlist. Otherwise a cluster that is too busy to elect a leader would connect every pair.
 func (m *Machine) listCandidates(now time.Time) []string {
 	all, p := m.c.View.ListMemberNames(), &m.positions
 	if len(all) <= maxShortlist {

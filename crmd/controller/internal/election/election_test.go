@@ -1,6 +1,7 @@
 package election_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -58,6 +59,35 @@ func TestCampaign_FormerLeaderWaitsForItsSuccessor(t *testing.T) {
 		out := c.Role.Step(fixture.Now.Add(after), election.Wake{})
 		if campaigns := len(effect.Of[election.Campaign](out)) > 0; campaigns != (after > 0) {
 			t.Errorf("campaigns after %s: %v", after, campaigns)
+		}
+	}
+}
+
+func TestActingDC_AsksAllOfALargeClusterOnlyIfAheadOfTheShortlist(t *testing.T) {
+	for best, want := range map[string][]int{"n2": {6}, "n20": {6, 19}, "n1": {6, 19}} {
+		c := fixture.New()
+		c.Raft.Voters = append(c.Raft.Voters, "lost1", "lost2", "lost3", "lost4")
+		for id := api.NodeID(4); id <= 20; id++ {
+			name := fmt.Sprint("n", id)
+			c.View.Nodes = append(c.View.Nodes, api.ConfiguredNode{ID: id, Name: name, Votes: 1})
+			c.View.Members = append(c.View.Members, api.Member{ID: id, Name: name, Incarnation: 1})
+		}
+		c.Role.Step(fixture.Now, election.ViewChanged{})
+		var asked []int
+		for range 3 {
+			for _, ask := range effect.Of[election.AskPositions](c.Role.Step(fixture.Now, election.Wake{})) {
+				asked = append(asked, len(ask.Nodes))
+				for _, name := range ask.Nodes {
+					answer := election.Position{Node: name}
+					if name == best {
+						answer.At.Index = 9
+					}
+					c.Role.Step(fixture.Now, answer)
+				}
+			}
+		}
+		if !slices.Equal(asked, want) || c.Role.IsActing() != (best == "n1") {
+			t.Errorf("%s is the best: n1 asks %v nodes, and acts: %v", best, asked, c.Role.IsActing())
 		}
 	}
 }
