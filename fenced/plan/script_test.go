@@ -172,14 +172,7 @@ var verbs = map[string]func(s *sim, args []string){
 		s.out.Reset()
 		s.start = s.now
 	},
-	"mapping": func(s *sim, args []string) { // DEVICE TARGET NODE unchecked|wrong
-		v := device.Verification{Unchecked: args[3] == "unchecked"}
-		if !v.Unchecked {
-			v.Refusal = "it controls another machine"
-		}
-		routes := map[device.Route]device.Verification{{Device: args[0], Target: args[1]}: v}
-		s.device(s.node(args[2]), device.Verifications{Routes: routes})
-	},
+	"mapping": (*sim).setMapping,
 	"check": func(s *sim, args []string) {
 		s.device(s.node(args[2]), device.Check{ID: "check", Check: api.FenceCheck{Device: args[0], Action: args[1], Target: option(args, "target")}})
 	},

@@ -83,3 +83,13 @@ func (s *sim) effect(c device.Call, a answer) device.Result {
 
 // outlet is one power supply: each device has its own for each node.
 func (s *sim) outlet(c device.Call) string { return c.Device + "/" + c.Target }
+
+// setMapping takes DEVICE TARGET NODE, and then unchecked or wrong.
+func (s *sim) setMapping(args []string) {
+	v := device.Verification{Unchecked: args[3] == "unchecked"}
+	if !v.Unchecked {
+		v.Refusal = "it controls another machine"
+	}
+	routes := map[device.Route]device.Verification{{Device: args[0], Target: args[1]}: v}
+	s.device(s.node(args[2]), device.Verifications{Routes: routes})
+}
