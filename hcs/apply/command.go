@@ -179,6 +179,7 @@ applied. Other configuration changes made in the meantime are kept.`,
 			if s.Wait == 0 && !noWait {
 				s.Wait = applyLimit
 			}
+			p.rebase(ctx, s)
 			return p.carryOut(ctx, s, within)
 		},
 	})
