@@ -14,6 +14,8 @@ type Paused struct {
 	Pauses []api.Pause
 	// IsBlackout is set if this node heard no other member meanwhile.
 	IsBlackout bool
+	// IsRemoteStall is set for a remote node whose kernel has answered meanwhile.
+	IsRemoteStall bool
 }
 
 func (Paused) event() {}
@@ -28,7 +30,7 @@ func FindPause(old, v *api.View) (Paused, bool) {
 		return slices.ContainsFunc(v.Pauses, func(p api.Pause) bool { return p.ID == m.ID })
 	})
 	if 2*len(heard) < len(v.Members) {
-		return Paused{v.Pauses, len(heard) == 1}, v.Members[0].ID == v.Local
+		return Paused{Pauses: v.Pauses, IsBlackout: len(heard) == 1}, v.Members[0].ID == v.Local
 	}
 	return Paused{Pauses: v.Pauses}, heard[0].ID == v.Local
 }
@@ -54,6 +56,10 @@ func (m *Machine) recordPause(now time.Time, ev Paused) {
 	if ev.IsBlackout {
 		r.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Likely,
 			Text: m.node + " heard no other node, so its links or their switch were interrupted"}
+	}
+	if ev.IsRemoteStall {
+		r.Cause = api.Cause{Name: string(api.LossRemoteDaemon), Confidence: api.Likely,
+			Text: "the machine of " + who + " answered, but its holdfast-remote was stopped or starved"}
 	}
 	r.Advice = []string{"Look for a VM snapshot, a live migration or a switch event at that time.",
 		"If longer pauses are expected, raise [totem] stall_grace; hcs doctor timeouts shows the value in force."}

@@ -15,6 +15,7 @@ type silence struct {
 	since, reportedAt time.Time
 	address           string
 	down              string // evidence of a fence device
+	hasStalled        bool   // its kernel has answered a probe, but not its daemon
 }
 
 func (s *silence) length() time.Duration { return s.reportedAt.Sub(s.since) }
@@ -34,7 +35,7 @@ func (m *Machine) takeSilence(now time.Time, in Silence) {
 	}
 	isFirst := !m.isSuspect(now, n)
 	if isFirst {
-		n.endSilence(&m.Cluster.View, &m.out)
+		m.endSilence(n)
 	}
 	n.silence.since = now.Add(-time.Duration(in.For) * time.Millisecond)
 	n.silence.reportedAt, n.silence.address = now, in.Address
@@ -45,12 +46,16 @@ func (m *Machine) takeSilence(now time.Time, in Silence) {
 	m.supervise(now, n)
 }
 
-// endSilence forgets a silence, and records it if the node has returned within its grace period.
-func (n *node) endSilence(v *api.View, out *effect.List) {
-	length := n.silence.length().Milliseconds()
-	if length >= v.Token && n.hasGrace(v) && n.host != "" && n.failure.reason == "" {
-		out.Record(incident.Paused{Pauses: []api.Pause{{Name: n.Name, Ended: n.silence.reportedAt.UnixMilli(),
-			For: length, Margin: v.Token + v.Grace - length}}})
+// endSilence forgets a silence, and records it if the node has returned before it was declared lost.
+func (m *Machine) endSilence(n *node) {
+	v, s := &m.Cluster.View, &n.silence
+	length, limit := s.length().Milliseconds(), v.Token+v.Grace
+	if s.hasStalled {
+		limit = max(limit, m.grace.Milliseconds())
+	}
+	if length >= v.Token && (n.hasGrace(v) || s.hasStalled) && n.host != "" && n.failure.reason == "" {
+		pause := api.Pause{Name: n.Name, Ended: s.reportedAt.UnixMilli(), For: length, Margin: max(0, limit-length)}
+		m.out.Record(incident.Paused{Pauses: []api.Pause{pause}, IsRemoteStall: s.hasStalled})
 	}
 	n.silence = silence{}
 }
@@ -96,9 +101,11 @@ func (n *node) needsRetry() bool {
 // supervise does what is due for a node.
 func (m *Machine) supervise(now time.Time, n *node) {
 	if !m.isSuspect(now, n) {
-		if n.endSilence(&m.Cluster.View, &m.out); n.Container != "" {
+		if m.endSilence(n); n.Container != "" {
 			n.probes = probes{} // a guest is only probed while it is silent, so nothing else would clear a failure
 		}
+	} else if len(n.probes.find(api.Stalled)) > 0 {
+		n.silence.hasStalled = true
 	}
 	if n.host != "" && n.failure.reason == "" && !n.Maintenance {
 		m.judge(now, n)

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -291,5 +292,19 @@ func TestShutdownRequest_IsDroppedWithTheHost(t *testing.T) {
 	d.step(remote.Fenced{Node: "n2"})
 	if d.step(remote.Configured{Nodes: []remote.Config{far}}); !has[effect.SetAttribute](d) {
 		t.Error("the request stays, so the node is fenced instead of connected")
+	}
+}
+
+func TestSilence_OfAStalledDaemonIsRecordedAlsoAfterTheGracePeriod(t *testing.T) {
+	d := newConnected(far)
+	d.staySilent(fixture.Grace/2, api.Stalled, api.Stalled, api.Stalled)
+	d.outputs = nil
+	d.wait(token)
+	recorded := effect.Of[effect.Incident](d.outputs)
+	if len(recorded) != 1 {
+		t.Fatalf("its return led to %v", d.outputs)
+	}
+	if pause := recorded[0].Event.(incident.Paused); !pause.IsRemoteStall || pause.Pauses[0].Margin <= 0 {
+		t.Errorf("recorded %+v", pause)
 	}
 }
