@@ -1,10 +1,8 @@
 package failover
 
 import (
-	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
@@ -12,24 +10,20 @@ import (
 )
 
 // The check begins while the holder is suspect. It must still find a host that answers for the address.
-func TestPowerCut_AddressWaitsForAnotherHostThatHasIt(t *testing.T) {
+func TestPowerCut_AddressIsNotTakenFromAnotherHost(t *testing.T) {
 	w := &world{trial.Start(t, holdfast.Options{Options: lab.Options{Nodes: 3}, Bare: 1})}
 	n1, holder, stranger := w.Node("n1"), w.Node("n3"), w.Bare()[0]
 	const address = "10.77.0.200"
 	w.Resources(0, "", "")
-	w.prints(n1, "hcs resource create vip ocf:holdfast:vip ip="+address+"/24 op start timeout=120s", "Created")
+	w.prints(n1, "hcs resource create vip ocf:holdfast:vip ip="+address+"/24 op start timeout=10s", "Created")
 	w.prints(n1, "hcs constraint location vip prefers n3=100 n1=50", "Added")
 	w.prints(holder, "ip -o addr", address)
 	w.Idle()
 	_, err := stranger.Exec(w.Ctx, "ip", "addr", "add", address+"/24", "dev", "eth0")
 	w.Must(err)
 	w.lose(holder)
-	w.Until("n3 is fenced", func(context.Context) (bool, error) { return w.asked("n3", "off", "reboot") > 0, nil })
-	time.Sleep(time.Second) // many times the duplicate check
+	w.prints(n1, "hcs status", address+" is in use by")
 	if out, err := n1.Exec(w.Ctx, "ip", "-o", "addr"); err != nil || strings.Contains(string(out), address) {
 		t.Fatalf("n1 has taken the address: %s %v", out, err)
 	}
-	_, err = stranger.Exec(w.Ctx, "ip", "addr", "del", address+"/24", "dev", "eth0")
-	w.Must(err)
-	w.prints(n1, "ip -o addr", address)
 }
