@@ -18,7 +18,7 @@ import (
 
 // Fencer is the connection.
 type Fencer struct {
-	// Node is the node for which PushDevices evaluates rules. Set it before that call.
+	// Node is the node for which PushConfig evaluates rules. Set it before that call.
 	Node string
 
 	client *ipc.Client

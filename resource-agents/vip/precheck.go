@@ -48,7 +48,8 @@ func Precheck(ctx context.Context, p ocf.Process) int {
 	return ocf.Main(ctx, a, p)
 }
 
-// PrecheckAction is not in the metadata, because it is no operation of a resource.
+// PrecheckAction is not in the metadata, because it is no operation of a resource. It repeats the constant in api,
+// which agents may not import.
 const PrecheckAction = "precheck"
 
 func precheck(ctx context.Context, c *ocf.Call) error {
