@@ -116,6 +116,10 @@ type CRMStatus struct {
 	Unfenced map[string]string `json:"unfenced,omitempty"`
 }
 
+// ClusterScope as the node of a private attribute makes it cluster-wide: it outlasts the loss and the reboot of any
+// node. It is replicated without a quorum, so a reader may get an older value.
+const ClusterScope = "#cluster"
+
 // AttrUpdate changes a node attribute (attrd_updater, crm_attribute -l reboot).
 type AttrUpdate struct {
 	// Op: update, update-both, update-delay, delete, refresh.

@@ -95,4 +95,5 @@ func (a *attributes) drop() {
 func (d *Daemon) decided(now time.Time) {
 	d.reports.toSelf(now)
 	d.records.save()
+	d.clusterAttrs.save()
 }

@@ -122,6 +122,8 @@ type Daemon struct {
 	// clockProblems is that of api.CRMStatus. The loop owns it.
 	clockProblems map[string]string
 
+	clusterAttrs clusterAttrs
+
 	// This node.
 	worker     *worker.Worker
 	exec       *executor.Executor

@@ -206,6 +206,8 @@ func (d *Daemon) wireConfiguration(file *config) {
 	d.files = statefile.New(d.cfg.Dirs.State("crmd"), 0o600, d.log)
 	d.records = remoteRecords{control: &d.control, files: d.files, log: d.log}
 	d.records.load(time.Now())
+	d.clusterAttrs = clusterAttrs{machine: d.control.machine, files: d.files}
+	d.clusterAttrs.load(time.Now(), d.log)
 	d.file = clusterFile{path: d.cfg.Dirs.ClusterFile(), conf: d.cfg.Dirs.CorosyncConf(), node: d.node, store: d.store, control: &d.control, corosync: d.corosync,
 		news: make(chan struct{}, 1), log: d.log, level: d.cfg.Level}
 	d.file.now.Store(file)

@@ -42,7 +42,7 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 }
 
 // Own are the entries that this node repeats to one that may have forgotten them: its own, those of remote nodes,
-// and those of the other nodes that are named.
+// the cluster-wide ones, and those of the other nodes that are named.
 // What the cluster has found out about a node (#...) is not among them: that is for the DC to find out again.
 func (a *Attrs) Own(others ...string) []Entry {
 	var out []Entry
@@ -52,7 +52,8 @@ func (a *Attrs) Own(others ...string) []Entry {
 		}
 		out = slices.Grow(out, len(a.byName[name].sorted))
 		for _, e := range a.byName[name].sorted {
-			if name == Connected || e.Node == a.local || slices.Contains(others, e.Node) || a.isRemote(e.Node) {
+			if name == Connected || e.Node == a.local || slices.Contains(others, e.Node) || a.isRemote(e.Node) ||
+				e.Node == api.ClusterScope {
 				out = append(out, *e)
 				out[len(out)-1].Settled = true
 			}
@@ -64,7 +65,7 @@ func (a *Attrs) Own(others ...string) []Entry {
 	return out
 }
 
-// OwnRevision changes with what Own returns.
+// OwnRevision changes with what Own returns, apart from the cluster-wide entries.
 func (a *Attrs) OwnRevision() uint64 { return a.own }
 
 // Of are the entries of a node that have a value.
