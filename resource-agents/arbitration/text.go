@@ -20,6 +20,9 @@ func HistoryProperty(set string) string { return Property(set) + ".history" }
 // ShutdownProperty has the WAL positions of the members when a primary last stopped without a successor.
 func ShutdownProperty(set string) string { return Property(set) + ".shutdown" }
 
+// PositionsAttribute is the cluster-wide attribute with those positions as of the primary's last monitor.
+func PositionsAttribute(set string) string { return Property(set) + ".positions" }
+
 // DiskAttribute is how full the disk of a member is, in percent, among the attributes of its node. Early is the share of the limit, in percent,
 // from which there is a warning.
 func DiskAttribute(set string) string { return Property(set) + ".disk" }

@@ -16,7 +16,7 @@ import (
 // when all instances have started. Where there is no database, that will be copied.
 func start(ctx context.Context, x *instance) error {
 	if c, err := x.peers().configured(ctx); err == nil {
-		if err := x.watermarks().applyShutdownMark(c); err != nil {
+		if err := x.watermarks().applyMarks(ctx, c); err != nil {
 			x.call.Logf("%v", err) // a broken state disk must not keep the database from starting
 		}
 	}
@@ -152,10 +152,12 @@ func stop(ctx context.Context, x *instance) error {
 	if err := x.process().halt(ctx, x.call.Timeout()*3/4); err != nil {
 		return err
 	}
-	if x.isPostgres() && !x.dir().empty() {
-		if c, err := x.peers().configured(ctx); err == nil && wasRunning && c.other == "" {
+	if wasRunning && !x.dir().empty() {
+		if c, err := x.peers().configured(ctx); err == nil && c.other == "" {
 			x.watermarks().sealWatermark(c.record)
 		}
+	}
+	if x.isPostgres() && !x.dir().empty() {
 		if err := x.lifecycle().releaseIfRemoved(ctx); err != nil {
 			x.call.Logf("cannot make the server standalone: %v", err)
 		}

@@ -135,9 +135,7 @@ func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all
 			alarms = append(alarms, err.Error())
 		}
 		x.watermarks().advanceWatermark(c.record, f.position, false)
-		if x.isPostgres() {
-			x.dir().stampTablespaces()
-		}
+		x.dir().stampTablespaces()
 	}
 	m = x.watermarks().verified(c.record, f, x.self(ctx, f, all), all)
 	if m.IsRestored() && f.whole && !f.streaming && !x.watermarks().reachesWatermark(c.record, f.position) {
@@ -200,6 +198,9 @@ func (x supervisor) attendPrimary(ctx context.Context, c configuration, f facts,
 		x.call.Logf("%v", ruleErr)
 	}
 	x.election().remember(ctx, c, all)
+	if x.call.Action == "monitor" {
+		x.watermarks().publishMarks(ctx, c)
+	}
 	if err := x.diskWatch().guard(ctx, f, worst); err != nil {
 		alarms = append([]string{err.Error()}, alarms...)
 	}

@@ -19,7 +19,7 @@ type configuration struct {
 	fencing bool
 	paused  bool // nobody takes over from a lost primary
 	history string
-	// shutdownMarks is the text of the type of that name, "" if the property does not exist.
+	// shutdownMarks is the text of positionMarks, "" if the property does not exist.
 	shutdownMarks string
 	// released is set while the database is being taken out of the cluster.
 	released bool
@@ -101,8 +101,8 @@ func (x peers) undecided(ctx context.Context, c configuration, here []string) bo
 // record replaces the set's record, unless somebody else has changed it since it was read.
 func (x peers) record(ctx context.Context, was configuration, now arbitration.Record) (configuration, error) {
 	next := was
-	if was.record.Generation == 0 && was.shutdownMarks != "" { // the generations are counted from 1 again
-		if err := x.setShutdownMarks(ctx, was, noShutdownMarks); err != nil {
+	if was.record.Generation == 0 {
+		if err := x.clearMarks(ctx, was); err != nil {
 			return was, err
 		}
 	}

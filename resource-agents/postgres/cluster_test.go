@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/internal/testport"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -117,7 +118,7 @@ func (c *testCluster) change(_ context.Context, _, _ string, in *cibxml.Element)
 }
 
 func (c *testCluster) attributes(_ context.Context, name string) (list []attribute, err error) {
-	for _, node := range c.nodes {
+	for _, node := range append(slices.Clone(c.nodes), api.ClusterScope) {
 		if value := c.attr(node, name); value != "" {
 			list = append(list, attribute{node, value})
 		}
@@ -130,6 +131,10 @@ func (c *testCluster) publish(_ context.Context, node, name, value string, _ boo
 	defer c.mu.Unlock()
 	c.attrs[[2]string{node, name}] = value
 	return nil
+}
+
+func (c *testCluster) persist(ctx context.Context, name, value string) error {
+	return c.publish(ctx, api.ClusterScope, name, value, true)
 }
 
 func (c *testCluster) members(context.Context) ([]string, bool, error) {

@@ -44,6 +44,8 @@ func (n notes) publish(_ context.Context, node, name, value string, _ bool) erro
 	n[node+" "+name] = value
 	return nil
 }
+func (n notes) persist(context.Context, string, string) error { return nil }
+
 func (n notes) members(context.Context) ([]string, bool, error) { return []string{"n1"}, true, nil }
 
 // checkpointer is the pid of that process of the agent's server.

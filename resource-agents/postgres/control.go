@@ -23,6 +23,9 @@ const (
 	stateInProduction    = 6
 )
 
+// gaussControlVersion marks the pg_control of openGauss. It has the same states, at other offsets.
+const gaussControlVersion = 923
+
 func (x dataDir) control() (controlFile, error) {
 	raw, err := os.ReadFile(x.file("global/pg_control"))
 	if err != nil {
@@ -32,6 +35,10 @@ func (x dataDir) control() (controlFile, error) {
 		return controlFile{}, errors.New("the control file is too short")
 	}
 	order := binary.NativeEndian
+	if order.Uint32(raw[8:]) == gaussControlVersion {
+		checkpoint := order.Uint64(raw[32:])
+		return controlFile{order.Uint32(raw[20:]), checkpoint, uint64(order.Uint32(raw[56:])), checkpoint}, nil
+	}
 	c := controlFile{state: order.Uint32(raw[16:]), checkpoint: order.Uint64(raw[32:])}
 	c.timeline, c.position = uint64(order.Uint32(raw[48:])), c.checkpoint
 	if minimum := order.Uint64(raw[136:]); minimum > c.position {

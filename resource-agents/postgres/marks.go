@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -10,33 +11,50 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
-// A snapshot of a whole machine takes the node's watermark back too. That is harmless while another server has taken
-// over. So a primary that stops without a successor stores the members' positions in the cluster's configuration.
+// A snapshot of a whole machine rolls the node's watermark back too. So the primary also gives the members' positions
+// to the cluster: at each monitor as an attribute that all nodes keep on disk, and as a property when it stops without
+// a successor. Only the property is committed by a majority, but writing it at each monitor would cause a transition.
 
-// shutdownMarks are the WAL positions that the members had flushed when the primary of a generation stopped.
-type shutdownMarks struct {
+// positionMarks are WAL positions that the members have flushed in a generation.
+type positionMarks struct {
 	Generation int               `json:"generation"`
 	Timeline   uint64            `json:"timeline"`
 	Positions  map[string]uint64 `json:"positions"` // by node
 }
 
-// noShutdownMarks is the value of the property that binds no member.
-const noShutdownMarks = "{}"
+// noMarks is the text of marks that bind no member.
+const noMarks = "{}"
 
-// shutdownMarksTimeout bounds the delay of a demotion, for example in a partition without quorum.
-const shutdownMarksTimeout = 2 * time.Second
+// marksTimeout bounds the delay of a monitor or a demotion, for example in a partition without quorum.
+const marksTimeout = 2 * time.Second
 
-// collectShutdownMarks queries a primary that is about to stop. It returns no positions if another server takes over.
-func (x watermarks) collectShutdownMarks(ctx context.Context) (marks shutdownMarks) {
-	next := strings.Fields(x.call.Meta("notify_promote_uname"))
-	if len(next) > 0 && !slices.Contains(next, x.node) || x.engine.standby() || x.diskWatch().unanswered() != 0 {
+// include raises the positions to those in a text, if that is of the same generation.
+func (m *positionMarks) include(text string) {
+	var other positionMarks
+	if json.Unmarshal([]byte(text), &other) != nil || other.Generation != m.Generation {
+		return
+	}
+	m.Timeline = max(m.Timeline, other.Timeline)
+	for node, position := range other.Positions {
+		m.Positions[node] = max(m.Positions[node], position)
+	}
+}
+
+func (m positionMarks) encode() string {
+	text, _ := json.Marshal(m) // numbers and names cannot fail
+	return string(text)
+}
+
+// collectMarks queries the primary. It returns no positions if that fails.
+func (x watermarks) collectMarks(ctx context.Context) (marks positionMarks) {
+	if x.diskWatch().unanswered() != 0 {
 		return marks
 	}
-	ctx, cancel := context.WithTimeout(ctx, shutdownMarksTimeout)
+	ctx, cancel := context.WithTimeout(ctx, marksTimeout)
 	defer cancel()
 	own, replicas, err := x.engine.receivers(ctx)
 	if err != nil {
-		x.call.Logf("cannot read the WAL positions before the shutdown: %v", err)
+		x.call.Logf("cannot read the members' WAL positions: %v", err)
 		return marks
 	}
 	marks.Timeline, marks.Positions = x.locate(own).Timeline, map[string]uint64{}
@@ -49,18 +67,52 @@ func (x watermarks) collectShutdownMarks(ctx context.Context) (marks shutdownMar
 	return marks
 }
 
-// storeShutdownMarks only logs a failure: the nodes still have their own watermarks.
-func (x watermarks) storeShutdownMarks(ctx context.Context, marks shutdownMarks) {
+// readMarks adds what the cluster has stored to the marks. That keeps the position of a member that is down.
+func (x watermarks) readMarks(ctx context.Context, c configuration, marks *positionMarks) error {
+	marks.Generation = c.record.Generation
+	marks.include(c.shutdownMarks)
+	list, err := x.stack.attributes(ctx, arbitration.PositionsAttribute(x.rsc))
+	for _, a := range list {
+		marks.include(a.value)
+	}
+	return err
+}
+
+// publishMarks runs in each monitor of the primary. It only logs a failure: the nodes still have their own watermarks.
+func (x watermarks) publishMarks(ctx context.Context, c configuration) {
+	marks := x.collectMarks(ctx)
 	if len(marks.Positions) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, shutdownMarksTimeout)
+	err := x.readMarks(ctx, c, &marks)
+	if err == nil {
+		err = x.stack.persist(ctx, arbitration.PositionsAttribute(x.rsc), marks.encode())
+	}
+	if err != nil {
+		x.call.Logf("cannot publish the members' WAL positions: %v", err)
+	}
+}
+
+// collectShutdownMarks queries a primary that is about to stop. It returns no positions if another server takes over.
+func (x watermarks) collectShutdownMarks(ctx context.Context) positionMarks {
+	next := strings.Fields(x.call.Meta("notify_promote_uname"))
+	if len(next) > 0 && !slices.Contains(next, x.node) || x.engine.standby() {
+		return positionMarks{}
+	}
+	return x.collectMarks(ctx)
+}
+
+// storeShutdownMarks only logs a failure, like publishMarks.
+func (x watermarks) storeShutdownMarks(ctx context.Context, marks positionMarks) {
+	if len(marks.Positions) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, marksTimeout)
 	defer cancel()
 	c, err := x.peers().configured(ctx)
 	if err == nil && c.record.Primary == x.node {
 		marks.Generation = c.record.Generation
-		text, _ := json.Marshal(marks) // numbers and names cannot fail
-		err = x.peers().setShutdownMarks(ctx, c, string(text))
+		err = x.peers().setShutdownMarks(ctx, c, marks.encode())
 	}
 	if err != nil {
 		x.call.Logf("cannot store the WAL positions of the shutdown: %v", err)
@@ -71,17 +123,24 @@ func (x peers) setShutdownMarks(ctx context.Context, c configuration, text strin
 	return x.property(ctx, arbitration.ShutdownProperty(x.rsc), "", c.shutdownMarks == "", text)
 }
 
-// applyShutdownMark raises the watermark of a stopped server to the position that the cluster has for its node.
-func (x watermarks) applyShutdownMark(c configuration) error {
-	var marks shutdownMarks
-	if json.Unmarshal([]byte(c.shutdownMarks), &marks) != nil || marks.Generation != c.record.Generation ||
-		marks.Positions[x.node] == 0 || x.dir().empty() {
-		return nil
+// clearMarks precedes a new record, whose generations are counted from 1 again.
+func (x peers) clearMarks(ctx context.Context, c configuration) error {
+	err := x.stack.persist(ctx, arbitration.PositionsAttribute(x.rsc), "")
+	if c.shutdownMarks != "" {
+		err = errors.Join(err, x.setShutdownMarks(ctx, c, noMarks))
 	}
+	return err
+}
+
+// applyMarks raises the watermark of a stopped server to the position that the cluster has for its node.
+func (x watermarks) applyMarks(ctx context.Context, c configuration) error {
+	marks := positionMarks{Positions: map[string]uint64{}}
+	err := x.readMarks(ctx, c, &marks)
 	mark := arbitration.Watermark{Generation: marks.Generation}
 	mark.Timeline, mark.Position = marks.Timeline, marks.Positions[x.node]
-	if own := x.readWatermark(); own.Unbounded || mark.IsReachedBy(own.Horizon) {
-		return nil
+	if own := x.readWatermark(); mark.Position == 0 || x.dir().empty() || own.Unbounded ||
+		mark.IsReachedBy(own.Horizon) {
+		return err
 	}
-	return x.writeWatermark(mark)
+	return errors.Join(err, x.writeWatermark(mark))
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
 // openGauss is the engine for openGauss. Its servers know each other by replconninfo in postgresql.conf, keep their own replication slots, and
@@ -24,6 +25,8 @@ const (
 	gaussServer = "gaussdb"
 	gaussState  = "gaussdb.state"
 	gaussConfig = "postgresql.conf"
+	// gaussRecoveryConfig is renamed when archive recovery has finished.
+	gaussRecoveryConfig = "recovery.conf"
 )
 
 func (openGauss) traits() traits {
@@ -109,6 +112,9 @@ func (x openGauss) start(ctx context.Context) error {
 	if err := x.refuseUnsupported(ctx); err != nil {
 		return err
 	}
+	if err := x.refuseBackup(ctx); err != nil {
+		return err
+	}
 	if err := x.saveFormerSlots(); err != nil {
 		return err
 	}
@@ -119,6 +125,29 @@ func (x openGauss) start(ctx context.Context) error {
 	// In the file, the slot's name would be overwritten with the primary's.
 	return x.process().launch(ctx, []string{"-D", x.data, "-p", x.call.Text("port"), "-M", "pending",
 		"-c", "primary_slotname=" + slot(x.node)})
+}
+
+// refuseBackup keeps a restore from counting as complete data. The agent does not control archive recovery in
+// openGauss, so a person finishes that, and a backup of a standby is built from the primary.
+func (x openGauss) refuseBackup(ctx context.Context) error {
+	settings := map[string]string{}
+	if readGaussConfig(x.file(gaussRecoveryConfig), 0, settings); settings["restore_command"] != "" {
+		return ocf.Errorf(ocf.ErrGeneric, "cannot start an unfinished restore: finish it with gs_ctl start, or delete %s",
+			x.file(gaussRecoveryConfig))
+	}
+	if !x.restorer().isBackup() {
+		return nil
+	}
+	switch c, err := x.peers().configured(ctx); {
+	case err != nil:
+		return fmt.Errorf("cannot start from a backup: %w", err)
+	case c.record.Generation == 0:
+		return nil
+	case c.record.Primary == x.node:
+		return ocf.Errorf(ocf.ErrGeneric, "cannot start the last primary from a backup, which may lack acknowledged "+
+			"commits: let a standby take over, then run hcs resource cleanup %s", x.rsc)
+	}
+	return errIncomplete
 }
 
 // gaussMode is the first field of the file in which the server keeps its state.
@@ -186,7 +215,8 @@ func (x openGauss) repair(ctx context.Context, _, how string) error {
 	if err := x.control(ctx, "build", args...); err != nil {
 		return err
 	}
-	removeIfExists(x.watermarks().watermarkFile()) // it describes the data that was replaced
+	removeIfExists(x.watermarks().watermarkFile()) // both describe the data that was replaced
+	removeIfExists(x.dir().stampNoteFile())
 	// It restarts under its own name. The next monitor decides whom it follows.
 	if err := x.restart(ctx); err != nil {
 		return err

@@ -2,11 +2,15 @@ package postgres
 
 import (
 	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
@@ -102,6 +106,71 @@ func TestGauss_ReadOnlyLeavesTheFileAsItWas(t *testing.T) {
 	})
 	if after, _ := os.ReadFile(filepath.Join(data, gaussConfig)); code != 0 || string(after) != config {
 		t.Errorf("%d %s, and the file is %q", code, said, after)
+	}
+}
+
+// The offsets are those of ControlFileData in openGauss, which the stand-in lacks.
+func TestGauss_StaleTablespaceIsFound(t *testing.T) {
+	gauss(t, "", nil, func(_ context.Context, x *instance) error {
+		space := filepath.Join(x.data, "space")
+		dir := filepath.Join(space, "PG_9.2_201611171_dn_6001")
+		shutDownAt := func(checkpoint uint64) {
+			control := make([]byte, 8192)
+			binary.NativeEndian.PutUint32(control[8:], gaussControlVersion)
+			binary.NativeEndian.PutUint32(control[16:], stateInProduction) // another field in openGauss
+			binary.NativeEndian.PutUint32(control[20:], stateShutDown)
+			binary.NativeEndian.PutUint64(control[32:], checkpoint)
+			if err := leave(x.file("global/pg_control"), string(control)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := errors.Join(leave(x.file("PG_VERSION"), "9.2\n"), os.MkdirAll(dir, 0o755),
+			os.Mkdir(x.file("pg_tblspc"), 0o755), os.Symlink(space, x.file("pg_tblspc/16384"))); err != nil {
+			t.Fatal(err)
+		}
+		shutDownAt(0x100)
+		x.dir().stampTablespaces()
+		if err := os.CopyFS(space+".old", os.DirFS(space)); err != nil {
+			t.Fatal(err)
+		}
+		shutDownAt(0x200)
+		x.dir().stampTablespaces()
+		if err := x.dir().checkVolumes(); err != nil {
+			t.Errorf("the current tablespace: %v", err)
+		}
+		if err := errors.Join(os.RemoveAll(space), os.Rename(space+".old", space)); err != nil {
+			t.Fatal(err)
+		}
+		wantText(t, "the old tablespace", fmt.Sprint(x.dir().checkVolumes()), "is older than the checkpoint at 0/200")
+		if shutDownAt(0x300); x.dir().checkVolumes() != nil {
+			t.Error("the stamps count for a server that has since run outside the cluster")
+		}
+		return nil
+	})
+}
+
+func TestGauss_BackupIsNotStarted(t *testing.T) {
+	for _, c := range []struct{ name, file, text, primary, want string }{
+		{"archive recovery", gaussRecoveryConfig, "restore_command = 'cp /a/%f %p'", "", "unfinished restore"},
+		{"the last primary", "backup_label", "", nodeA, "cannot start the last primary from a backup"},
+		{"a standby", "backup_label", "", nodeB, errIncomplete.Error()},
+		{"a new cluster", "backup_label", "", "", "<nil>"},
+		{"a finished restore", "recovery.done", "restore_command = 'cp /a/%f %p'", nodeA, "<nil>"},
+	} {
+		gauss(t, "", nil, func(ctx context.Context, x *instance) error {
+			cluster := &testCluster{properties: map[string]*cibxml.Element{}}
+			if x.stack, x.node = cluster, nodeA; c.primary != "" {
+				r := arbitration.Record{}.After(arbitration.Member{Node: c.primary})
+				if err := x.peers().property(ctx, arbitration.Property(x.rsc), "", true, r.Text("none")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := leave(x.file(c.file), c.text); err != nil {
+				t.Fatal(err)
+			}
+			wantText(t, c.name, fmt.Sprint(openGauss{x}.refuseBackup(ctx)), c.want)
+			return nil
+		})
 	}
 }
 

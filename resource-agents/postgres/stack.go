@@ -28,6 +28,8 @@ type stack interface {
 	attributes(ctx context.Context, name string) ([]attribute, error)
 	// publish sets the present attribute of a node, and deletes it for "". A private one makes no new plan.
 	publish(ctx context.Context, node, name, value string, private bool) error
+	// persist sets a cluster-wide attribute that outlasts a power cut, if the stack has those.
+	persist(ctx context.Context, name, value string) error
 	// members are the nodes that this one can hear, and whether they may act.
 	members(ctx context.Context) (nodes []string, quorate bool, err error)
 }
@@ -86,6 +88,10 @@ func (d daemon) publish(ctx context.Context, node, name, value string, private b
 		u.Op = "delete"
 	}
 	return d.call(ctx, http.MethodPost, api.PathAttrs, u, nil)
+}
+
+func (d daemon) persist(ctx context.Context, name, value string) error {
+	return d.publish(ctx, api.ClusterScope, name, value, true)
 }
 
 func (d daemon) members(ctx context.Context) (nodes []string, quorate bool, err error) {
@@ -165,6 +171,8 @@ func (c commands) publish(ctx context.Context, node, name, value string, private
 	_, err := c.run(ctx, "attrd_updater", args...)
 	return err
 }
+
+func (commands) persist(context.Context, string, string) error { return nil }
 
 func (c commands) members(ctx context.Context) (nodes []string, quorate bool, err error) {
 	here, err := c.run(ctx, "crm_node", "--partition")

@@ -92,6 +92,32 @@ func TestRestoredMachine_OfTheReplicaIsNotPromoted(t *testing.T) {
 	c.await("it has caught up", func() bool { return !c.member(nodeB).IsRestored() })
 }
 
+// A snapshot of a whole machine looks like the disk after a crash, and the only other copy is down.
+func TestRestoredMachine_AfterACrashIsNotPromoted(t *testing.T) {
+	for _, restored := range []string{nodeA, nodeB} {
+		c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
+		c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync")
+		c.run("rm", c.other+"/backup_label")
+		c.ask(nodeA, "insert into t values (1)")
+		c.must(nodeA, "monitor")
+		c.powerOff(nodeB)
+		c.params["min_standbys"] = "1" // so that it stays a member, and this monitor has to keep its position
+		c.must(nodeA, "monitor")
+		c.powerOff(nodeA)
+		c.putBack(restored, c.other)
+		c.forgetWatermark(restored)
+		c.powerOn(restored)
+		c.await("the snapshot is noticed", func() bool { return c.member(restored).IsRestored() })
+		if c.notifyPromotion("pre", restored); c.score(restored) != 0 || c.try(restored, "promote") == nil {
+			t.Fatalf("%s is promoted, or has the score %d", restored, c.score(restored))
+		}
+		intact := map[string]string{nodeA: nodeB, nodeB: nodeA}[restored]
+		c.powerOn(intact)
+		c.promote(intact)
+		c.awaitAnswer(restored, "select count(*) from t", "1")
+	}
+}
+
 func TestStaleTablespace_IsNotStarted(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA)
 	space := c.dir(nodeA) + "/space"

@@ -3,7 +3,11 @@ package databases
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -20,6 +24,7 @@ var damageFaults = []fault{
 			"host="+n.Name+" "+postgres.Conninfo, oldData)
 		return err
 	}, do: restorePrimary},
+	{name: "restored machine", prepare: snapshotMachine, do: restoreMachine},
 	{name: "missing tablespace", prepare: loseTablespace, do: cutPower, finish: func(w *world) {
 		w.sql(w.primary(), "drop tablespace space")
 	}},
@@ -35,6 +40,8 @@ var damageFaults = []fault{
 
 const (
 	oldData    = "/var/tmp/old"
+	stateDir   = "/var/lib/holdfast"
+	oldState   = "/var/tmp/old-state"
 	tablespace = "/var/tmp/space"
 )
 
@@ -44,6 +51,45 @@ func restorePrimary(w *world, n *lab.Node) error {
 	_, err := n.Exec(w.Ctx, "sh", "-ec", `rm -r "$1"; mv "$2" "$1"`, "restore", w.pgdata, oldData)
 	w.hcs(n, "resource", "enable", "db-clone")
 	return err
+}
+
+// snapshotMachine copies the database and the cluster's state so that nothing marks them as a copy.
+func snapshotMachine(w *world, n *lab.Node) error {
+	_, err := postgres.Shell(w.Ctx, n, `pg_basebackup -d "$1" -D "$2" -c fast -w && rm "$2/backup_label"`,
+		"host="+n.Name+" "+postgres.Conninfo, oldData)
+	if err == nil {
+		_, err = n.Exec(w.Ctx, "cp", "-a", stateDir, oldState)
+	}
+	return err
+}
+
+// restoreMachine cuts all power, and boots the primary from its snapshot while no replica's server can start.
+func restoreMachine(w *world, n *lab.Node) error {
+	for _, o := range w.Nodes() {
+		w.Must(o.Freeze())
+	}
+	replicas := trial.Others(w.Nodes(), n)
+	for _, o := range w.Nodes() {
+		w.Must(o.PowerOff())
+	}
+	w.Must(errors.Join(os.RemoveAll(n.AtRest(w.pgdata)), os.RemoveAll(n.AtRest(stateDir))))
+	w.Must(exec.CommandContext(w.Ctx, "mv", n.AtRest(oldData), n.AtRest(w.pgdata)).Run())
+	w.Must(os.Rename(n.AtRest(oldState), n.AtRest(stateDir)))
+	for _, o := range replicas {
+		w.Must(os.Chmod(o.AtRest(w.pgdata), 0o777)) // PostgreSQL refuses that
+	}
+	for _, o := range w.Nodes() {
+		w.Must(o.PowerOn(w.Ctx))
+	}
+	w.settles(n.Name+" is shown as restored", func() (bool, error) {
+		out, err := n.Exec(w.Ctx, "hcs", "database", "status")
+		return strings.Contains(out, " restored, "), fmt.Errorf("%s (%v)", out, err)
+	})
+	for _, o := range replicas {
+		w.Must(os.Chmod(o.AtRest(w.pgdata), 0o700))
+	}
+	w.cleanUp(n, n)
+	return nil
 }
 
 // loseTablespace creates a tablespace, and takes its directory away from one replica.
