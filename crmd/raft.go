@@ -121,11 +121,12 @@ const (
 func (r *raft) perform(o controller.Output) {
 	switch o := o.(type) {
 	case controller.Campaign:
-		if st := r.store.Status(); o.IsOutdated(st.Leader, st.Term) {
+		st := r.store.Status()
+		if o.IsOutdated(st.Leader, st.Term) {
 			return
 		}
 		stand := r.store.Campaign
-		if o.Ask {
+		if o.Ask || st.Term > o.Term { // the candidate of that term may have won
 			stand = r.store.Stand
 		}
 		r.task("start an election", campaignTimeout, stand)

@@ -18,11 +18,15 @@ type campaign struct {
 	// leader is the last other raft leader, dc the last elected DC that has sent its status. While one of them is a
 	// member it may still lead, and only this node does not hear it.
 	leader, dc string
+	term       uint64 // of the last leader; a higher one shows that another node has campaigned
 }
 
+// membersPerStagger scales the time between two candidates, because a new leader has to reach every member.
+const membersPerStagger = 16
+
 // end records that raft has a leader; "" is this node.
-func (c *campaign) end(leader string) {
-	c.leaderless, c.attempts, c.follows = time.Time{}, 0, leader != ""
+func (c *campaign) end(leader string, term uint64) {
+	c.leaderless, c.attempts, c.follows, c.term = time.Time{}, 0, leader != "", term
 	if c.follows {
 		c.leader = leader
 	}
@@ -41,7 +45,8 @@ func (m *Machine) runCampaign(now time.Time) time.Time {
 	turn := func() time.Time {
 		// Backoff: the rounds begin after 0, 1, 3, 7, 15, 31, 47, ... turns of all nodes.
 		rounds := 1<<min(c.attempts, 4) - 1 + 16*max(0, c.attempts-4)
-		wait := time.Duration(rank+rounds*len(voters)) * m.timeouts.Stagger
+		scale := max(1, len(m.c.View.Members)/membersPerStagger)
+		wait := time.Duration((rank+rounds*len(voters))*scale) * m.timeouts.Stagger
 		if !c.follows && !m.IsActing() { // also the former leader, whose successor may be collecting votes
 			wait += m.timeouts.Listen
 		}
@@ -49,7 +54,7 @@ func (m *Machine) runCampaign(now time.Time) time.Time {
 	}
 	if !now.Before(turn()) {
 		c.attempts++
-		leaderGone := c.follows && m.c.Member(c.leader) == nil && m.c.Member(c.dc) == nil
+		leaderGone := c.follows && m.c.Member(c.leader) == nil && m.c.Member(c.dc) == nil && m.c.Raft.Term == c.term
 		m.out.Add(Campaign{PreVote: !leaderGone && m.c.Raft.Leader == ""})
 	}
 	return turn()

@@ -169,11 +169,11 @@ func (m *Machine) decide(now time.Time) {
 		m.campaign.leaderless = time.Time{}
 		m.chooseActingDC(now)
 	case leader == c.Node:
-		m.campaign.end("")
+		m.campaign.end("", c.Raft.Term)
 		m.positions.askedAt, m.commits.current = time.Time{}, true
 		m.lead(now, false)
 	case leader != "" && c.Member(leader) != nil:
-		m.campaign.end(leader)
+		m.campaign.end(leader, c.Raft.Term)
 		m.positions.askedAt, m.everLed = time.Time{}, true
 		m.noteLeader(false)
 		m.resign(leader + " is the raft leader")

@@ -26,6 +26,21 @@ func TestCampaign_BacksOffWhileRaftElectsNobody(t *testing.T) {
 	}
 }
 
+// The second candidate deposed the first one, whose messages as the leader were still on their way.
+func TestCampaign_AsksFirstOnceAnotherNodeHasCampaigned(t *testing.T) {
+	for newTerms, wantsPreVote := range []bool{false, true} {
+		c := fixture.New()
+		c.Raft.Leader = "n3"
+		c.Role.Step(fixture.Now, election.Wake{})
+		c.LoseLast()
+		c.Raft.Leader, c.Raft.Term = "", c.Raft.Term+uint64(newTerms)
+		got := effect.Of[election.Campaign](c.Role.Step(fixture.Now, election.Wake{}))
+		if len(got) != 1 || got[0].PreVote != wantsPreVote {
+			t.Errorf("after %d new terms: %v", newTerms, got)
+		}
+	}
+}
+
 func TestActingDC_IsTheMemberWithTheLongestLog(t *testing.T) {
 	for index, leads := range map[uint64]bool{0: true, 9: false} {
 		c := fixture.New()
