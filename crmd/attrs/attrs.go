@@ -80,8 +80,6 @@ type Attrs struct {
 	writer  bool
 	own     uint64 // rises with each change of an attribute of this node
 
-	clusterRevision uint64
-
 	incarnations map[string]api.Incarnation // of the members
 }
 
@@ -242,10 +240,8 @@ func (a *Attrs) store(now time.Time, at *attribute, e Entry) {
 		at.values[e.Node], at.sorted = &e, slices.Insert(at.sorted, at.search(e.Node), &e)
 	}
 	delete(at.written, e.Node)
-	if e.Node == a.local || a.isRemote(e.Node) {
+	if e.Node == a.local || e.Node == api.ClusterScope || a.isRemote(e.Node) {
 		a.own++
-	} else if e.Node == api.ClusterScope {
-		a.clusterRevision++
 	}
 	a.touch(now, at)
 }

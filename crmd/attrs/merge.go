@@ -65,7 +65,7 @@ func (a *Attrs) Own(others ...string) []Entry {
 	return out
 }
 
-// OwnRevision changes with what Own returns, apart from the cluster-wide entries.
+// OwnRevision changes with what Own returns.
 func (a *Attrs) OwnRevision() uint64 { return a.own }
 
 // Of are the entries of a node that have a value.

@@ -79,12 +79,6 @@ func (m *Machine) OwnAttrs() []attrs.Entry { return m.attributes.Store.Own() }
 // OwnRevision changes with them.
 func (m *Machine) OwnRevision() uint64 { return m.attributes.Store.OwnRevision() }
 
-// ClusterAttrs are the cluster-wide attributes, which outlast a boot.
-func (m *Machine) ClusterAttrs() []attrs.Entry { return m.attributes.Store.ListClusterWide() }
-
-// ClusterAttrsRevision changes with them.
-func (m *Machine) ClusterAttrsRevision() uint64 { return m.attributes.Store.ClusterRevision() }
-
 // AllAttrs are the entries that a joining node needs.
 func (m *Machine) AllAttrs() []attrs.Entry { return m.attributes.Store.All() }
 
