@@ -180,7 +180,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 		}
 	})
 	for _, run := range []func(context.Context) error{
-		d.peers.Run, d.store.Run, d.exec.Run, d.programs.Run, d.observer.Run, d.archive.Run,
+		d.peers.Run, d.store.Run, d.exec.Run, d.programs.Run, d.observer.Run,
+		func(ctx context.Context) error { return d.archive.RunYielding(ctx, d.yieldToRecovery) },
 		func(ctx context.Context) error { return d.raft.bootstrap(ctx, d.cfg.Dirs) },
 		func(ctx context.Context) error { return scrape.Serve(ctx, d.exporter.address, d.exporter.page, d.log) },
 		func(ctx context.Context) error { return ipc.Serve(ctx, d.listener, d.clientHandler(false), d.log) },

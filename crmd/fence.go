@@ -16,7 +16,8 @@ func (d *Daemon) fence(req api.FenceRequest) {
 	done := d.planner.Recovering()
 	d.tasks.spawn(func(ctx context.Context) {
 		defer done()
-		d.exchange.Settle(ctx) // the neighbours know why, before the node is fenced
+		defer d.planner.ExtendRecovery() // the starts follow
+		d.exchange.Settle(ctx)           // the neighbours know why, before the node is fenced
 		d.control.report(controller.FenceDone{ID: req.ID, Result: d.fencer.Fence(ctx, req)})
 	})
 }

@@ -11,6 +11,9 @@ import (
 // adopt takes a view that has come into force. The controller decides what follows from it. Only the loop calls it; old is nil for
 // the first view.
 func (d *Daemon) adopt(now time.Time, old, v *api.View) {
+	if old != nil && (len(v.Suspects) > len(old.Suspects) || len(v.Members) < len(old.Members)) {
+		d.planner.ExtendRecovery()
+	}
 	d.precheckAddresses(now, old, v)
 	d.couriers.Members(v)
 	d.updateContacts(now, d.snaps.load())
@@ -23,5 +26,12 @@ func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 	d.health.trackRejoin(now, nil)
 	if !v.Stale {
 		d.exec.Thaw() // it starts nothing while the view may be over
+	}
+}
+
+// yieldToRecovery delays the writing of incidents, unless this node may be fenced before it has written why.
+func (d *Daemon) yieldToRecovery() {
+	if v := d.views.Load(); v != nil && v.Quorum.Quorate && 2*len(v.Members) > len(v.Nodes) {
+		d.planner.AwaitRecovery()
 	}
 }

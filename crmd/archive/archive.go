@@ -244,7 +244,10 @@ func (a *Archive) Index() map[string]int {
 const retry = 5 * time.Second
 
 // Run writes what is new until ctx ends, and then what is left.
-func (a *Archive) Run(ctx context.Context) error {
+func (a *Archive) Run(ctx context.Context) error { return a.RunYielding(ctx, func() {}) }
+
+// RunYielding is Run that calls yield before it writes new incidents. yield may block for a moment.
+func (a *Archive) RunYielding(ctx context.Context, yield func()) error {
 	for {
 		err := a.flush()
 		var again <-chan time.Time
@@ -254,6 +257,7 @@ func (a *Archive) Run(ctx context.Context) error {
 		a.prune(time.Now())
 		select {
 		case <-a.wake:
+			yield()
 		case <-again:
 		case <-ctx.Done():
 			_ = a.flush() // it logs a failure, and the other nodes have copies

@@ -107,6 +107,15 @@ func (p *Planner) Preview(doc *cibxml.Element) Plan { return p.schedule(doc, tim
 // Recovering announces work that brings resources back, until done is called. What only explains waits for it.
 func (p *Planner) Recovering() (done func()) { return p.recovery.begin() }
 
+// recoveryTail covers the work that follows the loss of a node or a fence, and that no task of this node announces.
+const recoveryTail = 150 * time.Millisecond
+
+// ExtendRecovery has diagnostics wait a moment longer.
+func (p *Planner) ExtendRecovery() { time.AfterFunc(recoveryTail, p.recovery.begin()) }
+
+// AwaitRecovery returns when diagnostics may use the CPU and the disk, after one second at the latest.
+func (p *Planner) AwaitRecovery() { p.recovery.wait() }
+
 // Notes are the reasons of the last run that decided something.
 func (p *Planner) Notes() []api.Note {
 	p.mu.Lock()
