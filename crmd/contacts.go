@@ -16,6 +16,7 @@ import (
 func (d *Daemon) updateContacts(now time.Time, latest *snapshot) {
 	dc := latest.dc
 	in := contacts.Input{View: d.views.Load(), DC: dc, IsVoter: slices.Contains(latest.status.Voters, d.node)}
+	in.IsSuccessor = in.IsVoter && findSuccessor(in.View, dc, latest.status.Voters) == d.node
 	if old := d.snaps.load(); old != nil && old.doc != latest.doc {
 		d.contacts.NoteActivity(now)
 	}
@@ -35,7 +36,22 @@ func (d *Daemon) updateContacts(now time.Time, latest *snapshot) {
 			asked = in.View.ListMemberNames()
 		}
 		d.abilities.meet(in.View, asked, dc)
+		d.tasks.spawn(func(ctx context.Context) {
+			for _, node := range s.Preconnect {
+				d.peers.Connect(ctx, node)
+			}
+		})
 	}
+}
+
+// findSuccessor returns the voter that campaigns first if the DC is lost, "" if there is none.
+func findSuccessor(v *api.View, dc string, voters []string) string {
+	for i := 0; v != nil && i < len(v.Members); i++ {
+		if name := v.Members[i].Name; name != dc && slices.Contains(voters, name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // diagnosticsTimeout is how long a node waits for diagnostics that it does not hold itself.

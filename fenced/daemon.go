@@ -78,6 +78,7 @@ type Daemon struct {
 	links    mesh.Links
 	mesh     *mesh.Listener
 	dialer   *mesh.Dialer
+	pool     *mesh.Pool
 	drivers  *driver.Set
 	learning chan struct{} // a slot for each question for metadata
 
@@ -177,6 +178,7 @@ func (d *Daemon) open() (err error) {
 	if err != nil {
 		return err
 	}
+	d.pool = mesh.Share(d.mesh, d.dialer)
 	d.socket, err = ipc.ListenAdmins(d.cfg.Dirs.Socket("fenced"), d.log)
 	return err
 }
@@ -206,6 +208,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	g.Go(func() error { sdnotify.Report(ctx, d.calls.Alive); return nil })
 	err := g.Wait()
 	d.tasks.Wait()
+	d.pool.Close()
 	d.corosync.Close()
 	// The loop has ended, so that its state is nobody's.
 	d.saveState()

@@ -46,6 +46,7 @@ type Peer struct {
 	cfg      Config
 	listener *mesh.Listener
 	dialer   *mesh.Dialer
+	pool     *mesh.Pool
 	calls    http.Handler
 	joins    http.Handler
 
@@ -64,8 +65,9 @@ func New(cfg Config) (*Peer, error) {
 		return nil, err
 	}
 	l.Merge(raftProto, legacyRaftProto)
+	dialer := mesh.NewDialer(cfg.Identity, cfg.Resolve, cfg.Links)
 	return &Peer{
-		cfg: cfg, listener: l, dialer: mesh.NewDialer(cfg.Identity, cfg.Resolve, cfg.Links),
+		cfg: cfg, listener: l, dialer: dialer, pool: mesh.Share(l, dialer),
 		calls: http.NotFoundHandler(), joins: http.NotFoundHandler(), clients: make(map[string]*ipc.Client),
 	}, nil
 }
@@ -90,6 +92,13 @@ func (p *Peer) Client(node string) *ipc.Client {
 		p.clients[node] = c
 	}
 	return c
+}
+
+// Connect sets up the connection to a node before it is needed. A failure only makes the first call slower.
+func (p *Peer) Connect(ctx context.Context, node string) {
+	if c, err := p.dialer.Dial(ctx, node, mesh.HTTP); err == nil {
+		c.Close()
+	}
 }
 
 // ClockProblem says why connections to a node fail because of a clock, "" if they do not.
@@ -118,6 +127,7 @@ func (p *Peer) Run(ctx context.Context) error {
 	serve(mesh.Join, p.joins)
 	g.Go(func() error { return p.serveRelay(ctx) })
 	err := g.Wait()
+	p.pool.Close()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range p.clients {

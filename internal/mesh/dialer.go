@@ -35,6 +35,7 @@ type Dialer struct {
 	self    Credentials
 	resolve Resolve
 	links   *Links
+	pool    *Pool
 	// clockProblems has a text for each node, see ClockProblem.
 	clockProblems sync.Map
 }
@@ -45,7 +46,7 @@ func NewDialer(self Credentials, resolve Resolve, links *Links) *Dialer {
 }
 
 // Dial connects to a node with the given protocol, over the first link that answers. The node must have a certificate with
-// that name.
+// that name. After Share, the connection can be a stream of a session.
 func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.Conn, error) {
 	addrs := d.links.order(d.resolve(node))
 	if len(addrs) == 0 {
@@ -56,12 +57,20 @@ func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.C
 		return nil, fmt.Errorf("cannot connect to %s: %w: correct the clock, or if it is right, run `hcs cluster renew`",
 			node, err)
 	}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	if c := d.pool.openStream(ctx, node, protos); c != nil {
+		return c, nil
+	}
 	config := &tls.Config{
 		Certificates: []tls.Certificate{id.Cert}, RootCAs: id.Pool, Time: id.Clock, ServerName: node,
-		MinVersion: tls.VersionTLS13, NextProtos: protos,
+		MinVersion: tls.VersionTLS13, NextProtos: d.pool.offer(protos),
 	}
 	c, err := race(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-		c, err := d.connect(ctx, addr, config)
+		c, s, err := d.connect(ctx, addr, config)
+		if s != nil {
+			c, err = s.openStream(ctx, protos)
+		}
 		return c, Explain(err, node)
 	})
 	if err != nil {
@@ -70,25 +79,43 @@ func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.C
 	return c, nil
 }
 
-func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (net.Conn, error) {
+// connect returns either a connection of its own, or a session.
+func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (net.Conn, *session, error) {
+	node := config.ServerName
 	// Not by a tls.Dialer, whose timeout is for the handshake too.
-	raw, err := d.links.dialer(addr, d.ownAddress(config.ServerName, addr)).DialContext(ctx, "tcp", addr)
+	raw, err := d.links.dialer(addr, d.ownAddress(node, addr)).DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	raw = d.links.track(raw.(*net.TCPConn), rawio.Conn(raw))
+	// Only now, so that no dial waits for an earlier one to a machine that was still down.
+	unlock, err := d.pool.lockHandshake(ctx, addr)
+	if err != nil {
+		raw.Close()
+		return nil, nil, err
+	}
+	defer unlock()
+	if s := d.pool.find(node); s != nil {
+		raw.Close()
+		return nil, s, nil
+	}
 	c := tls.Client(raw, config)
 	if err := c.HandshakeContext(ctx); err != nil {
 		raw.Close()
-		return nil, err
+		return nil, nil, err
 	}
-	return c, nil
+	if c.ConnectionState().NegotiatedProtocol != sharedProto {
+		return c, nil, nil
+	}
+	s := newSession(c, clockConn{c, d, node}, node, true)
+	d.pool.add(s)
+	return nil, s, nil
 }
 
 // race tries the addresses in their order, each one when the one before has failed or is slow, and returns the first
 // connection that there is.
 func race(ctx context.Context, addrs []string, dial func(ctx context.Context, addr string) (net.Conn, error)) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type result struct {
 		conn net.Conn

@@ -41,6 +41,7 @@ type Listener struct {
 	names  []string
 	log    *slog.Logger
 	protos map[string]*protoListener
+	pool   *Pool
 }
 
 // Listen opens addr for the given protocols. For all protocols except Join, clients need a certificate of the cluster's CA.
@@ -75,7 +76,7 @@ func (l *Listener) config() *tls.Config {
 	id := l.self.Identity()
 	return &tls.Config{
 		Certificates: []tls.Certificate{id.Cert}, ClientCAs: id.Pool, Time: id.Clock, MinVersion: tls.VersionTLS13,
-		ClientAuth: tls.VerifyClientCertIfGiven, NextProtos: l.names,
+		ClientAuth: tls.VerifyClientCertIfGiven, NextProtos: l.pool.offer(l.names),
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if s.NegotiatedProtocol != Join && len(s.VerifiedChains) == 0 {
 				return errors.New("the client presented no certificate of this cluster")
@@ -96,8 +97,8 @@ func (l *Listener) Merge(name, other string) { l.protos[other] = l.protos[name] 
 
 // ReadProtocol returns the protocol of an accepted or dialed connection: the listener's first that the dialer offered.
 func ReadProtocol(c net.Conn) string {
-	if accepted, ok := c.(*conn); ok {
-		c = accepted.tls
+	if c, ok := c.(*conn); ok {
+		return c.proto
 	}
 	return c.(*tls.Conn).ConnectionState().NegotiatedProtocol
 }
@@ -156,13 +157,22 @@ func (l *Listener) handshake(ctx context.Context, c net.Conn) {
 		c.Close()
 		return
 	}
-	p := l.protos[t.ConnectionState().NegotiatedProtocol]
+	if proto := t.ConnectionState().NegotiatedProtocol; proto == sharedProto {
+		l.pool.add(newSession(t, t, peerName(t), false))
+	} else {
+		l.deliver(ctx, &conn{Conn: t, tls: t, peer: peerName(t), proto: proto})
+	}
+}
+
+// deliver passes a connection to the listener of its protocol, or closes it.
+func (l *Listener) deliver(ctx context.Context, c *conn) {
+	p := l.protos[c.proto]
 	if p == nil {
 		c.Close()
 		return
 	}
 	select {
-	case p.conns <- &conn{Conn: t, tls: t, peer: peerName(t)}:
+	case p.conns <- c:
 	case <-p.closed:
 		c.Close()
 	case <-ctx.Done():
@@ -194,12 +204,13 @@ func (p *protoListener) Close() error {
 
 func (p *protoListener) Addr() net.Addr { return p.addr }
 
-// conn is a connection after its handshake. It hides the type *tls.Conn, because net/http closes TLS connections whose
-// protocol it does not know.
+// conn is a connection after its handshake, or a stream. It hides the type *tls.Conn, because net/http closes TLS
+// connections whose protocol it does not know.
 type conn struct {
 	net.Conn
-	tls  *tls.Conn
-	peer string
+	tls   *tls.Conn
+	peer  string
+	proto string
 }
 
 // PeerName is the node name in the certificate of a connection's other end, "" when it showed none.

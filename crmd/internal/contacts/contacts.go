@@ -29,6 +29,8 @@ type Input struct {
 	DC   string
 	// IsVoter is set if this node is a raft voter, and so may have to explain the loss of the DC.
 	IsVoter bool
+	// IsSuccessor is set if this node would be the first to campaign after the loss of the DC.
+	IsSuccessor bool
 	// NeedsAllAlarms is set while a hook runs on this node for the alarms of every other one.
 	NeedsAllAlarms bool
 }
@@ -39,6 +41,8 @@ type Selection struct {
 	Watched []string
 	// Recipients are the members that get this node's incidents, and Sources those whose incidents it fetches.
 	Recipients, Sources []string
+	// Preconnect are the members to connect to now, so that this node can replace the DC without a TLS handshake.
+	Preconnect []string
 }
 
 // Machine makes the choice for one node.
@@ -112,6 +116,9 @@ func (m *Machine) selectContacts() Selection {
 	s := Selection{Watched: m.intersect(nodes, neighbours, m.standIns, m.distant)}
 	if m.in.NeedsAllAlarms {
 		s.Watched = m.intersect(nodes, nodes)
+	}
+	if m.in.IsSuccessor && m.calmAt.IsZero() {
+		s.Preconnect = m.intersect(members, members)
 	}
 	switch {
 	case m.in.DC == m.node:

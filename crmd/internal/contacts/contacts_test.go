@@ -33,8 +33,19 @@ func selectTwice(node string, in Input) (first, calm Selection) {
 
 func TestSmallCluster_HasAllContactsAtOnce(t *testing.T) {
 	s, _ := selectTwice("n1", Input{View: newView(3, "n3")})
-	if got := fmt.Sprint(s); got != "{[n2 n3] [n2] [n2]}" {
+	if got := fmt.Sprint(s); got != "{[n2 n3] [n2] [n2] []}" {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestSuccessor_ConnectsToAllMembersWhenCalm(t *testing.T) {
+	in := Input{View: newView(64, "n9"), DC: "n1", IsVoter: true}
+	if _, calm := selectTwice("n2", in); len(calm.Preconnect) != 0 {
+		t.Errorf("another voter connects to %v", calm.Preconnect)
+	}
+	in.IsSuccessor = true
+	if first, calm := selectTwice("n2", in); len(first.Preconnect) != 0 || len(calm.Preconnect) != 62 {
+		t.Errorf("it connects to %d members at once, and to %d when calm", len(first.Preconnect), len(calm.Preconnect))
 	}
 }
 
