@@ -66,7 +66,7 @@ func (d *Daemon) read(name string, v any) bool {
 
 // configure makes a configuration the one in force. Only the loop calls it.
 func (d *Daemon) configure(now time.Time, c api.FenceConfig) {
-	d.state.config, d.state.configuredAt = c, now
+	d.state.config = c
 	close(d.state.configured)
 	d.state.configured = make(chan struct{})
 	found, hosts := splitWatchdog(c.Devices)

@@ -203,6 +203,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	g.Go(func() error { return scrape.Serve(ctx, d.metricsAddress, d.collect, d.log) })
 	g.Go(func() error { d.probePaths(ctx); return nil })
 	g.Go(func() error { d.watchMappings(ctx); return nil })
+	g.Go(func() error { d.pollReports(ctx); return nil })
 	g.Go(func() error { d.file.Follow(ctx, d.log, d.adoptFile); return nil })
 	g.Go(func() error { d.identity.Follow(ctx, d.log); return nil })
 	g.Go(func() error { sdnotify.Report(ctx, d.calls.Alive); return nil })

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/internal/mapping"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/internal/fencekind"
+	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 const (
@@ -83,6 +85,9 @@ func (d *Daemon) learnTarget(ctx context.Context, node string) (api.Incarnation,
 		if d.incarnationOf(node) != incarnation {
 			return 0
 		}
+		if p != nil {
+			p.reportedAt = time.Now()
+		}
 		d.takeReport(time.Now(), node, incarnation, &g)
 		return incarnation
 	})
@@ -140,17 +145,28 @@ func (d *Daemon) incarnationOf(node string) api.Incarnation {
 	return 0
 }
 
-// isReportDue reports whether a peer is to be asked for its report now. Where fencing depends on sbd watchers, every
-// node needs every report at all times. Otherwise only the peer's neighbours and inspectors need it.
-func (d *Daemon) isReportDue(ctx context.Context, node string, asked time.Time) bool {
-	isDue, err := query(ctx, d, func() bool {
-		c := &d.state.config
-		isSBD := func(dev api.FenceDevice) bool { return fencekind.Classify(dev.Agent) == fencekind.SBD }
-		if c.WatchdogTimeout != 0 || slices.ContainsFunc(c.Devices, isSBD) {
-			return true
+// pollReports has the peers asked for their reports when those are due, until ctx ends.
+func (d *Daemon) pollReports(ctx context.Context) {
+	for native.Sleep(ctx, wakeup.Until(guardEvery)) == nil {
+		_ = d.post(func(now time.Time) { // fails only at shutdown
+			for _, p := range d.state.peers {
+				d.requestReportIfDue(now, p)
+			}
+		})
+	}
+}
+
+// requestReportIfDue wakes a peer's sender. Where fencing depends on sbd watchers, every node needs every report at all
+// times. Otherwise only the peer's neighbours and inspectors need it. Only the loop calls it.
+func (d *Daemon) requestReportIfDue(now time.Time, p *peer) {
+	c := &d.state.config
+	isSBD := func(dev api.FenceDevice) bool { return fencekind.Classify(dev.Agent) == fencekind.SBD }
+	isOld := now.Sub(p.reportedAt) >= d.reachPause() || p.reportedAt.Before(d.state.configuredAt.Add(guardEvery))
+	if c.WatchdogTimeout != 0 || slices.ContainsFunc(c.Devices, isSBD) ||
+		isOld && (slices.Contains(d.state.neighbours, p.name) || d.state.mappings.book.IsInspected(p.name)) {
+		select {
+		case p.report <- struct{}{}:
+		default:
 		}
-		isOld := time.Since(asked) >= d.reachPause() || asked.Before(d.state.configuredAt.Add(guardEvery))
-		return isOld && (slices.Contains(d.state.neighbours, node) || d.state.mappings.book.IsInspected(node))
-	})
-	return err == nil && isDue
+	}
 }

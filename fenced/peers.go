@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
-	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
 const (
@@ -34,10 +33,13 @@ type peer struct {
 	client  *ipc.Client
 	letters chan *letter
 	resync  chan struct{}          // capacity 1: the histories are to be exchanged
+	report  chan struct{}          // capacity 1: its report is to be fetched
 	missed  atomic.Bool            // letters were lost
 	problem atomic.Pointer[string] // what is wrong with the connection, nil when nothing is
 	ctx     context.Context        // ends when the node leaves the view, and with it all that is asked of it
 	cancel  context.CancelFunc
+	// reportedAt is when its last report arrived. The loop owns it.
+	reportedAt time.Time
 }
 
 // letter is an event for a peer, or the order to forget what is finished about a target.
@@ -69,7 +71,7 @@ func (d *Daemon) meet(v *api.View) {
 		}
 		ctx, cancel := context.WithCancel(d.ctx)
 		p := &peer{name: m.Name, client: d.dialer.Client(m.Name), letters: make(chan *letter, maxLetters),
-			resync: make(chan struct{}, 1), ctx: ctx, cancel: cancel}
+			resync: make(chan struct{}, 1), report: make(chan struct{}, 1), ctx: ctx, cancel: cancel}
 		d.state.peers[m.Name] = p
 		d.tasks.Go(func() { d.correspond(p.ctx, p) })
 	}
@@ -107,21 +109,18 @@ func (d *Daemon) correspond(ctx context.Context, p *peer) {
 			}
 		}
 	}
-	guard, known := time.NewTimer(0), time.Time{}
-	defer guard.Stop()
+	checkReport := func() {
+		_ = d.post(func(now time.Time) { d.requestReportIfDue(now, p) }) // fails only at shutdown
+	}
+	checkReport()
 	for ctx.Err() == nil {
 		select {
 		case <-p.resync:
 			attempt(func(ctx context.Context) error { return d.learnHistory(ctx, p) })
 			attempt(func(ctx context.Context) error { return d.tellHistory(ctx, p) })
-			guard.Reset(0) // its fenced is running now
-		case <-guard.C:
-			if d.isReportDue(ctx, p.name, known) {
-				if _, err := d.learnTarget(ctx, p.name); err == nil { // no attempt: letters must not wait for it
-					known = time.Now()
-				}
-			}
-			guard.Reset(wakeup.Until(guardEvery))
+			checkReport() // its fenced is running now
+		case <-p.report:
+			_, _ = d.learnTarget(ctx, p.name) // no attempt: letters must not wait for it, and it stays due
 		case l := <-p.letters:
 			if !l.due.IsZero() {
 				_ = native.Sleep(ctx, time.Until(l.due)) // attempt notices the end of ctx

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
+	"github.com/holdfast-ha/holdfast/internal/ring"
 	"github.com/holdfast-ha/holdfast/internal/scrape"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
@@ -108,8 +109,15 @@ func (d *Daemon) putConfig(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	_, err := query(r.Context(), d, func() bool {
-		if d.configure(time.Now(), c); d.saveConfig(c) {
-			d.startInspections(time.Now())
+		now := time.Now()
+		d.configure(now, c)
+		isNew := d.saveConfig(c)
+		if isNew {
+			d.startInspections(now)
+		}
+		// In a small cluster, only the peers' reports tell whether the change has banned a device there.
+		if isNew || !ring.IsSparse(len(d.state.peers)+1) {
+			d.state.configuredAt = now
 		}
 		return true
 	})

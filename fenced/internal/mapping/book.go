@@ -223,7 +223,7 @@ func (b *Book) Due(now time.Time, d *Device, members []string, every time.Durati
 	}
 	return slices.DeleteFunc(b.Targets(d), func(node string) bool {
 		t := b.target(node)
-		if !containsFold(members, node) || t.Node == "" || !b.isInspector(b.self, d, node) {
+		if t.Node == "" || !b.isInspector(b.self, d, node) || !containsFold(members, node) {
 			return true
 		}
 		f, known := b.findings[route(d.ID, node)]
