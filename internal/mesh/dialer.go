@@ -107,7 +107,7 @@ func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (
 	if c.ConnectionState().NegotiatedProtocol != sharedProto {
 		return c, nil, nil
 	}
-	s := newSession(c, clockConn{c, d, node}, node, true)
+	s := newSession(c, clockConn{c, d, node}, node, addr, true)
 	d.pool.add(s)
 	return nil, s, nil
 }

@@ -158,7 +158,7 @@ func (l *Listener) handshake(ctx context.Context, c net.Conn) {
 		return
 	}
 	if proto := t.ConnectionState().NegotiatedProtocol; proto == sharedProto {
-		l.pool.add(newSession(t, t, peerName(t), false))
+		l.pool.add(newSession(t, t, peerName(t), c.RemoteAddr().String(), false))
 	} else {
 		l.deliver(ctx, &conn{Conn: t, tls: t, peer: peerName(t), proto: proto})
 	}

@@ -12,12 +12,17 @@ import (
 // leader would otherwise need about six TLS handshakes with each member before it could plan.
 const sharedProto = "holdfast-shared/1"
 
-// drainInterval is how often a replaced session is checked for its last stream.
-const drainInterval = time.Minute
+const (
+	// drainInterval is how often a replaced session is checked for its last stream.
+	drainInterval = time.Minute
+	// maxStreams bounds the memory that a peer can take. The servers' own limits keep a working one far below it.
+	maxStreams = 2048
+)
 
 // Pool has the sessions of a daemon. The nil Pool has none.
 type Pool struct {
 	listener *Listener
+	resolve  Resolve
 	ctx      context.Context // ends with Close
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
@@ -31,7 +36,8 @@ type Pool struct {
 // Share has a daemon use one connection to each peer that supports it. It must be called before the listener runs and
 // the dialer is used. The connections outlast the listener, so that its servers can finish, until Close.
 func Share(l *Listener, d *Dialer) *Pool {
-	p := &Pool{listener: l, current: map[string]*session{}, handshakes: map[string]chan struct{}{}}
+	p := &Pool{listener: l, resolve: d.resolve, current: map[string]*session{},
+		handshakes: map[string]chan struct{}{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	l.pool, d.pool = p, p
 	return p
@@ -61,10 +67,16 @@ func (p *Pool) find(node string) *session {
 	p.mu.Lock()
 	s := p.current[node]
 	p.mu.Unlock()
-	if s == nil || s.mux.IsClosed() || s.wire.readErr.Load() != nil || s.isRetransmitting() {
+	if s == nil || s.mux.IsClosed() || s.wire.readErr.Load() != nil || s.isRetransmitting() || !p.isAtAddress(s) {
 		return nil
 	}
 	return s
+}
+
+// isAtAddress reports whether a session leads to where its peer is configured. A machine that was replaced still has a
+// valid certificate, and must not get the calls for its successor.
+func (p *Pool) isAtAddress(s *session) bool {
+	return slices.ContainsFunc(p.resolve(s.peer), func(addr string) bool { return normalizeHost(addr) == s.host })
 }
 
 // lockHandshake waits until no other handshake with an address is in progress.
@@ -86,19 +98,23 @@ func (p *Pool) lockHandshake(ctx context.Context, addr string) (unlock func(), e
 	}
 }
 
-// add makes a session the current one with its peer, and serves it. The one that it replaces keeps its streams.
+// add serves a session, and makes it the current one with its peer. The one that it replaces keeps its streams.
 func (p *Pool) add(s *session) {
+	isUsable := p.isAtAddress(s)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ctx.Err() != nil {
-		s.mux.Close()
+		s.wire.Close()
 		return
 	}
-	if old := p.current[s.peer]; old != nil {
-		p.running.Go(func() { closeWhenDrained(old) })
-	}
-	p.current[s.peer] = s
 	p.running.Go(func() { p.serve(s) })
+	spare := s
+	if isUsable {
+		spare, p.current[s.peer] = p.current[s.peer], s
+	}
+	if spare != nil {
+		p.running.Go(func() { closeWhenDrained(spare) })
+	}
 }
 
 func closeWhenDrained(s *session) {
@@ -108,7 +124,7 @@ func closeWhenDrained(s *session) {
 		select {
 		case <-check.C:
 			if s.mux.NumStreams() == 0 {
-				s.mux.Close()
+				s.wire.Close()
 			}
 		case <-s.mux.CloseChan():
 			return
@@ -120,7 +136,7 @@ func closeWhenDrained(s *session) {
 func (p *Pool) serve(s *session) {
 	for {
 		opened, err := s.mux.AcceptStreamWithContext(p.ctx)
-		if err != nil {
+		if err != nil || s.mux.NumStreams() > maxStreams {
 			break
 		}
 		p.running.Go(func() {
@@ -129,7 +145,8 @@ func (p *Pool) serve(s *session) {
 			}
 		})
 	}
-	s.mux.Close()
+	s.wire.Close()
+	<-s.mux.CloseChan()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current[s.peer] == s {

@@ -3,6 +3,7 @@ package mesh
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/pki"
+	"github.com/holdfast-ha/holdfast/internal/testport"
 )
 
 const echoProto = "echo/1"
@@ -180,6 +182,35 @@ func TestShare_ReconnectsAfterARestart(t *testing.T) {
 	}
 	n.start("n2", true)
 	n1.call(t, "n2")
+}
+
+func TestShare_AReplacedMachineGetsNoCalls(t *testing.T) {
+	n := newNetwork(t)
+	n1, replaced := n.start("n1", true), n.start("n2", true)
+	n1.call(t, "n2")
+	// The old machine does not know the new address, so it does not bind to it.
+	replaced.resolve = func(string) []string { return n.resolve("n1") }
+	n.addrs.Store("n2", fmt.Sprintf("127.0.0.2:%d", testport.Reserve(t))) // its successor is still down
+	for _, when := range []string{"on the old connection", "on one that the old machine has made"} {
+		if _, err := n1.Dial(t.Context(), "n2", HTTP); !errors.Is(err, unix.ECONNREFUSED) {
+			t.Errorf("%s: %v", when, err)
+		}
+		replaced.pool.find("n1").wire.Close()
+		replaced.call(t, "n1")
+	}
+}
+
+// With this many blocked streams, a shutdown in which they spin would not end either.
+func TestShare_DisconnectsAPeerWithTooManyStreams(t *testing.T) {
+	n := newNetwork(t)
+	n1, _ := n.start("n1", true), n.start("n2", true)
+	first := n1.dialEcho(t, "n2")
+	for range maxStreams {
+		n1.dialEcho(t, "n2")
+	}
+	if _, err := first.Read(make([]byte, 1)); err == nil {
+		t.Error("its streams are still open")
+	}
 }
 
 func TestShare_AStreamDoesNotHoldUpTheOthers(t *testing.T) {

@@ -3,12 +3,11 @@ package mesh
 import (
 	"context"
 	"crypto/tls"
-	"encoding/binary"
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/yamux"
@@ -22,11 +21,14 @@ type session struct {
 	wire *wire
 	tcp  *net.TCPConn
 	peer string
+	// host is the name or address that was dialed, or the address that the connection came from.
+	host string
 }
 
-// newSession takes over a connection. carrier reads and writes t.
-func newSession(t *tls.Conn, carrier net.Conn, peer string, isClient bool) *session {
-	s := &session{wire: &wire{Conn: carrier, tls: t}, tcp: t.NetConn().(*trackedConn).tcp, peer: peer}
+// newSession takes over a connection with the host:port addr. carrier reads and writes t.
+func newSession(t *tls.Conn, carrier net.Conn, peer, addr string, isClient bool) *session {
+	s := &session{wire: &wire{Conn: carrier, tls: t}, tcp: t.NetConn().(*trackedConn).tcp, peer: peer,
+		host: normalizeHost(addr)}
 	if raw, err := s.tcp.SyscallConn(); err == nil {
 		_ = limitSilence("", "", raw) // it fails only for a closed connection
 	}
@@ -40,6 +42,14 @@ func newSession(t *tls.Conn, carrier net.Conn, peer string, isClient bool) *sess
 	}
 	s.mux, _ = start(s.wire, cfg) // only an invalid configuration fails
 	return s
+}
+
+func normalizeHost(addr string) string {
+	if parsed, err := netip.ParseAddrPort(addr); err == nil {
+		return parsed.Addr().Unmap().WithZone("").String()
+	}
+	host, _, _ := net.SplitHostPort(addr) // "" matches no address
+	return host
 }
 
 // isRetransmitting reports whether the peer's kernel has stopped acknowledging. That of a busy or paused daemon has not.
@@ -81,7 +91,7 @@ func (s *session) openStream(ctx context.Context, protos []string) (net.Conn, er
 		select {
 		case r := <-results:
 			if cause := s.wire.readErr.Load(); r.err != nil && cause != nil {
-				return nil, *cause // such as the TLS alert for a refused certificate
+				return nil, *cause
 			}
 			return r.conn, r.err
 		case <-slow.C:
@@ -99,7 +109,7 @@ func (s *session) negotiate(ctx context.Context, protos []string) (net.Conn, err
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{Conn: stream{opened}, tls: s.wire.tls, peer: s.peer}
+	c := &conn{Conn: s.wire.track(opened), tls: s.wire.tls, peer: s.peer}
 	disarm := context.AfterFunc(ctx, func() { c.Close() })
 	if err = writeProtocols(c, protos...); err == nil {
 		protos, err = readProtocols(c)
@@ -117,7 +127,7 @@ func (s *session) negotiate(ctx context.Context, protos []string) (net.Conn, err
 
 // answer completes the negotiation of a stream that the peer has opened. choose returns "" to refuse it.
 func (s *session) answer(opened *yamux.Stream, choose func(offered []string) string) (*conn, error) {
-	c := &conn{Conn: stream{opened}, tls: s.wire.tls, peer: s.peer}
+	c := &conn{Conn: s.wire.track(opened), tls: s.wire.tls, peer: s.peer}
 	_ = c.SetReadDeadline(time.Now().Add(handshakeTimeout)) // a stream's deadlines cannot fail
 	offered, err := readProtocols(c)
 	_ = c.SetReadDeadline(time.Time{})
@@ -149,54 +159,3 @@ func readProtocols(r io.Reader) ([]string, error) {
 	_, err := io.ReadFull(r, text)
 	return strings.Split(string(text), " "), err
 }
-
-// stream closes like a socket: at once, and in both directions. yamux's own Close only ends the writes, and can block.
-type stream struct{ net.Conn }
-
-func (s stream) Close() error {
-	go s.Conn.Close()
-	return s.SetDeadline(time.Unix(1, 0))
-}
-
-// wire is the connection as yamux sees it. yamux has one reading and one writing goroutine.
-type wire struct {
-	net.Conn
-	tls     *tls.Conn
-	readErr atomic.Pointer[error]
-	pending []byte // the header of a data frame
-}
-
-func (w *wire) Read(p []byte) (int, error) {
-	n, err := w.Conn.Read(p)
-	if err != nil {
-		w.readErr.CompareAndSwap(nil, &err)
-	}
-	return n, err
-}
-
-// The layout of a frame's header in yamux's specification.
-const (
-	frameHeaderSize   = 12
-	frameTypeOffset   = 1
-	frameLengthOffset = 8
-	frameTypeData     = 0
-)
-
-// Write sends a frame's header with its body. Separately, each message would cost two packets and wake the peer twice.
-func (w *wire) Write(p []byte) (int, error) {
-	if len(w.pending) > 0 {
-		frame := append(w.pending, p...)
-		w.pending = w.pending[:0]
-		_, err := w.Conn.Write(frame)
-		return len(p), err
-	}
-	if len(p) == frameHeaderSize && p[frameTypeOffset] == frameTypeData &&
-		binary.BigEndian.Uint32(p[frameLengthOffset:]) > 0 {
-		w.pending = append(w.pending, p...)
-		return len(p), nil
-	}
-	return w.Conn.Write(p)
-}
-
-// Close skips TLS's closing alert, which would wait for a full socket.
-func (w *wire) Close() error { return w.tls.NetConn().Close() }
