@@ -52,7 +52,7 @@ func normalizeHost(addr string) string {
 	return host
 }
 
-// isRetransmitting reports whether the peer's kernel has stopped acknowledging. That of a busy or paused daemon has not.
+// isRetransmitting reports whether the peer's kernel has stopped acknowledging. A busy or paused daemon's has not.
 func (s *session) isRetransmitting() (is bool) {
 	if raw, err := s.tcp.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
