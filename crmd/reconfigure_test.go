@@ -165,7 +165,10 @@ func TestApply_MindsNodesThatMayComeBackWithAnOlderVersion(t *testing.T) {
 	}
 
 	for _, name := range []string{"n1", "n2"} { // either may be the DC by now
-		c.node(name).d.abilities.note("n3", protocolFirst) // as if it had been an older one
+		known := &c.node(name).d.abilities
+		known.mu.Lock()
+		known.note("n3", protocolFirst) // as if it had been an older one
+		known.mu.Unlock()
 	}
 	if _, err := n.apply(withOption(t, n, "two", "2"), "\n# two\n", time.Hour); err == nil || !strings.Contains(err.Error(), "upgrade or start n3 first") {
 		t.Errorf("a trial with an older node down: %v", err)
