@@ -52,7 +52,10 @@ func (debian) setup(w *world) {
 	w.sh(w.arbiter, "rm -rf /etc/corosync/qnetd/nssdb; corosync-qnetd-certutil -i -G; mkdir -p /run/corosync-qnetd")
 }
 
-func (debian) start(w *world) *enter.Job { return w.job(w.arbiter, "corosync-qnetd", "-f", "-d") }
+// start restarts the server after SIGABRT or SIGSEGV, as its systemd unit does: it can crash as clients reconnect.
+func (debian) start(w *world) *enter.Job {
+	return w.job(w.arbiter, "sh", "-c", `while corosync-qnetd -f -d; s=$?; [ $s = 134 ] || [ $s = 139 ]; do :; done`)
+}
 
 func (debian) sign(w *world, request []byte) (ca, cert []byte) {
 	w.must(w.arbiter.WriteFile("/tmp/lab.crq", request, 0o644))
@@ -184,7 +187,7 @@ func (w *world) job(n *lab.Node, words ...string) *enter.Job {
 	w.must(err)
 	w.t.Cleanup(func() {
 		if w.t.Failed() {
-			w.t.Logf("%s:\n%s", words[0], out)
+			w.t.Logf("%s:\n%s", words, out)
 		}
 	})
 	return j
