@@ -81,6 +81,7 @@ func restoreMachine(w *world, n *lab.Node) error {
 	for _, o := range w.Nodes() {
 		w.Must(o.PowerOn(w.Ctx))
 	}
+	w.Idle() // a cleanup before the replicas' starts have failed would clear nothing
 	w.settles(n.Name+" is shown as restored", func() (bool, error) {
 		out, err := n.Exec(w.Ctx, "hcs", "database", "status")
 		return strings.Contains(out, " restored, "), fmt.Errorf("%s (%v)", out, err)
