@@ -172,10 +172,13 @@ func (m *Machine) routeInput(in Input) {
 	case Committed:
 		tell[proposal.Input](m, m.writes, proposal.Committed(in))
 	case Cleanup:
-		if m.role.Leads() {
-			tell[ophistory.Input](m, m.histories, ophistory.Cleanup(in))
-		} else {
+		switch {
+		case !m.role.Leads():
 			m.emit(Answer{Ticket: in.Ticket, Err: ErrNotDC})
+		case m.members.AwaitsHistory(): // the failures that it is to delete may be in that history
+			m.emit(Answer{Ticket: in.Ticket, Err: Temporary{errHistoriesPending}})
+		default:
+			tell[ophistory.Input](m, m.histories, ophistory.Cleanup(in))
 		}
 	}
 }

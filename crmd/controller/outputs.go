@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -134,6 +135,8 @@ type Answer struct {
 
 // ErrNotDC is the answer to a request that came when this node had just ceased to be the DC. Nothing was done.
 var ErrNotDC = proposal.ErrNotDC
+
+var errHistoriesPending = errors.New("a node has not yet reported its resources to the DC; try again")
 
 // Temporary is a refusal that ends in a moment. Nothing was done, so the command may be retried.
 type Temporary struct{ Err error }

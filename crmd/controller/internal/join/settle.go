@@ -81,11 +81,20 @@ func (m *Machine) ListSilent() []string {
 	})
 }
 
+// isStarting reports whether a new member is still within the time that a plan waits for its first answer.
+func (m *Machine) isStarting(x *Member) bool {
+	return m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan))
+}
+
+// AwaitsHistory reports whether a member's operation history is about to arrive.
+func (m *Machine) AwaitsHistory() bool {
+	return slices.ContainsFunc(m.Names(), func(name string) bool { return m.isStarting(m.members[name]) })
+}
+
 // HasUnheard reports whether a member has yet to answer or be fenced.
 func (m *Machine) HasUnheard() bool {
 	for _, x := range m.members {
-		isStarting := m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan))
-		if isStarting || m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
+		if m.isStarting(x) || m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
 			return true
 		}
 	}
