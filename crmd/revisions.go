@@ -85,8 +85,9 @@ func (d *Daemon) fetchRevisions(ctx context.Context) {
 			}
 			asked[m.Name] = m.Incarnation
 		}
+		isComplete := !failed && len(asked) > 0 // the leader's content can arrive before the leader is a contact
 		replaced = slices.DeleteFunc(replaced, func(old *content.Content) bool {
-			return old.Doc == nil || now.Doc != nil && (d.reportDiscarded(ctx, old, now) || !failed)
+			return old.Doc == nil || now.Doc != nil && (d.reportDiscarded(ctx, old, now) || isComplete)
 		})
 		next, retry := s.next, (<-chan time.Time)(nil)
 		if failed {
