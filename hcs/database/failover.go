@@ -268,7 +268,7 @@ func (x *set) lament(s *session.Session, g Given) error {
 // giveUp records that the set goes on with what one server has, unless something has changed since that was shown.
 func (x *set) giveUp(ctx context.Context, s *session.Session, heir arbitration.Member, missing []string) error {
 	name, history := arbitration.Property(x.name), arbitration.HistoryProperty(x.name)
-	why := "an administrator forced a failover without " + strings.Join(missing, " or ")
+	why := arbitration.ForcedReason + " without " + strings.Join(missing, " or ")
 	_, err := s.Edit(ctx, func(conf *cibxml.Element) (*cibxml.Element, error) {
 		options := effective.New(conf, s.Now()).Options()
 		if options.Configured(name) != x.text {

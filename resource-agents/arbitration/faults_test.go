@@ -64,6 +64,33 @@ func (w *world) trackWatermark(s *server) {
 	}
 }
 
+// trackQuorumPosition notes what the primary's previous report shows under the present record, as a monitor does. A
+// later primary that lacked this write would keep its replicas from being rewound.
+func (w *world) trackQuorumPosition(p *server) {
+	if at := int(w.record.QuorumPosition(p.health)); at > 0 && p.name == w.record.Primary {
+		w.confirmed[p.log[at-1]] = at - 1
+	}
+	p.health = Health{Primary: true, Position: uint64(len(p.log))}
+	for _, s := range w.servers {
+		if n := len(s.log); s.source == p && streams(s, p) && n > 0 && n <= len(p.log) && s.log[n-1] == p.log[n-1] {
+			p.health.Senders = append(p.health.Senders, Sender{Node: s.name, Flushed: uint64(n)})
+		}
+	}
+}
+
+// checkComplete requires a new primary to have the writes that were acknowledged, or noted as such.
+func (w *world) checkComplete(s *server) {
+	for kind, writes := range map[string]map[write]int{"acknowledged": w.acked, "confirmed": w.confirmed} {
+		for a, i := range writes {
+			if s.lacks(a, i) {
+				w.fault("%s lacks the %s write %v", s.name, kind, a)
+			}
+		}
+	}
+}
+
+func (s *server) lacks(a write, at int) bool { return at >= len(s.log) || s.log[at] != a }
+
 // restore puts a data directory back. A base backup is recognizable, and can replace a server that has crashed. A
 // snapshot is not, so only the watermark of a clean stop reveals it.
 func (w *world) restore(s *server) {

@@ -39,6 +39,16 @@ func (h History) Promoted(t Turn) History {
 	return h.With(t)
 }
 
+// ForcedReason begins the Why of a promotion for which an administrator has accepted the loss of commits.
+const ForcedReason = "an administrator forced a failover"
+
+// IsForcedAfter reports whether an administrator has accepted the loss of commits after a generation began.
+func (h History) IsForcedAfter(generation int) bool {
+	return slices.ContainsFunc(h, func(t Turn) bool {
+		return t.Generation > generation && strings.HasPrefix(t.Why, ForcedReason)
+	})
+}
+
 // Text writes a history as one line.
 func (h History) Text() string {
 	var turns []string

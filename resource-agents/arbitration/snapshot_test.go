@@ -126,6 +126,31 @@ func TestMember_RestoredSurvivesItsText(t *testing.T) {
 	}
 }
 
+func TestRecord_QuorumPosition(t *testing.T) {
+	senders := []Sender{{Node: "n2", Flushed: 70}, {Node: "n2", Flushed: 80}, {Node: "n3", Flushed: 60},
+		{Node: "async", Flushed: 90}}
+	r := Record{Primary: "n1", Rule: Rule{Members: []string{"n1", "n2", "n3", "n4"}}}
+	for copies, want := range []uint64{0, 100, 80, 60, 0} {
+		r.Copies = copies
+		if got := r.QuorumPosition(Health{Primary: true, Position: 100, Senders: senders}); got != want {
+			t.Errorf("%d copies: got %d, want %d", copies, got, want)
+		}
+		if got := r.QuorumPosition(Health{Position: 100}); got != 0 {
+			t.Errorf("%d copies, from before the promotion: got %d", copies, got)
+		}
+	}
+}
+
+func TestHistory_IsForcedAfter(t *testing.T) {
+	h := History{{Generation: 1, Term: 2, Node: "n1", Why: "the first primary"}}.
+		Promoted(Turn{Generation: 2, Node: "n2", Why: ForcedReason + " without n1"})
+	for _, h := range []History{h, h.Promoted(Turn{Generation: 3, Term: 3, Node: "n2", Why: "n1 was lost"})} {
+		if h = ParseHistory(h.Text()); !h.IsForcedAfter(1) || h.IsForcedAfter(3) || h[:1].IsForcedAfter(0) {
+			t.Errorf("%+v", h)
+		}
+	}
+}
+
 func TestHistory_IsUnacknowledged(t *testing.T) {
 	h := History{{Generation: 1, Term: 2, Node: "n1"}}
 	for _, c := range []struct {

@@ -1,6 +1,9 @@
 package arbitration
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // Watermark is the newest WAL position that a member's data is known to have reached. It is stored outside the data
 // directory, so it reveals a directory that was put back to a backup or a snapshot.
@@ -48,6 +51,22 @@ func (m Member) Actual() Member {
 		m.Term, m.Position, m.Restored = m.Restored.Timeline, m.Restored.Position, Horizon{}
 	}
 	return m
+}
+
+// QuorumPosition returns up to where the primary's report shows its WAL on Copies members, 0 if it shows too few. Every
+// later primary has that WAL, unless a member was put back to a snapshot or an administrator has forced a failover.
+func (r Record) QuorumPosition(primary Health) uint64 {
+	flushed := map[string]uint64{}
+	for _, s := range primary.Senders {
+		if slices.Contains(r.Members, s.Node) {
+			flushed[s.Node] = s.Flushed
+		}
+	}
+	flushed[r.Primary] = primary.Position
+	if !primary.Primary || r.Copies < 1 || len(flushed) < r.Copies {
+		return 0
+	}
+	return slices.Sorted(maps.Values(flushed))[len(flushed)-r.Copies]
 }
 
 // IsUnacknowledged reports whether the WAL that a node has beyond the end of a term can be discarded. A promotion has

@@ -2,6 +2,7 @@ package arbitration
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -31,6 +32,7 @@ type server struct {
 	// published is what it last said of itself, which others go by; nil after a restart.
 	published *Member
 	watermark Watermark
+	health    Health // of its last monitor as the primary
 	backup    []write
 	defect    defect
 	failures  int // of its promotions
@@ -56,6 +58,7 @@ type world struct {
 	gives       bool     // an administrator gives up the newest writes
 	written     int
 	acked       map[write]int // with their place in the log
+	confirmed   map[write]int // by QuorumPosition
 	taken       uint64        // the newest term in which a write was acknowledged
 	broken      []string      // acknowledged writes that are lost, or acknowledged by two
 	stuck       bool          // nothing is acknowledged although every member is there
@@ -69,6 +72,7 @@ const patience = 2 * time.Second
 func newWorld(seed uint64) *world {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	w := &world{rng: rng, now: time.Unix(1000, 0), fencing: rng.IntN(2) == 0, acked: map[write]int{}, arbiter: New(patience)}
+	w.confirmed = map[write]int{}
 	w.gives, w.misbehaves = seed%4 == 3, seed%3 != 0
 	n := 3 + rng.IntN(5)
 	if w.wears = seed%2 == 0; seed%8 == 0 {
@@ -204,6 +208,7 @@ func (w *world) upkeep(p *server) {
 	if read.Primary != p.name || !p.primary || !p.isManaged() {
 		return
 	}
+	w.trackQuorumPosition(p)
 	for range 1 + w.rng.IntN(4) {
 		step := Upkeep{Recorded: read.Rule, Enforced: p.rule, Present: present, Least: w.least}.Next()
 		next := read
@@ -288,17 +293,13 @@ func (w *world) promote(s *server, read Record) {
 		return
 	}
 	w.say("%s is primary %d with %d writes; %v", s.name, next.Generation, len(s.log), next.Rule)
-	for a, i := range w.acked {
-		if i >= len(s.log) || s.log[i] != a {
-			w.fault("%s has not got the acknowledged write %v", s.name, a)
-		}
-	}
+	w.checkComplete(s)
 	for _, o := range w.servers {
 		o.failures = 0
 	}
 	w.promoted++
 	s.primary, s.locked, s.term, s.rule = true, 0, next.Term, Rule{max(next.Copies, w.least+1), next.Members}
-	s.done, s.claim = len(s.log), 0
+	s.done, s.claim, s.health = len(s.log), 0, Health{}
 	w.write(s, 1)
 	w.publish(s)
 }
@@ -350,11 +351,8 @@ func (w *world) giveUp() {
 	}
 	w.record = w.record.Without(heir.report())
 	w.say("everybody goes on with what %s has", heir.name)
-	for a, i := range w.acked {
-		if i >= len(heir.log) || heir.log[i] != a {
-			delete(w.acked, a)
-		}
-	}
+	maps.DeleteFunc(w.acked, heir.lacks)
+	maps.DeleteFunc(w.confirmed, heir.lacks)
 }
 
 // bury has some servers never come back, and reports whether the others have to go on by themselves.

@@ -135,6 +135,7 @@ func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all
 			alarms = append(alarms, err.Error())
 		}
 		x.watermarks().advanceWatermark(c.record, f.position, false)
+		x.watermarks().noteAcknowledged(c.record, f)
 		x.dir().stampTablespaces()
 	}
 	m = x.watermarks().verified(c.record, f, x.self(ctx, f, all), all)

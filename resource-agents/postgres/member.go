@@ -183,6 +183,8 @@ const (
 // errRetained is the error of a replica whose data only an administrator may replace.
 var errRetained = errors.New("its data is kept")
 
+var errCommitsLost = fmt.Errorf("this replica has commits that the primary has lost; %w", errRetained)
+
 // checkOverwrite returns errRetained if a resync would destroy data that may matter and that no other server has.
 func checkOverwrite(c configuration, m arbitration.Member, kind arbitration.Kind, cause resyncCause) error {
 	switch history := arbitration.ParseHistory(c.history); {
@@ -190,7 +192,7 @@ func checkOverwrite(c configuration, m arbitration.Member, kind arbitration.Kind
 	case kind == arbitration.Delayed:
 		return fmt.Errorf("%s; %w, because it is delayed", cause, errRetained)
 	case cause == diverged && !history.IsUnacknowledged(c.record, m.Node, m.Actual().Term):
-		return fmt.Errorf("this replica has commits that the primary has lost; %w", errRetained)
+		return errCommitsLost
 	}
 	return nil
 }
@@ -199,7 +201,11 @@ func checkOverwrite(c configuration, m arbitration.Member, kind arbitration.Kind
 func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Member, primary string,
 	cause resyncCause,
 ) error {
-	if err := checkOverwrite(c, m, x.kind(x.node), cause); err != nil {
+	err := checkOverwrite(c, m, x.kind(x.node), cause)
+	if err == nil && cause == diverged {
+		err = x.watermarks().checkAcknowledged(ctx, c, primary)
+	}
+	if err != nil {
 		return fmt.Errorf("%w. To replace it: hcs database reinit %s %s", err, x.rsc, x.node)
 	}
 	x.call.Logf("replacing the data with that of %s: %s", primary, cause)

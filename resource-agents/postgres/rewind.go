@@ -48,7 +48,7 @@ func (x baseBackup) uncounted(from string) string {
 // nobody before it has them. So it receives them.
 func (x baseBackup) complete(ctx context.Context, from string) error {
 	for _, path := range []string{x.replayer().confirmedFile(), x.restorer().restoringFile(),
-		x.watermarks().watermarkFile(), x.dir().stampNoteFile()} {
+		x.watermarks().watermarkFile(), x.watermarks().acknowledgedFile(), x.dir().stampNoteFile()} {
 		removeIfExists(path) // they describe the data that was replaced
 	}
 	if err := x.copyLocalConfig(x.savedConfig(), x.data); err != nil {

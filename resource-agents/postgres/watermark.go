@@ -38,22 +38,30 @@ func (x watermarks) writeWatermark(w arbitration.Watermark) error {
 	if old == w {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(x.watermarkFile()), 0o755); err != nil {
-		return fmt.Errorf("cannot store the WAL position: %w", err)
+	sync := skipSync
+	if old.Final && !w.Final || w.Unbounded {
+		sync = (*os.File).Sync
 	}
-	f, err := os.OpenFile(x.watermarkFile(), os.O_WRONLY|os.O_CREATE, 0o600)
-	if err == nil {
-		_, err = fmt.Fprintf(f, watermarkFormat, x.dir().system(), w.Generation, w.Timeline, w.Position, w.Final,
-			w.Unbounded)
-		if err == nil && (old.Final && !w.Final || w.Unbounded) {
-			err = f.Sync()
-		}
-		err = errors.Join(err, f.Close())
-	}
-	if err != nil {
+	text := fmt.Sprintf(watermarkFormat, x.dir().system(), w.Generation, w.Timeline, w.Position, w.Final, w.Unbounded)
+	if err := overwriteFile(x.watermarkFile(), text, sync); err != nil {
 		return fmt.Errorf("cannot store the WAL position: %w", err)
 	}
 	return nil
+}
+
+// overwriteFile writes a text of a fixed width in place.
+func overwriteFile(path, text string, sync func(*os.File) error) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = f.WriteString(text); err == nil {
+		err = sync(f)
+	}
+	return errors.Join(err, f.Close())
 }
 
 // prepareWatermark runs before a start, while PostgreSQL has not yet removed the signs of a restore.

@@ -38,8 +38,7 @@ func (c *testCluster) forgetWatermark(node string) {
 // A primary that was put back to a snapshot was promoted, and the replica with the commits was overwritten.
 func TestRestoredPrimary_DiscardsNoCommit(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
-	c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync")
-	c.run("rm", c.other+"/backup_label") // as in a snapshot, nothing shows that it is a copy
+	c.snapshot(nodeA)
 	c.ask(nodeA, "insert into t values (1)")
 	c.shutDown()
 	c.putBack(nodeA, c.other)
@@ -96,8 +95,7 @@ func TestRestoredMachine_OfTheReplicaIsNotPromoted(t *testing.T) {
 func TestRestoredMachine_AfterACrashIsNotPromoted(t *testing.T) {
 	for _, restored := range []string{nodeA, nodeB} {
 		c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
-		c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync")
-		c.run("rm", c.other+"/backup_label")
+		c.snapshot(nodeA)
 		c.ask(nodeA, "insert into t values (1)")
 		c.must(nodeA, "monitor")
 		c.powerOff(nodeB)
@@ -116,6 +114,49 @@ func TestRestoredMachine_AfterACrashIsNotPromoted(t *testing.T) {
 		c.promote(intact)
 		c.awaitAnswer(restored, "select count(*) from t", "1")
 	}
+}
+
+// snapshot copies the data of a running server to c.other so that nothing marks it as a copy.
+func (c *testCluster) snapshot(node string) {
+	c.t.Helper()
+	c.run("pg_basebackup", "-D", c.other, "-h", node, "-p", c.port, "-c", "fast", "--no-sync")
+	c.run("rm", c.other+"/backup_label")
+}
+
+// loseEvidence cuts all power, and reverts a machine to the snapshot. The other nodes have no WAL position for it, as
+// if they had been down since then.
+func (c *testCluster) loseEvidence(reverted string) {
+	c.t.Helper()
+	for _, node := range c.nodes {
+		c.powerOff(node)
+	}
+	c.putBack(reverted, c.other)
+	c.forgetWatermark(reverted)
+	clear(c.attrs)
+}
+
+// A reverted replica was promoted, and the former primary was rewound with the only copy of the commits.
+func TestRewind_KeepsAcknowledgedCommits(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
+	c.snapshot(nodeA)
+	c.ask(nodeA, "insert into t values (1)")
+	c.must(nodeA, "monitor")
+	c.must(nodeA, "monitor")
+	c.loseEvidence(nodeB)
+	c.powerOn(nodeB)
+	c.promote(nodeB)
+	c.powerOn(nodeA)
+	c.await("the former primary decides", func() bool {
+		return c.health(nodeA).Retained || c.health(nodeA).Stream == arbitration.Streaming
+	})
+	c.expect(nodeA, "select count(*) from t", "1")
+	wantText(t, "monitor", c.must(nodeA, "monitor"), "commits that the primary has lost")
+
+	renew := c.member(nodeA)
+	renew.Renew = true // hcs database reinit
+	c.attrs[[2]string{nodeA, arbitration.Property(testResource)}] = renew.Text()
+	c.awaitMembers(nodeA, nodeB)
+	c.expect(nodeA, "select count(*) from t", "0")
 }
 
 func TestStaleTablespace_IsNotStarted(t *testing.T) {
