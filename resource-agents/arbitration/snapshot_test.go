@@ -126,6 +126,16 @@ func TestMember_RestoredSurvivesItsText(t *testing.T) {
 	}
 }
 
+func TestRecord_ReplicatedPosition(t *testing.T) {
+	r := Record{Primary: "n1", Term: 4, Rule: Rule{3, []string{"n1", "n2", "n3", "n4"}}}
+	all := []Member{{Node: "n1", Term: 4, Position: 95}, {Node: "n2", Term: 4, Position: 60},
+		Member{Node: "n3", Term: 4, Position: 70}.AsRestored(), {Node: "n4", Term: 3, Position: 80},
+		{Node: "given up", Term: 4, Position: 90}}
+	if got := r.ReplicatedPosition(all); got != 70 {
+		t.Errorf("got %d", got)
+	}
+}
+
 func TestRecord_QuorumPosition(t *testing.T) {
 	senders := []Sender{{Node: "n2", Flushed: 70}, {Node: "n2", Flushed: 80}, {Node: "n3", Flushed: 60},
 		{Node: "async", Flushed: 90}}

@@ -53,6 +53,16 @@ func (m Member) Actual() Member {
 	return m
 }
 
+// ReplicatedPosition returns how far any replica has the primary's term. The primary has flushed all of that WAL.
+func (r Record) ReplicatedPosition(all []Member) (position uint64) {
+	for _, m := range all {
+		if m = m.Actual(); m.Node != r.Primary && m.Term == r.Term && slices.Contains(r.Members, m.Node) {
+			position = max(position, m.Position)
+		}
+	}
+	return position
+}
+
 // QuorumPosition returns up to where the primary's report shows its WAL on Copies members, 0 if it shows too few. Every
 // later primary has that WAL, unless a member was put back to a snapshot or an administrator has forced a failover.
 func (r Record) QuorumPosition(primary Health) uint64 {

@@ -138,9 +138,26 @@ func (x watermarks) applyMarks(ctx context.Context, c configuration) error {
 	err := x.readMarks(ctx, c, &marks)
 	mark := arbitration.Watermark{Generation: marks.Generation}
 	mark.Timeline, mark.Position = marks.Timeline, marks.Positions[x.node]
+	return errors.Join(err, x.raiseWatermark(mark))
+}
+
+// applyReplicaPositions raises the watermark of a restarted primary to what its replicas have received from it.
+func (x watermarks) applyReplicaPositions(r arbitration.Record, f facts, all []arbitration.Member) {
+	mark := arbitration.Watermark{Generation: r.Generation}
+	mark.Timeline, mark.Position = r.Term, r.ReplicatedPosition(all)
+	if !x.isPostgres() || r.Primary != x.node || f.primary || mark.Position <= f.position ||
+		x.restorer().isRestoring() || x.engine.term(f) != r.Term {
+		return
+	}
+	if err := x.raiseWatermark(mark); err != nil {
+		x.call.Logf("%v", err)
+	}
+}
+
+func (x watermarks) raiseWatermark(mark arbitration.Watermark) error {
 	if own := x.readWatermark(); mark.Position == 0 || x.dir().empty() || own.Unbounded ||
 		mark.IsReachedBy(own.Horizon) {
-		return err
+		return nil
 	}
-	return errors.Join(err, x.writeWatermark(mark))
+	return x.writeWatermark(mark)
 }

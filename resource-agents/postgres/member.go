@@ -137,7 +137,8 @@ func (x election) lockNow(ctx context.Context, next string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = x.locked(ctx, f, c.record, all); err != nil {
+	m, err := x.locked(ctx, f, c.record, all)
+	if err != nil || m.IsRestored() { // only a primary is certain to have the commits that a restored member lacks
 		return err
 	}
 	if i := at(all, next); !x.engine.traits().relays || next == x.node || i < 0 || all[i].Primary || all[i].Dead {

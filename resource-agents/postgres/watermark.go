@@ -161,6 +161,7 @@ func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member
 	if _, isParked := x.engine.(parkedServer); isParked { // it was verified when it was parked
 		return m
 	}
+	x.applyReplicaPositions(r, f, all)
 	i := at(all, x.node)
 	isJudged := f.whole || m.Locked != 0 || x.readWatermark().Unbounded || i >= 0 && all[i].IsRestored()
 	switch {

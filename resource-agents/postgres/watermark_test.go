@@ -135,6 +135,13 @@ func (c *testCluster) loseEvidence(reverted string) {
 	clear(c.attrs)
 }
 
+func (c *testCluster) wantNoPromotion(node string) {
+	c.t.Helper()
+	if c.notifyPromotion("pre", node); c.try(node, "promote") == nil {
+		c.t.Fatalf("%s is promoted", node)
+	}
+}
+
 // A reverted replica was promoted, and the former primary was rewound with the only copy of the commits.
 func TestRewind_KeepsAcknowledgedCommits(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
@@ -157,6 +164,24 @@ func TestRewind_KeepsAcknowledgedCommits(t *testing.T) {
 	c.attrs[[2]string{nodeA, arbitration.Property(testResource)}] = renew.Text()
 	c.awaitMembers(nodeA, nodeB)
 	c.expect(nodeA, "select count(*) from t", "0")
+}
+
+// The former primary fetched what one replica had, and was promoted without the newer commits of the other.
+func TestRevertedPrimary_IsRevealedByItsReplica(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA, nodeB, nodeC)
+	c.snapshot(nodeA)
+	c.ask(nodeA, "insert into t values (1)")
+	c.awaitAnswer(nodeC, "select count(*) from t", "1")
+	c.powerOff(nodeC)
+	c.ask(nodeA, "insert into t values (2)")
+	c.loseEvidence(nodeA)
+	c.powerOn(nodeA)
+	c.powerOn(nodeC)
+	c.wantNoPromotion(nodeA)
+	c.wantNoPromotion(nodeC)
+	c.powerOn(nodeB)
+	c.promote(nodeB)
+	c.awaitAnswer(nodeA, "select count(*) from t", "2")
 }
 
 func TestStaleTablespace_IsNotStarted(t *testing.T) {
