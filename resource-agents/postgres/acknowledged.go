@@ -30,8 +30,10 @@ func (x watermarks) noteAcknowledged(r arbitration.Record, f facts) {
 		return
 	}
 	end := x.locate(position)
-	text := fmt.Sprintf(acknowledgedFormat, x.dir().system(), r.Generation, end.Timeline, end.Position)
-	if err := overwriteFile(x.acknowledgedFile(), text, skipSync); err != nil {
+	if err := overwriteFile(x.acknowledgedFile(), func(f *os.File) error {
+		_, err := fmt.Fprintf(f, acknowledgedFormat, x.dir().system(), r.Generation, end.Timeline, end.Position)
+		return err
+	}); err != nil {
 		x.call.Logf("cannot store the acknowledged WAL position: %v", err)
 	}
 }

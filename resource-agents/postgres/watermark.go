@@ -7,6 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -15,42 +18,64 @@ import (
 // far its WAL has reached in the cluster's state directory, which a restore of the database does not touch.
 
 // watermarkFormat has a fixed width, so that the file can be overwritten in place without waiting for a disk.
-const watermarkFormat = "%20s %10d %10d %20d %5t %5t\n"
+const watermarkFormat = "%20s %10d %10d %20d %5t %5t %20d\n"
 
 func (x watermarks) watermarkFile() string {
 	return filepath.Join(x.varDir, "postgres", x.rsc+".watermark")
 }
 
+// birthTime returns when a file was created, in nanoseconds; 0 if that is unknown. No copy can preserve it.
+func birthTime(path string) int64 {
+	var s unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &s) != nil || s.Mask&unix.STATX_BTIME == 0 {
+		return 0
+	}
+	return time.Unix(s.Btime.Sec, int64(s.Btime.Nsec)).UnixNano()
+}
+
 // readWatermark returns the zero value, which all data reaches, if there is no watermark for this database.
-func (x watermarks) readWatermark() (w arbitration.Watermark) {
+func (x watermarks) readWatermark() arbitration.Watermark {
+	w, _ := x.parseWatermark()
+	return w
+}
+
+// parseWatermark also reports whether the file was itself restored from a backup, and is as old as the data may be.
+func (x watermarks) parseWatermark() (w arbitration.Watermark, isCopy bool) {
 	raw, _ := os.ReadFile(x.watermarkFile())
 	var system string
-	_, err := fmt.Sscan(string(raw), &system, &w.Generation, &w.Timeline, &w.Position, &w.Final, &w.Unbounded)
-	if err != nil || system != x.dir().system() {
-		return arbitration.Watermark{}
+	var birth int64 // earlier versions wrote none
+	n, _ := fmt.Sscan(string(raw), &system, &w.Generation, &w.Timeline, &w.Position, &w.Final, &w.Unbounded, &birth)
+	if n < 6 || system != x.dir().system() {
+		return arbitration.Watermark{}, false
 	}
-	return w
+	if actual := birthTime(x.watermarkFile()); birth != 0 && actual != 0 && birth != actual && x.isPostgres() {
+		w.Final, w.Unbounded, isCopy = false, true, true
+	}
+	return w, isCopy
 }
 
 // writeWatermark syncs the file only if the old content would wrongly vouch for a backup after a power cut.
 func (x watermarks) writeWatermark(w arbitration.Watermark) error {
-	old := x.readWatermark()
-	if old == w {
+	old, isCopy := x.parseWatermark()
+	if old == w && !isCopy {
 		return nil
 	}
 	sync := skipSync
 	if old.Final && !w.Final || w.Unbounded {
 		sync = (*os.File).Sync
 	}
-	text := fmt.Sprintf(watermarkFormat, x.dir().system(), w.Generation, w.Timeline, w.Position, w.Final, w.Unbounded)
-	if err := overwriteFile(x.watermarkFile(), text, sync); err != nil {
+	if err := overwriteFile(x.watermarkFile(), func(f *os.File) error {
+		_, err := fmt.Fprintf(f, watermarkFormat, x.dir().system(), w.Generation, w.Timeline, w.Position, w.Final,
+			w.Unbounded, birthTime(f.Name()))
+		return errors.Join(err, sync(f))
+	}); err != nil {
 		return fmt.Errorf("cannot store the WAL position: %w", err)
 	}
 	return nil
 }
 
-// overwriteFile writes a text of a fixed width in place.
-func overwriteFile(path, text string, sync func(*os.File) error) error {
+// overwriteFile lets write replace a text of a fixed width in place.
+func overwriteFile(path string, write func(*os.File) error) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
@@ -58,17 +83,14 @@ func overwriteFile(path, text string, sync func(*os.File) error) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.WriteString(text); err == nil {
-		err = sync(f)
-	}
-	return errors.Join(err, f.Close())
+	return errors.Join(write(f), f.Close())
 }
 
 // prepareWatermark runs before a start, while PostgreSQL has not yet removed the signs of a restore.
 func (x watermarks) prepareWatermark(r arbitration.Record) error {
-	w := x.readWatermark()
+	w, isCopy := x.parseWatermark()
 	switch {
-	case x.restorer().isBackup():
+	case isCopy || x.restorer().isBackup():
 		return x.writeWatermark(w.AfterRestore(r))
 	case !x.restorer().isRestoring():
 		w.Final = false // the server may get more WAL from now on

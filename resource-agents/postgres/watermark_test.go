@@ -3,6 +3,7 @@ package postgres
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -182,6 +183,42 @@ func TestRevertedPrimary_IsRevealedByItsReplica(t *testing.T) {
 	c.powerOn(nodeB)
 	c.promote(nodeB)
 	c.awaitAnswer(nodeA, "select count(*) from t", "2")
+}
+
+// A restore of all files of a machine brings a watermark that fits the old data.
+func TestRestoredFiles_AreNotPromoted(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
+	watermarks := c.dir(nodeA) + "/postgres"
+	if birthTime(watermarks) == 0 {
+		t.Skip("the file system has no birth times")
+	}
+	copyFiles := func(from, to string) {
+		if out, err := exec.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	copyFiles(watermarks, watermarks+".backup")
+	c.snapshot(nodeA)
+	c.ask(nodeA, "insert into t values (1)")
+	c.loseEvidence(nodeA)
+	copyFiles(watermarks+".backup", watermarks)
+	c.powerOn(nodeA)
+	c.wantNoPromotion(nodeA)
+	c.powerOn(nodeB)
+	c.promote(nodeB)
+	c.awaitAnswer(nodeA, "select count(*) from t", "1")
+	c.await("it has caught up", func() bool { return !c.member(nodeA).IsRestored() })
+}
+
+func TestWatermark_WithoutABirthTimeIsNotACopy(t *testing.T) {
+	x := bare(instance{data: t.TempDir(), varDir: t.TempDir(), rsc: testResource}).watermarks()
+	if err := leave(x.watermarkFile(), "none 3 4 100 true false\n"); err != nil {
+		t.Fatal(err)
+	}
+	want := arbitration.Watermark{Generation: 3, Horizon: arbitration.Horizon{Timeline: 4, Position: 100}, Final: true}
+	if got := x.readWatermark(); got != want {
+		t.Errorf("got %+v", got)
+	}
 }
 
 func TestStaleTablespace_IsNotStarted(t *testing.T) {

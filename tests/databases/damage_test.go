@@ -58,7 +58,8 @@ func snapshotMachine(w *world, n *lab.Node) error {
 	_, err := postgres.Shell(w.Ctx, n, `pg_basebackup -d "$1" -D "$2" -c fast -w && rm "$2/backup_label"`,
 		"host="+n.Name+" "+postgres.Conninfo, oldData)
 	if err == nil {
-		_, err = n.Exec(w.Ctx, "cp", "-a", stateDir, oldState)
+		// The agent would recognize a copy of its watermark, unlike one in a snapshot of the disk.
+		_, err = n.Exec(w.Ctx, "sh", "-ec", `cp -a "$1" "$2"; rm -r "$2/postgres"`, "snapshot", stateDir, oldState)
 	}
 	return err
 }
