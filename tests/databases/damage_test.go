@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -73,9 +72,7 @@ func restoreMachine(w *world, n *lab.Node) error {
 	for _, o := range w.Nodes() {
 		w.Must(o.PowerOff())
 	}
-	w.Must(errors.Join(os.RemoveAll(n.AtRest(w.pgdata)), os.RemoveAll(n.AtRest(stateDir))))
-	w.Must(exec.CommandContext(w.Ctx, "mv", n.AtRest(oldData), n.AtRest(w.pgdata)).Run())
-	w.Must(os.Rename(n.AtRest(oldState), n.AtRest(stateDir)))
+	revertMachine(w, n)
 	for _, o := range replicas {
 		w.Must(os.Chmod(o.AtRest(w.pgdata), 0o777)) // PostgreSQL refuses that
 	}

@@ -106,7 +106,7 @@ func (n *Node) WriteFile(path string, data []byte, mode fs.FileMode) error {
 // AtRest returns where a file is while the node is off.
 func (n *Node) AtRest(path string) string {
 	for _, b := range slices.Backward(n.machine.Binds) { // a later mount hides an earlier one
-		if rel, ok := strings.CutPrefix(path, b.To+"/"); ok {
+		if rel, ok := strings.CutPrefix(path+"/", b.To+"/"); ok {
 			return filepath.Join(b.From, rel)
 		}
 	}

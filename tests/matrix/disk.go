@@ -56,7 +56,7 @@ func (r *rig) takeSnapshots() {
 // restoreSnapshot replaces the state of a node that is off.
 func (r *rig) restoreSnapshot(n *lab.Node) {
 	r.must(runInRoom(`find "$2" -mindepth 1 -delete && cp -a "$1/." "$2"`,
-		n.AtRest("/var/snapshot"), n.AtRest(r.stack.stateDir+"/")))
+		n.AtRest("/var/snapshot"), n.AtRest(r.stack.stateDir)))
 	r.logf("restored the disk of %s", n.Name)
 }
 
