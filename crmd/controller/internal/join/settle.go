@@ -86,9 +86,13 @@ func (m *Machine) isStarting(x *Member) bool {
 	return m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan))
 }
 
-// AwaitsHistory reports whether a member's operation history is about to arrive.
+// AwaitsHistory reports whether a member's operation history may be about to arrive. One that may be running resources
+// has the whole grace period for that.
 func (m *Machine) AwaitsHistory() bool {
-	return slices.ContainsFunc(m.Names(), func(name string) bool { return m.isStarting(m.members[name]) })
+	return slices.ContainsFunc(m.Names(), func(name string) bool {
+		x := m.members[name]
+		return m.isStarting(x) || m.isNew(x) && m.mayRunResources(x) && m.c.Now.Before(x.since.Add(m.timeouts.Grace))
+	})
 }
 
 // HasUnheard reports whether a member has yet to answer or be fenced.
