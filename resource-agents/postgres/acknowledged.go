@@ -30,8 +30,12 @@ func (x watermarks) noteAcknowledged(r arbitration.Record, f facts) {
 		return
 	}
 	end := x.locate(position)
+	text := fmt.Sprintf(acknowledgedFormat, x.dir().system(), r.Generation, end.Timeline, end.Position)
+	if old, _ := os.ReadFile(x.acknowledgedFile()); string(old) == text {
+		return
+	}
 	if err := overwriteFile(x.acknowledgedFile(), func(f *os.File) error {
-		_, err := fmt.Fprintf(f, acknowledgedFormat, x.dir().system(), r.Generation, end.Timeline, end.Position)
+		_, err := f.WriteString(text)
 		return err
 	}); err != nil {
 		x.call.Logf("cannot store the acknowledged WAL position: %v", err)

@@ -15,7 +15,11 @@ import (
 // start starts the server as a replica that receives from nobody yet. Whom it follows, or whether it takes the writes, is decided
 // when all instances have started. Where there is no database, that will be copied.
 func start(ctx context.Context, x *instance) error {
-	if c, err := x.peers().configured(ctx); err == nil {
+	c, unknown := x.peers().configured(ctx)
+	if err := x.watermarks().distrustCopiedWatermark(c.record); err != nil {
+		return err
+	}
+	if unknown == nil {
 		if err := x.watermarks().applyMarks(ctx, c); err != nil {
 			x.call.Logf("%v", err) // a broken state disk must not keep the database from starting
 		}

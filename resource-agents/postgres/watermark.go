@@ -39,25 +39,33 @@ func (x watermarks) readWatermark() arbitration.Watermark {
 	return w
 }
 
-// parseWatermark also reports whether the file was itself restored from a backup, and is as old as the data may be.
-func (x watermarks) parseWatermark() (w arbitration.Watermark, isCopy bool) {
+// parseWatermark also returns the birth time of the file that it was written to. Earlier versions wrote none.
+func (x watermarks) parseWatermark() (w arbitration.Watermark, birth int64) {
 	raw, _ := os.ReadFile(x.watermarkFile())
 	var system string
-	var birth int64 // earlier versions wrote none
 	n, _ := fmt.Sscan(string(raw), &system, &w.Generation, &w.Timeline, &w.Position, &w.Final, &w.Unbounded, &birth)
 	if n < 6 || system != x.dir().system() {
-		return arbitration.Watermark{}, false
+		return arbitration.Watermark{}, 0
 	}
-	if actual := birthTime(x.watermarkFile()); birth != 0 && actual != 0 && birth != actual && x.isPostgres() {
-		w.Final, w.Unbounded, isCopy = false, true, true
+	return w, birth
+}
+
+// distrustCopiedWatermark runs before a start. A watermark that was itself restored may be as old as the data, so the
+// data counts as a backup.
+func (x watermarks) distrustCopiedWatermark(r arbitration.Record) error {
+	_, written := x.parseWatermark()
+	actual := birthTime(x.watermarkFile())
+	if written == 0 || actual == 0 || written == actual || !x.isPostgres() || x.process().postmaster() != 0 {
+		return nil
 	}
-	return w, isCopy
+	x.call.Logf("%s is a copy; treating the database as restored", x.watermarkFile())
+	return x.writeWatermark(arbitration.Watermark{}.AfterRestore(r))
 }
 
 // writeWatermark syncs the file only if the old content would wrongly vouch for a backup after a power cut.
 func (x watermarks) writeWatermark(w arbitration.Watermark) error {
-	old, isCopy := x.parseWatermark()
-	if old == w && !isCopy {
+	old := x.readWatermark()
+	if old == w {
 		return nil
 	}
 	sync := skipSync
@@ -88,9 +96,9 @@ func overwriteFile(path string, write func(*os.File) error) error {
 
 // prepareWatermark runs before a start, while PostgreSQL has not yet removed the signs of a restore.
 func (x watermarks) prepareWatermark(r arbitration.Record) error {
-	w, isCopy := x.parseWatermark()
+	w := x.readWatermark()
 	switch {
-	case isCopy || x.restorer().isBackup():
+	case x.restorer().isBackup():
 		return x.writeWatermark(w.AfterRestore(r))
 	case !x.restorer().isRestoring():
 		w.Final = false // the server may get more WAL from now on

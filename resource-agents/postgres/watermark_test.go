@@ -197,6 +197,12 @@ func TestRestoredFiles_AreNotPromoted(t *testing.T) {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
+	copyFiles(watermarks, watermarks+".moved")
+	c.forgetWatermark(nodeA)
+	copyFiles(watermarks+".moved", watermarks)
+	c.ask(nodeA, "insert into t values (0); delete from t")
+	c.must(nodeA, "monitor") // a running server is not restored if only the state directory is moved
+
 	copyFiles(watermarks, watermarks+".backup")
 	c.snapshot(nodeA)
 	c.ask(nodeA, "insert into t values (1)")
@@ -216,8 +222,8 @@ func TestWatermark_WithoutABirthTimeIsNotACopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := arbitration.Watermark{Generation: 3, Horizon: arbitration.Horizon{Timeline: 4, Position: 100}, Final: true}
-	if got := x.readWatermark(); got != want {
-		t.Errorf("got %+v", got)
+	if err := x.distrustCopiedWatermark(arbitration.Record{Generation: 3}); err != nil || x.readWatermark() != want {
+		t.Errorf("got %+v, %v", x.readWatermark(), err)
 	}
 }
 
