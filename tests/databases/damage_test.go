@@ -54,12 +54,15 @@ func restorePrimary(w *world, n *lab.Node) error {
 
 // snapshotMachine copies the database and the cluster's state so that nothing marks them as a copy.
 func snapshotMachine(w *world, n *lab.Node) error {
+	w.settles("the state is copied", func() (bool, error) { // cp fails if a file is renamed meanwhile
+		// The agent would recognize a copy of its watermark, unlike one in a snapshot of the disk.
+		_, err := n.Exec(w.Ctx, "sh", "-ec", `rm -rf "$2"; cp -a "$1" "$2"; rm -r "$2/postgres"`, "snapshot", stateDir,
+			oldState)
+		return err == nil, err
+	})
+	// The database comes second, so that it reaches the WAL positions in that state.
 	_, err := postgres.Shell(w.Ctx, n, `pg_basebackup -d "$1" -D "$2" -c fast -w && rm "$2/backup_label"`,
 		"host="+n.Name+" "+postgres.Conninfo, oldData)
-	if err == nil {
-		// The agent would recognize a copy of its watermark, unlike one in a snapshot of the disk.
-		_, err = n.Exec(w.Ctx, "sh", "-ec", `cp -a "$1" "$2"; rm -r "$2/postgres"`, "snapshot", stateDir, oldState)
-	}
 	return err
 }
 

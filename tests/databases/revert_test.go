@@ -20,9 +20,9 @@ func revertMajority(w *world) (primary *lab.Node) {
 	replicas := trial.Others(w.Nodes(), primary)
 	reverted, absent := replicas[0], replicas[1]
 	w.sql(primary, "create table t (n int)")
-	w.Must(snapshotMachine(w, reverted))
 	w.Must(cutPower(w, absent))
 	w.whole(2)
+	w.Must(snapshotMachine(w, reverted))
 	w.sql(primary, "insert into t values (1)")
 	end := w.sql(primary, "select pg_current_wal_flush_lsn() - '0/0'")
 	w.settles("a monitor has noted the commit", func() (bool, error) {
