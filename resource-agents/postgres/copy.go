@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -94,9 +93,7 @@ func (x baseBackup) fits(ctx context.Context, from string) error {
 	if slices.Contains(compressing, int64(s.Type)) {
 		return nil
 	}
-	most := int64(cmp.Or(x.call.Int("disk_limit"), 100))
-	used, free := int64(s.Blocks-s.Bfree)*int64(s.Bsize), int64(s.Bavail)*int64(s.Bsize)
-	room := (used+free)/100*most - used + sizeOf(x.data) // what is there is deleted before
+	room := x.diskWatch().spaceBelowLimit(s) + sizeOf(x.data) // what is there is deleted before
 	if need > room {
 		return fmt.Errorf("the database of %s has %d MB, and %s has room for %d MB", from, need>>20, x.data, max(0, room)>>20)
 	}

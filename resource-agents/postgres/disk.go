@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"strconv"
@@ -38,6 +39,12 @@ func (x diskWatch) full() (most int) {
 func (x diskWatch) exhausted() bool {
 	var s syscall.Statfs_t
 	return syscall.Statfs(x.data, &s) == nil && s.Blocks > 0 && s.Bavail*uint64(s.Bsize) < 1<<20
+}
+
+// spaceBelowLimit is how many bytes can be written to a file system until it reaches disk_limit.
+func (x diskWatch) spaceBelowLimit(s syscall.Statfs_t) int64 {
+	used, free := int64(s.Blocks-s.Bfree)*int64(s.Bsize), int64(s.Bavail)*int64(s.Bsize)
+	return (used+free)/100*int64(cmp.Or(x.call.Int("disk_limit"), 100)) - used
 }
 
 // share is a part in percent, rounded up as df does.

@@ -21,6 +21,9 @@ func (x postgreSQL) repair(ctx context.Context, from, how string) error {
 		return fmt.Errorf("cannot save the configuration files of this node: %w", err)
 	}
 	if !x.dir().empty() && how != copyAll {
+		if err := x.backup().saveDivergedWAL(ctx, from); err != nil {
+			return fmt.Errorf("cannot save the diverged WAL, so nothing was rewound: %w", err)
+		}
 		cannot, err := x.backup().rewind(ctx, from)
 		if err != nil {
 			return err

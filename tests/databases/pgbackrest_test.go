@@ -122,6 +122,7 @@ func TestPgBackRest_TheManualWorks(t *testing.T) {
 
 	// The restored database fails over like any other, and its archive leads from the old backup to its newest commit.
 	old := w.primary()
+	w.commitLocally(old, "insert into orders values (99)")
 	w.Must(cutPower(w, old))
 	w.awaitOrders(w.primary(), "1,2,3")
 	w.Must(old.PowerOn(w.Ctx))
@@ -130,6 +131,25 @@ func TestPgBackRest_TheManualWorks(t *testing.T) {
 	checkArchive(w.primary())
 	m.follow("Try a restore", "spare#", w.spare().Name+"#")
 	w.awaitOrders(w.spare(), "1,2,3,4")
+
+	// The former primary has saved the commit that only it had.
+	out, err := postgres.Shell(w.Ctx, old, `cd "$1.diverged"; cp -r timeline-* "$2"; ls`, w.pgdata, postgres.Repository)
+	w.Must(err)
+	save := strings.TrimSpace(out)
+	_, err = postgres.Shell(w.Ctx, w.spare(), `pg_ctlcluster "$1" main stop`, version)
+	w.Must(err)
+	m.follow("Recover discarded commits", "spare#", w.spare().Name+"#", "timeline-2-from-0-3000148", save,
+		"--target-timeline=2", "--target-timeline="+strings.Split(save, "-")[1])
+	w.awaitOrders(w.spare(), "1,2,3,99")
+}
+
+// commitLocally stops the primary's WAL senders, and commits a statement that no replica receives.
+func (w *world) commitLocally(primary *lab.Node, statement string) {
+	w.T.Helper()
+	senders := w.sql(primary, "select string_agg(pid::text, ' ') from pg_stat_replication")
+	_, err := primary.Exec(w.Ctx, "sh", "-ec", "kill -STOP "+senders)
+	w.Must(err)
+	w.sql(primary, "set synchronous_commit = local; "+statement)
 }
 
 func (w *world) awaitOrders(n *lab.Node, want string) {
