@@ -29,8 +29,8 @@ type savedWAL struct {
 	modified time.Time
 }
 
-// saveDivergedWAL copies the WAL that a primary lacks to a new directory in PGDATA.diverged. A lack of space is only
-// logged: the replica has to return.
+// saveDivergedWAL copies the WAL that a primary lacks to a new directory in PGDATA.diverged. It fails only if the
+// primary does not answer. A full or broken disk is logged, and does not keep the replica from returning.
 func (x baseBackup) saveDivergedWAL(ctx context.Context, primary string) error {
 	now, history, err := x.wal().timelines(ctx, primary)
 	if err != nil {
@@ -40,37 +40,39 @@ func (x baseBackup) saveDivergedWAL(ctx context.Context, primary string) error {
 	own := append(wal.forks(term), fork{term, math.MaxUint64})
 	at := findDivergence(own, append(parseForks(history), fork{now, math.MaxUint64}))
 	segments := wal.listSegmentsFrom(own, at)
-	root := x.data + ".diverged"
-	target := filepath.Join(root, fmt.Sprintf("timeline-%d-from-%X-%X", term, at>>32, uint32(at)))
+	target := fmt.Sprintf("%s.diverged/timeline-%d-from-%X-%X", x.data, term, at>>32, uint32(at))
 	if len(segments) == 0 || exists(target) {
 		return nil
 	}
-	if err := x.createSavedWALRoot(root); err != nil {
-		return err
+	if count, err := x.storeSegments(ctx, wal, own, segments, target); err != nil {
+		x.call.Logf("cannot save the WAL that %s lacks in %s: %v", primary, target, err)
+	} else {
+		x.call.Logf("saved %d of %d WAL segments that %s lacks in %s", count, len(segments), primary, target)
 	}
+	return nil
+}
+
+// storeSegments copies as many of the segments as fit, with the history files, and returns their number.
+func (x baseBackup) storeSegments(ctx context.Context, wal walDirectory, history []fork, segments []string,
+	target string,
+) (int, error) {
+	root := filepath.Dir(target)
 	var volume syscall.Statfs_t
-	if err := syscall.Statfs(root, &volume); err != nil {
-		return fmt.Errorf("cannot get the free space of %s: %w", root, err)
+	if err := errors.Join(x.createSavedWALRoot(root), syscall.Statfs(root, &volume)); err != nil {
+		return 0, err
 	}
 	free := x.diskWatch().spaceBelowLimit(volume)
 	count, expired := planSave(listSavedWAL(root), free, len(segments), int64(wal.segmentSize))
-	if count < len(segments) {
-		x.call.Logf("%s has room for only %d of the %d diverged WAL segments", root, count, len(segments))
-	}
 	if count == 0 {
-		return nil
+		return 0, errors.New("too little free space")
 	}
-	files := segments[:count]
-	for _, f := range own {
+	files := slices.Clone(segments[:count])
+	for _, f := range history {
 		if slices.Contains(wal.histories, f.timeline) {
 			files = append(files, historyName(f.timeline))
 		}
 	}
-	if err := x.copyWAL(ctx, files, target, expired); err != nil {
-		return err
-	}
-	x.call.Logf("saved the WAL that %s lacks, from %s on, in %s", primary, formatLSN(at), target)
-	return nil
+	return count, x.copyWAL(ctx, files, target, expired)
 }
 
 // findDivergence returns the position up to which two timeline histories agree. Each ends with its current timeline.
@@ -137,13 +139,13 @@ func planSave(earlier []savedWAL, free int64, segments int, segmentSize int64) (
 	return count, expired
 }
 
-// createSavedWALRoot does not follow a link, which the server's user may have made.
+// createSavedWALRoot changes nothing that exists, because the server's user may have put a link there.
 func (x baseBackup) createSavedWALRoot(root string) error {
 	who, err := x.dir().account()
-	if err != nil {
+	if err != nil || exists(root) {
 		return err
 	}
-	if err := os.Mkdir(root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(root, 0o700); err != nil {
 		return err
 	}
 	return os.Lchown(root, int(who.Uid), int(who.Gid))
@@ -156,6 +158,6 @@ func (x baseBackup) copyWAL(ctx context.Context, files []string, target string, 
 		script += " " + shellQuote(path)
 	}
 	script += `; mkdir "$partial"; cd pg_wal; cp ` + strings.Join(files, " ") + ` "$partial"
-sync "$partial"/* "$partial"; mv "$partial" "$target"; sync "$target/.." "$target/../.."`
+sync "$partial"/* "$partial"; mv "$partial" "$target"; sync "$target/.."`
 	return x.programs().runShell(ctx, script)
 }

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"encoding/binary"
 	"math"
 	"os"
@@ -28,6 +29,44 @@ func TestRewind_SavesTheDivergedWAL(t *testing.T) {
 	c.run("sh", "-ec", `cp "$1"/* "$2/pg_wal"`, "restore", saves[0], c.other)
 	sockets := c.startByHand(c.other, "-c archive_mode=off")
 	c.expect(sockets, "select count(*) from t", rows)
+}
+
+func TestRewind_ContinuesIfTheWALCannotBeSaved(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
+	c.run("touch", c.data(nodeA)+".diverged") // not a directory
+	c.powerOff(nodeB)
+	c.ask(nodeA, "set synchronous_commit = local; insert into t values (1)")
+	c.powerOff(nodeA)
+	c.powerOn(nodeB)
+	c.promote(nodeB)
+	c.powerOn(nodeA)
+	c.awaitMembers(nodeA, nodeB)
+	c.expect(nodeA, "select count(*) from t", "0")
+}
+
+func TestCopyWAL_ReplacesExpiredAndInterruptedSaves(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	root := c.dir(nodeA) + "/it's diverged"
+	c.run("mkdir", "-p", root+"/expired", root+"/kept", root+"/new.partial/leftover")
+	const segment = "000000010000000000000001"
+	c.run("touch", c.data(nodeA)+"/pg_wal/"+segment)
+	save := func(name string) error {
+		return c.call(nodeA, "save", func(ctx context.Context, x *instance) error {
+			return x.backup().copyWAL(ctx, []string{name}, root+"/new", []string{root + "/expired"})
+		})
+	}
+	if err := save("missing"); err == nil || exists(root+"/new") {
+		t.Fatalf("a failed copy counts as a save: %v", err)
+	}
+	if err := save(segment); err != nil {
+		t.Fatal(err)
+	}
+	saves, _ := filepath.Glob(root + "/*")
+	files, _ := filepath.Glob(root + "/*/*")
+	got, want := append(saves, files...), []string{root + "/kept", root + "/new", root + "/new/" + segment}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 func TestFindDivergence(t *testing.T) {

@@ -22,7 +22,7 @@ func (x postgreSQL) repair(ctx context.Context, from, how string) error {
 	}
 	if !x.dir().empty() && how != copyAll {
 		if err := x.backup().saveDivergedWAL(ctx, from); err != nil {
-			return fmt.Errorf("cannot save the diverged WAL, so nothing was rewound: %w", err)
+			return err
 		}
 		cannot, err := x.backup().rewind(ctx, from)
 		if err != nil {
