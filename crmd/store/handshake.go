@@ -159,16 +159,11 @@ func (g *gate) admit(c *stream) error {
 	if !c.dialed {
 		return nil
 	}
-	// A leader has every entry that was committed up to its term.
-	if term := i.raft.CurrentTerm(); !c.verified && i.raft.State() == raft.Leader && peer.Term <= term &&
-		term == i.raft.CurrentTerm() {
-		if i.lacksEntry(peer.Applied) || i.reusesPosition(peer.Last, term) {
-			reason := fmt.Sprintf("the raft logs of %s and the leader %s had diverged, as after a disk was restored "+
-				"from a snapshot", peer.Node, i.node)
-			i.report(finding{kind: divergedLog, peer: peer, reason: reason})
-			return errors.New(reason)
+	if !c.verified {
+		var err error
+		if c.verified, err = i.verifyReplica(peer); err != nil {
+			return err
 		}
-		c.verified = true
 	}
 	if peer.Volatile && i.isVoter(peer.Node) {
 		return errVolatileVoter

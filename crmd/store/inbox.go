@@ -1,6 +1,9 @@
 package store
 
 import (
+	"errors"
+	"slices"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -31,6 +34,10 @@ func (i *instance) forward() {
 				continue
 			}
 		case *raft.AppendEntriesRequest:
+			if i.replacesApplied(cmd.Entries) {
+				rpc.Respond(nil, errReplacesApplied)
+				continue
+			}
 			i.heard.Store(true)
 			i.join(cmd)
 		case *raft.InstallSnapshotRequest:
@@ -50,6 +57,23 @@ func (i *instance) forward() {
 // mayVote is false on a node without a log, and on a volatile one. It may be a voter that has lost its disk, and raft
 // relies on the entries that it had acknowledged.
 func (i *instance) mayVote() bool { return len(i.servers()) > 0 && !i.volatile }
+
+var errReplacesApplied = errors.New("the entries conflict with those that the node has applied")
+
+// replacesApplied reports whether raft would delete an applied entry to store these. The handshake does not rule that
+// out: its hello can be old, and a deposed leader's last request is not checked.
+func (i *instance) replacesApplied(entries []*raft.Log) bool {
+	_, applied := i.fsm.readApplied()
+	conflicts := func(e *raft.Log) bool {
+		if e.Index > applied.Index {
+			return false
+		}
+		own := i.readEntryID(e.Index)
+		return own.Index != 0 && own.Term != e.Term
+	}
+	// After a fallback, the content can come from another log than this one.
+	return slices.ContainsFunc(entries, conflicts) && i.readEntryID(applied.Index) == applied
+}
 
 // join lets entries follow directly on this node's snapshot. Raft looks for the entry before them in the log only, and a log
 // that continues a snapshot from the leader does not have it any more.

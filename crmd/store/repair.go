@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -67,6 +68,23 @@ func (i *instance) lacksEntry(id entryID) bool {
 		id.Index == snapshot.Index && id.Term != snapshot.Term
 }
 
+// verifyReplica reports a server of this epoch that has an entry which the leader must have, and lacks. isVerified is
+// false without an error if this node cannot tell, because it is not that server's leader.
+func (i *instance) verifyReplica(server *hello) (isVerified bool, err error) {
+	term := i.raft.CurrentTerm()
+	if i.raft.State() != raft.Leader || server.Term > term || term != i.raft.CurrentTerm() {
+		return false, nil
+	}
+	// A leader has every entry that was committed up to its term.
+	if !i.lacksEntry(server.Applied) && !i.reusesPosition(server.Last, term) {
+		return true, nil
+	}
+	reason := fmt.Sprintf("the configuration of %s had diverged from the raft log of the leader %s, as after a disk "+
+		"was restored from a snapshot", server.Node, i.node)
+	i.report(finding{kind: divergedLog, peer: server, reason: reason})
+	return false, errors.New(reason)
+}
+
 type findingKind int
 
 const (
@@ -75,7 +93,7 @@ const (
 	obsoleteLog                      // a leader of a later epoch has this node among its servers
 )
 
-// finding is a problem that a handshake has revealed.
+// finding is a problem that a hello has revealed.
 type finding struct {
 	kind   findingKind
 	peer   *hello // of a divergedLog
@@ -140,15 +158,24 @@ func isLaterVersion(a, b string) bool {
 	return x.Compare(y) > 0
 }
 
-// audit compares the content of all servers, and returns the time until the next audit. If they differ, the content
-// that most of them have wins, or else the leader's.
+// audit compares the log and the content of all servers, and returns the time until the next audit. If only the
+// contents differ, the one that most of them have wins, or else the leader's.
 func (s *Store) audit(ctx context.Context, i *instance) (next time.Duration) {
 	c, request := s.Content(), i.gate.makeHello()
 	request.DigestAt = c.Index
 	own, next := s.fsm.digest(c), auditInterval
 	best, holders := own, map[string][]string{own: {i.node}}
 	var differing []string
-	for _, peer := range i.greetServers(ctx, request) {
+	peers := i.greetServers(ctx, request)
+	for _, server := range append(peers, &request) { // the hello of a pooled connection can be old
+		if server.Epoch != request.Epoch {
+			continue
+		}
+		if _, err := i.verifyReplica(server); err != nil {
+			return auditRetry
+		}
+	}
+	for _, peer := range peers {
 		if peer.Epoch != request.Epoch || peer.Digest == "" {
 			next = auditRetry
 			continue

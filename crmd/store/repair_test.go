@@ -75,6 +75,42 @@ func TestAudit_MajorityRepairsTheOddReplica(t *testing.T) {
 	}
 }
 
+// The sender of the request is not the leader, as if it had just been deposed. So no handshake compares the logs.
+func TestInbox_KeepsAppliedEntries(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.awaitWrite()
+		sender, receiver := w.hosts[2].inst.Load(), w.hosts[1].inst.Load()
+		_, last := receiver.readApplied()
+		before := receiver.readEntryID(last.Index - 1)
+		request := &raft.AppendEntriesRequest{RPCHeader: campaignRequest("n3").RPCHeader, Term: last.Term + 1,
+			PrevLogEntry: before.Index, PrevLogTerm: before.Term,
+			Entries: []*raft.Log{{Index: last.Index, Term: last.Term + 1, Type: raft.LogNoop}}}
+		err := sender.trans.NetworkTransport.AppendEntries("n2", "n2", request, &raft.AppendEntriesResponse{})
+		if got := receiver.readEntryID(last.Index); err == nil || got != last {
+			w.t.Errorf("the applied entry %+v is now %+v, and the request returned %v", last, got, err)
+		}
+		w.judge()
+	})
+}
+
+// Digests are compared only at equal indexes, and an idle cluster's indexes never change.
+func TestAudit_RepairsContentThatIsAheadOfTheLog(t *testing.T) {
+	for _, odd := range []string{"n1", "n3"} { // the leader, a follower
+		inWorld(t, 3, func(w *world) {
+			w.awaitWrite()
+			w.pass(2 * auditRetry)
+			c, entry := w.find(odd).fsm.readApplied()
+			ahead := *c
+			ahead.Index, ahead.File = c.Index+5, content.File{Version: 1, Text: "from a lost entry"}
+			entry.Index = ahead.Index
+			w.find(odd).fsm.current.Store(&applied{&ahead, entry})
+			if w.judge(); w.repairs.Load() != 1 {
+				w.t.Errorf("%s: %d repairs", odd, w.repairs.Load())
+			}
+		})
+	}
+}
+
 // damageWrites changes a bit of each write in place.
 func (h *host) damageWrites() {
 	path := h.dir("/state/log.db")
