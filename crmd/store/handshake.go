@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"maps"
 	"net"
@@ -32,6 +33,8 @@ type hello struct {
 	// DigestAt asks for the Digest of the content, if that has this index.
 	DigestAt uint64 `json:"digest_at,omitempty"`
 	Digest   string `json:"digest,omitempty"`
+	// Servers is a checksum of raft's voters and learners. Older versions send none.
+	Servers uint32 `json:"servers,omitempty"`
 	// Repair asks the receiver to re-bootstrap raft from its own content, and says why.
 	Repair string `json:"repair,omitempty"`
 }
@@ -88,6 +91,7 @@ func (g *gate) makeHello() hello {
 		Applied: applied, Version: content.Version(c.Doc)}
 	if last := i.raft.LastIndex(); last > 0 {
 		h.Epoch, h.Last = g.epoch(), i.readEntryID(last)
+		h.Servers = crc32.ChecksumIEEE(raft.EncodeConfiguration(raft.Configuration{Servers: i.servers()}))
 	}
 	return h
 }

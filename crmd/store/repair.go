@@ -175,6 +175,7 @@ func (s *Store) audit(ctx context.Context, i *instance) (next time.Duration) {
 			return auditRetry
 		}
 	}
+	s.alignServers(ctx, request, peers)
 	for _, peer := range peers {
 		if peer.Epoch != request.Epoch || peer.Digest == "" {
 			next = auditRetry
@@ -198,6 +199,25 @@ func (s *Store) audit(ctx context.Context, i *instance) (next time.Duration) {
 	s.repairFrom(ctx, i, holders[best][0], fmt.Sprintf(
 		"the configuration of %s differed from that of the leader %s at raft log entry %d", differing, i.node, c.Index))
 	return auditRetry
+}
+
+// alignServers appends the leader's voters and learners to the log again if a peer with the same log has others. That
+// peer has made a snapshot (makeSnapshot) during a change of them that was never committed.
+func (s *Store) alignServers(ctx context.Context, own hello, peers []*hello) {
+	if !slices.ContainsFunc(peers, func(p *hello) bool {
+		return p.Epoch == own.Epoch && p.Last == own.Last && p.Servers != 0 && p.Servers != own.Servers
+	}) {
+		return
+	}
+	limited, cancel := context.WithTimeout(ctx, repairTimeout)
+	defer cancel()
+	err := s.member(limited, "replicate the voters again", func(i *instance, wait time.Duration) (raft.Future, error) {
+		// Raft has no call for this. Adding a server that it has changes nothing, and yields the entry.
+		return i.raft.AddNonvoter(raft.ServerID(i.node), raft.ServerAddress(i.node), 0, wait), nil
+	})
+	if err != nil && ctx.Err() == nil {
+		s.cfg.Log.Warn("cannot correct the raft voters of a peer", "err", err)
+	}
 }
 
 // greetServers returns the hellos of the other servers that answer.

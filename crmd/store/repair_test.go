@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
+	"github.com/holdfast-ha/holdfast/crmd/store/disk"
 )
 
 func TestEpoch_ReturningMajorityCannotDeposeTheSurvivor(t *testing.T) {
@@ -109,6 +111,25 @@ func TestAudit_RepairsContentThatIsAheadOfTheLog(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A fallback has put n3's demotion into its snapshot, but the leader of that entry has failed before the commit.
+func TestAudit_CorrectsVotersThatWereNeverCommitted(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n3 := w.hosts[2]
+		w.awaitWrite()
+		meta, c := n3.inst.Load().makeSnapshot()
+		meta.Configuration.Servers = slices.Clone(meta.Configuration.Servers)
+		meta.Configuration.Servers[2].Suffrage = raft.Nonvoter
+		w.must(n3.daemon.Store.perform(w.t.Context(), func(context.Context) error {
+			return n3.restart(func(d *disk.Disk) error { return d.Replace(meta, c.Encode()) }, nil)
+		}))
+		w.await("n3 takes itself for a learner", func() bool { return n3.Status().Role == Learner })
+		w.awaitWrite()
+		if w.judge(); w.repairs.Load() != 0 {
+			w.t.Errorf("%d repairs", w.repairs.Load())
+		}
+	})
 }
 
 // damageWrites changes a bit of each write in place.
