@@ -112,15 +112,15 @@ func TestCommands_UnblockEndsWaitForAll(t *testing.T) {
 }
 
 func TestCommands_LastManStandingFollowsItsWindow(t *testing.T) {
-	nodes := setup(t, 4, quick+"[quorum]\nlast_man_standing = true\nlast_man_standing_window = 700\n")
+	nodes := setup(t, 4, quick+"[quorum]\nlast_man_standing = true\nlast_man_standing_window = 2500\n")
 	formed(nodes)
 	shows(nodes, "Expected votes:   4", "LastManStanding", "Quorate:          Yes")
 	began := time.Now()
 	nodes[3].kill()
 	shows(nodes[:3], members3(3), "Expected votes:   4", "Quorum:           3  ")
 	shows(nodes[:3], "Expected votes:   3", "Quorum:           2  ")
-	if took := time.Since(began); took < 700*time.Millisecond {
-		t.Errorf("the window of 700 ms was over after %v", took)
+	if took := time.Since(began); took < 2500*time.Millisecond {
+		t.Errorf("the window of 2500 ms was over after %v", took)
 	}
 	nodes[2].kill()
 	shows(nodes[:2], members3(2), "Expected votes:   2", "Quorate:          Yes")
