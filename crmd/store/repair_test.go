@@ -61,7 +61,13 @@ func TestRepair_RestoredMajorityTakesTheLaterConfiguration(t *testing.T) {
 	})
 }
 
-func TestAudit_MajorityRepairsTheOddReplica(t *testing.T) {
+func TestAudit_MajorityRepairsTheOddReplica(t *testing.T) { checkAuditRepairs(t, 0) }
+
+// Digests are compared only at equal indexes, and an idle cluster's indexes never change.
+func TestAudit_RepairsContentThatIsAheadOfTheLog(t *testing.T) { checkAuditRepairs(t, 5) }
+
+// checkAuditRepairs gives one node wrong content, which is ahead of the log by a number of entries.
+func checkAuditRepairs(t *testing.T, ahead uint64) {
 	for _, odd := range []string{"n1", "n3"} { // the leader, a follower
 		inWorld(t, 3, func(w *world) {
 			w.awaitWrite()
@@ -69,6 +75,7 @@ func TestAudit_MajorityRepairsTheOddReplica(t *testing.T) {
 			c, entry := w.find(odd).fsm.readApplied()
 			changed := *c
 			changed.File = content.File{Version: 1, Text: "bad memory"}
+			changed.Index, entry.Index = changed.Index+ahead, entry.Index+ahead
 			w.find(odd).fsm.current.Store(&applied{&changed, entry})
 			if w.judge(); w.find(odd).File().Text != "" || w.repairs.Load() != 1 {
 				w.t.Errorf("%s has %+v after %d repairs", odd, w.find(odd).File(), w.repairs.Load())
@@ -93,24 +100,6 @@ func TestInbox_KeepsAppliedEntries(t *testing.T) {
 		}
 		w.judge()
 	})
-}
-
-// Digests are compared only at equal indexes, and an idle cluster's indexes never change.
-func TestAudit_RepairsContentThatIsAheadOfTheLog(t *testing.T) {
-	for _, odd := range []string{"n1", "n3"} { // the leader, a follower
-		inWorld(t, 3, func(w *world) {
-			w.awaitWrite()
-			w.pass(2 * auditRetry)
-			c, entry := w.find(odd).fsm.readApplied()
-			ahead := *c
-			ahead.Index, ahead.File = c.Index+5, content.File{Version: 1, Text: "from a lost entry"}
-			entry.Index = ahead.Index
-			w.find(odd).fsm.current.Store(&applied{&ahead, entry})
-			if w.judge(); w.repairs.Load() != 1 {
-				w.t.Errorf("%s: %d repairs", odd, w.repairs.Load())
-			}
-		})
-	}
 }
 
 // A fallback has put n3's demotion into its snapshot, but the leader of that entry has failed before the commit.
