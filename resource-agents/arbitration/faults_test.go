@@ -67,8 +67,9 @@ func (w *world) trackWatermark(s *server) {
 // trackQuorumPosition notes what the primary's previous report shows under the present record, as a monitor does. A
 // later primary that lacked this write would keep its replicas from being rewound.
 func (w *world) trackQuorumPosition(p *server) {
-	if at := int(w.record.QuorumPosition(p.health)); at > 0 && p.name == w.record.Primary {
-		w.confirmed[p.log[at-1]] = at - 1
+	if at := w.record.QuorumPosition(p.health); at > 0 && p.name == w.record.Primary &&
+		w.record.IsDurable(Horizon{p.log[at-1].term, at}) {
+		w.confirmed[p.log[at-1]] = int(at) - 1
 	}
 	p.health = Health{Primary: true, Position: uint64(len(p.log))}
 	for _, s := range w.servers {

@@ -63,8 +63,12 @@ func (r Record) ReplicatedPosition(all []Member) (position uint64) {
 	return position
 }
 
-// QuorumPosition returns up to where the primary's report shows its WAL on Copies members, 0 if it shows too few. Every
-// later primary has that WAL, unless a member was put back to a snapshot or an administrator has forced a failover.
+// IsDurable reports whether every later primary has the WAL up to a QuorumPosition, unless a member was put back to a
+// snapshot or an administrator has forced a failover. As in raft, WAL of an earlier term is not durable just because
+// a quorum has it: a member with a term in between would win the election.
+func (r Record) IsDurable(quorum Horizon) bool { return quorum.Timeline == r.Term }
+
+// QuorumPosition returns up to where the primary's report shows its WAL on Copies members, 0 if it shows too few.
 func (r Record) QuorumPosition(primary Health) uint64 {
 	flushed := map[string]uint64{}
 	for _, s := range primary.Senders {

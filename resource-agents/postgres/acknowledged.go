@@ -26,10 +26,10 @@ func (x watermarks) noteAcknowledged(r arbitration.Record, f facts) {
 		return
 	}
 	position := min(r.QuorumPosition(x.reports[r.Primary]), f.position)
-	if position%walPageSize == 0 { // it may be in a record, which a promotion drops
+	end := x.locate(position)
+	if position%walPageSize == 0 || !r.IsDurable(end) { // a page can end in a record, which a promotion drops
 		return
 	}
-	end := x.locate(position)
 	text := fmt.Sprintf(acknowledgedFormat, x.dir().system(), r.Generation, end.Timeline, end.Position)
 	if old, _ := os.ReadFile(x.acknowledgedFile()); string(old) == text {
 		return

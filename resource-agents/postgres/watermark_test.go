@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -282,4 +283,30 @@ func TestRestore_ReachesTheEndOfTheArchive(t *testing.T) {
 	c.await("it may be promoted", func() bool { return c.score(nodeA) != 0 })
 	c.promote(nodeA)
 	c.expect(nodeA, "select count(*) from t", "2")
+}
+
+// Until a replica has WAL of the new timeline, a member with a timeline in between would still win an election.
+func TestAcknowledged_ExcludesInheritedWAL(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	for _, flushed := range []struct {
+		sinceFork int64
+		isNoted   bool
+	}{{-8, false}, {8, true}} {
+		err := c.call(nodeA, "monitor", func(ctx context.Context, x *instance) error {
+			f, err := x.engine.facts(ctx)
+			r := c.record()
+			fork := postgreSQL{x}.wal().listWAL().forks(r.Term)[0].at
+			x.reports = map[string]arbitration.Health{nodeA: {Primary: true, Position: f.position,
+				Senders: []arbitration.Sender{{Node: nodeB, Flushed: uint64(int64(fork) + flushed.sinceFork)}}}}
+			_ = os.Remove(x.watermarks().acknowledgedFile())
+			x.watermarks().noteAcknowledged(r, f)
+			if got := exists(x.watermarks().acknowledgedFile()); got != flushed.isNoted {
+				t.Errorf("%d bytes after the fork: noted is %v", flushed.sinceFork, got)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 }
