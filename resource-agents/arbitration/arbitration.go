@@ -23,6 +23,8 @@
 //
 // A member that is proven dead counts for the majority, and nobody waits for it. Without that proof, a majority of the set has to be
 // locked, and an old primary that does not answer gets the time that it needs to see that it has lost its quorum.
+// A member that restarts loses its lock, and follows such a primary until the new generation is recorded. So the
+// candidate checks the locks again after it has recorded that (IsPrimaryUnknown, IsComplete).
 package arbitration
 
 import (
@@ -85,6 +87,29 @@ type Input struct {
 	Failures int
 }
 
+// IsPrimaryUnknown reports whether the last primary may still be running.
+func (in Input) IsPrimaryUnknown() bool {
+	old := in.Record.Primary
+	return old != "" && !harmless(in, old) &&
+		!slices.ContainsFunc(in.Members, func(x Member) bool { return x.Node == old && in.isLocked(x) })
+}
+
+// IsComplete reports whether the locked members that are not ahead of a candidate intersect every quorum. It then has
+// every acknowledged write.
+func (in Input) IsComplete(candidate Member) bool {
+	var contained []string
+	for _, x := range in.Members {
+		if in.isLocked(x) && x.Term != 0 && Newest(x, candidate) >= 0 {
+			contained = append(contained, x.Node)
+		}
+	}
+	return in.Record.Covers(contained)
+}
+
+func (in Input) isLocked(x Member) bool {
+	return !x.Dead && x.Locked == in.Record.Generation && x.Source == ""
+}
+
 // Verb is what a member has to do.
 type Verb string
 
@@ -122,15 +147,15 @@ type Machine struct {
 
 // rules are the decisions on which safety rests. Tests replace them by wrong ones, and must notice.
 type rules struct {
-	enough func(in Input, locked []string) string
-	less   func(a, b Member) int
-	over   func(lock int, r Record) bool
-	covers func(r Rule, names []string) bool
+	enough     func(in Input, locked []string) string
+	less       func(a, b Member) int
+	over       func(lock int, r Record) bool
+	isComplete func(in Input, candidate Member) bool
 }
 
 // New makes a machine.
 func New(patience time.Duration) *Machine {
-	return &Machine{Patience: patience, rules: rules{enough, Newest, over, Rule.Covers}}
+	return &Machine{Patience: patience, rules: rules{enough, Newest, over, Input.IsComplete}}
 }
 
 // Deadline is when Step has to be called again without news; zero if there is nothing to wait for.
@@ -199,11 +224,10 @@ func over(lock int, r Record) bool { return lock < r.Generation }
 func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 	var locked []Member
 	var names []string
-	waiting := ""
 	for _, x := range in.Members {
 		switch {
 		case x.Dead:
-		case x.Locked != in.Record.Generation || x.Source != "":
+		case !in.isLocked(x):
 			out = append(out, Output{Do: Lock, Node: x.Node})
 		case x.Term != 0 || in.Record.Generation == 0 && !x.IsRestored(): // without data it has no copy of anything
 			locked, names = append(locked, x), append(names, x.Node)
@@ -217,11 +241,9 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 		}
 		return append(out, Output{Do: Wait, Why: why})
 	}
-	if old := in.Record.Primary; old != "" && !slices.Contains(names, old) && !harmless(in, old) && now.Before(m.missed.Add(m.Patience)) {
-		waiting = old + " may still accept writes, until it notices that it has lost quorum"
-	}
-	if waiting != "" {
-		return append(out, Output{Do: Wait, Why: waiting})
+	if in.IsPrimaryUnknown() && now.Before(m.missed.Add(m.Patience)) {
+		return append(out, Output{Do: Wait,
+			Why: in.Record.Primary + " may still accept writes, until it notices that it has lost quorum"})
 	}
 	return append(out, m.choose(in, locked))
 }
@@ -288,17 +310,18 @@ func (m *Machine) choose(in Input, locked []Member) Output {
 	if i < 0 {
 		return Output{Do: Wait, Why: in.Choice + " is not a synchronous replica that takes part in the election"}
 	}
-	var contained []string // the members whose WAL the candidate has
+	isBehind := false
 	for _, x := range locked {
 		switch {
 		case m.rules.less(x, locked[i]) >= 0:
-			contained = append(contained, x.Node)
-		case !slices.Contains(in.Unreachable, x.Node):
+		case slices.Contains(in.Unreachable, x.Node):
+			isBehind = true
+		default:
 			return Output{Do: Fetch, Node: in.Choice, From: x.Node, Why: x.Node + " has writes that it lacks"}
 		}
 	}
 	// WAL that only unreachable members have is unacknowledged if the others intersect every quorum.
-	if len(contained) < len(locked) && !m.rules.covers(in.Record.Rule, contained) {
+	if isBehind && !m.rules.isComplete(in, locked[i]) {
 		return Output{Do: Yield, Node: in.Choice, Why: "cannot fetch WAL that may be acknowledged from " + best.Node}
 	}
 	return Output{Do: Promote, Node: in.Choice}

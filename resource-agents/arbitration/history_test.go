@@ -11,91 +11,6 @@ import (
 	"time"
 )
 
-// carryOut does what the arbiter has ordered. Any order may get lost.
-func (w *world) carryOut(orders []Output, read Record) {
-	for _, o := range orders {
-		s := w.named(o.Node)
-		if s == nil || !s.isManaged() || s.busy || !w.quiet && w.rng.IntN(6) == 0 {
-			continue
-		}
-		switch o.Do {
-		case Lock:
-			s.source, s.locked = nil, read.Generation
-			if w.quiet || w.rng.IntN(6) > 0 {
-				w.publish(s)
-			}
-		case Fetch:
-			s.source = w.named(o.From)
-			w.publish(s)
-		case Yield:
-			s.failures++
-		case Follow:
-			s.published = nil // first nobody may count its lock any more
-			s.source, s.locked = w.named(o.From), 0
-			w.publish(s)
-		case Demote:
-			s.primary, s.source = false, nil
-			w.publish(s)
-		case Promote:
-			if slices.ContainsFunc(w.servers, func(o *server) bool { return o.busy && w.quorate(o) }) && w.rng.IntN(8) > 0 {
-				continue // the cluster promotes one at a time, unless it has forgotten the first one
-			}
-			if !w.quiet && w.rng.IntN(2) == 0 {
-				s.busy = true
-				w.late = append(w.late, func() { w.promote(s, read) })
-			} else {
-				w.promote(s, read)
-			}
-		}
-	}
-}
-
-// goOn has the promotions take place that were decided.
-func (w *world) goOn() {
-	for _, do := range w.late {
-		do()
-	}
-	for _, s := range w.servers {
-		s.busy = false
-	}
-	w.late = nil
-}
-
-// arbitrate is a step of the side with a majority. It fences everybody else first, if it can.
-func (w *world) arbitrate() {
-	var in Input
-	in.Record, in.Quorate = w.record, true
-	for _, s := range w.servers {
-		if !w.quorate(s) {
-			if w.fencing {
-				w.crash(s)
-				in.Members = append(in.Members, Member{Node: s.name, Dead: true})
-			}
-			continue
-		}
-		if s.published == nil {
-			w.publish(s)
-		}
-		in.Members = append(in.Members, *s.published)
-	}
-	if !slices.ContainsFunc(w.servers, w.quorate) {
-		return
-	}
-	switch k := w.rng.IntN(3); {
-	case slices.ContainsFunc(in.Members, func(m Member) bool { return m.Primary }):
-	case w.quiet || k == 0:
-		in.Choice = w.schedule(in.Members)
-	case k == 1:
-		in.Choice = w.servers[w.rng.IntN(len(w.servers))].name
-	}
-	for _, s := range w.servers {
-		if in.Choice != "" && !streams(s, w.named(in.Choice)) {
-			in.Unreachable = append(in.Unreachable, s.name)
-		}
-	}
-	w.carryOut(w.arbiter.Step(w.now, in), in.Record)
-}
-
 // disturb is one random event.
 func (w *world) disturb() {
 	s := w.servers[w.rng.IntN(len(w.servers))]
@@ -109,6 +24,9 @@ func (w *world) disturb() {
 	if w.misbehaves && w.rng.IntN(20) == 0 {
 		w.misbehave(s)
 	}
+	if w.isUnstable {
+		w.disturbElection()
+	}
 	switch k := w.rng.IntN(200); {
 	case k < 45:
 		if s.primary {
@@ -121,7 +39,9 @@ func (w *world) disturb() {
 			w.upkeep(s)
 		}
 	case k < 123:
-		w.goOn()
+		if !w.isUnstable {
+			w.goOn()
+		}
 	case k < 126:
 		if s.up {
 			w.publish(s)
@@ -154,9 +74,7 @@ func (w *world) disturb() {
 		}
 		w.say("the network is cut; %s", s.name)
 	default:
-		for _, o := range w.servers {
-			o.side = 0
-		}
+		w.isolate(nil)
 	}
 	for _, p := range w.servers {
 		if p.up && p.primary {
@@ -269,12 +187,15 @@ func TestHistories_FindPlantedMistakes(t *testing.T) {
 			}
 		},
 		"unlock too early": func(w *world) {
-			w.misbehaves = false // it is rare enough without servers that are out of order
+			w.skipsRecheck = true // which would make up for it
 			w.arbiter.rules.over = func(int, Record) bool { return true }
 		},
 		"trust a restored directory": func(w *world) { w.forgets = true },
+		"trust that locks last": func(w *world) {
+			w.skipsRecheck, w.isUnstable, w.fencing = true, true, len(w.servers) == 2
+		},
 		"skip the WAL of any unreachable member": func(w *world) {
-			w.arbiter.rules.covers = func(Rule, []string) bool { return true }
+			w.arbiter.rules.isComplete = func(Input, Member) bool { return true }
 		},
 	} {
 		w, seed, _, _, _ := find(1, 20000, plant, func(w *world) bool { return len(w.broken) > 0 })
@@ -288,7 +209,7 @@ func TestHistories_FindPlantedMistakes(t *testing.T) {
 
 // The liveness check has to notice an election that waits for WAL which the quorum does not need.
 func TestHistories_FindAStuckElection(t *testing.T) {
-	insist := func(w *world) { w.arbiter.rules.covers = func(Rule, []string) bool { return false } }
+	insist := func(w *world) { w.arbiter.rules.isComplete = func(Input, Member) bool { return false } }
 	if w, _, _, _, _ := find(1, 2000, insist, func(w *world) bool { return w.stuck && w.promised > 0 }); w == nil {
 		t.Error("no history shows it")
 	}

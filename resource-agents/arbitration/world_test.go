@@ -41,29 +41,31 @@ type server struct {
 // world is a set in a cluster that fails at random. The record is replicated by the cluster: only a side with a majority changes it, and
 // only from the version that was read.
 type world struct {
-	rng         *rand.Rand
-	now         time.Time
-	servers     []*server
-	record      Record
-	fencing     bool
-	least       int
-	arbiter     *Machine
-	hasRestored bool     // a backup may have replaced the only copy of a write
-	misbehaves  bool     // servers get defects, and are restored
-	forgets     bool     // a planted mistake: watermarks are ignored
-	promised    int      // failovers that the status has promised
-	late        []func() // promotions that were decided and have not begun
-	quiet       bool     // no new faults
-	wears       bool     // disks are replaced, and replicas take a new base backup
-	gives       bool     // an administrator gives up the newest writes
-	written     int
-	acked       map[write]int // with their place in the log
-	confirmed   map[write]int // by QuorumPosition
-	taken       uint64        // the newest term in which a write was acknowledged
-	broken      []string      // acknowledged writes that are lost, or acknowledged by two
-	stuck       bool          // nothing is acknowledged although every member is there
-	promoted    int
-	trace       []string
+	rng          *rand.Rand
+	now          time.Time
+	servers      []*server
+	record       Record
+	fencing      bool
+	least        int
+	arbiter      *Machine
+	hasRestored  bool     // a backup may have replaced the only copy of a write
+	misbehaves   bool     // servers get defects, and are restored
+	forgets      bool     // a planted mistake: watermarks are ignored
+	skipsRecheck bool     // a planted mistake: locks are not checked again
+	isUnstable   bool     // promotions are slow, and faults come during elections
+	promised     int      // failovers that the status has promised
+	late         []func() // promotions that were decided and have not begun
+	quiet        bool     // no new faults
+	wears        bool     // disks are replaced, and replicas take a new base backup
+	gives        bool     // an administrator gives up the newest writes
+	written      int
+	acked        map[write]int // with their place in the log
+	confirmed    map[write]int // by QuorumPosition
+	taken        uint64        // the newest term in which a write was acknowledged
+	broken       []string      // acknowledged writes that are lost, or acknowledged by two
+	stuck        bool          // nothing is acknowledged although every member is there
+	promoted     int
+	trace        []string
 }
 
 // patience is what a primary gets to see that it has lost its quorum. A simulated one never sees that: no write may get lost all the same.
@@ -74,6 +76,7 @@ func newWorld(seed uint64) *world {
 	w := &world{rng: rng, now: time.Unix(1000, 0), fencing: rng.IntN(2) == 0, acked: map[write]int{}, arbiter: New(patience)}
 	w.confirmed = map[write]int{}
 	w.gives, w.misbehaves = seed%4 == 3, seed%3 != 0
+	w.isUnstable = seed%5 == 0
 	n := 3 + rng.IntN(5)
 	if w.wears = seed%2 == 0; seed%8 == 0 {
 		n, w.fencing = 2, true
@@ -161,14 +164,20 @@ func (w *world) replicate(s *server) {
 	for same > 0 && s.log[same-1] != from.log[same-1] {
 		same--
 	}
-	if same < len(s.log) && !from.primary && Newest(from.report(), s.report()) >= 0 {
-		return // only a primary or newer data causes a rewind, not a source that is behind or was restored
+	if same < len(s.log) && !from.primary {
+		return // only a primary causes a rewind
 	}
 	more := min(len(from.log)-same, 1+w.rng.IntN(4))
 	if same < len(s.log) && from.primary { // a rewind ends when the server has caught up
 		more, s.watermark = len(from.log)-same, Watermark{}
 	}
 	s.log = append(s.log[:same], from.log[same:same+more]...)
+}
+
+// hasDiverged reports whether a server has writes that another one lacks.
+func (s *server) hasDiverged(from *server) bool {
+	last := len(s.log) - 1
+	return last >= 0 && from.lacks(s.log[last], last)
 }
 
 // acknowledge answers the clients whose writes have enough copies.
@@ -266,44 +275,6 @@ func (w *world) publish(s *server) {
 	s.published = &m
 }
 
-// promote makes a server the primary, as an agent does: it reads, claims the next generation, and only then takes writes.
-func (w *world) promote(s *server, read Record) {
-	if !s.up || s.primary || s.locked != read.Generation || s.source != nil || w.verified(s).Term == 0 {
-		return
-	}
-	if s.defect == promotionFails {
-		s.failures++
-		return
-	}
-	next := read.After(s.report())
-	s.claim = next.Generation
-	if !w.claim(s, read, next) {
-		return
-	}
-	s.watermark = Watermark{Generation: next.Generation, Horizon: Horizon{s.report().Term, uint64(len(s.log))}}
-	if !w.quiet && w.rng.IntN(8) == 0 {
-		w.say("%s dies while it is promoted", s.name)
-		s.failures++
-		w.crash(s)
-		return
-	}
-	if !w.quiet && w.rng.IntN(8) == 0 {
-		w.say("%s is not promoted after all", s.name)
-		s.failures++
-		return
-	}
-	w.say("%s is primary %d with %d writes; %v", s.name, next.Generation, len(s.log), next.Rule)
-	w.checkComplete(s)
-	for _, o := range w.servers {
-		o.failures = 0
-	}
-	w.promoted++
-	s.primary, s.locked, s.term, s.rule = true, 0, next.Term, Rule{max(next.Copies, w.least+1), next.Members}
-	s.done, s.claim, s.health = len(s.log), 0, Health{}
-	w.write(s, 1)
-	w.publish(s)
-}
-
 // write has clients write something.
 func (w *world) write(p *server, n int) {
 	for range n {
@@ -321,7 +292,11 @@ func (w *world) empty(s *server) {
 			rest = append(rest, w.verified(o))
 		}
 	}
-	if s.primary || w.record.Generation == 0 || Awaited(w.record, rest) != nil {
+	record := w.record
+	if len(w.late) > 0 { // the last primary's data alone may no longer suffice in the next generation
+		record.Primary = ""
+	}
+	if s.primary || record.Generation == 0 || Awaited(record, rest) != nil {
 		return
 	}
 	w.say("%s has no data any more", s.name)

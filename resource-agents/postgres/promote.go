@@ -58,7 +58,7 @@ func (x election) elect(ctx context.Context) error {
 				x.peers().checkFirstPrimary(c, in.Members)); err != nil {
 				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 			}
-			in.Members = arbitration.WithoutForeignTerms(c.record, x.peers().withoutOtherSystems(in.Members), x.reports)
+			in.Members = x.withoutForeignData(c.record, in.Members)
 		}
 		if err == nil && c.record.Generation > 0 && !slices.Contains(c.record.Members, x.node) {
 			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is not a synchronous replica, so it may lack commits",
@@ -192,12 +192,7 @@ func (x election) lead(ctx context.Context, c configuration, all []arbitration.M
 	rule.Copies = max(rule.Copies, x.call.Int("min_standbys")+1)
 	err = together(
 		func() error { return x.quorum().enforce(ctx, rule) },
-		func() (err error) {
-			if err = x.dir().claim(next.Generation); err == nil {
-				c, err = x.peers().record(ctx, c, next)
-			}
-			return err
-		})
+		func() (err error) { c, err = x.recordGeneration(ctx, c, next, all); return err })
 	if err != nil {
 		return errors.Join(err, undo())
 	}
@@ -235,6 +230,40 @@ func (x election) lead(ctx context.Context, c configuration, all []arbitration.M
 		x.call.Logf("%v", err)
 	}
 	return nil
+}
+
+// recordGeneration records this node as the next primary. Its claim says that it has every acknowledged commit. While
+// the old primary may be running, that is certain only if the locks have lasted until the record has changed.
+func (x election) recordGeneration(ctx context.Context, c configuration, next arbitration.Record,
+	all []arbitration.Member,
+) (configuration, error) {
+	in := arbitration.Input{Record: c.record, Members: all}
+	if !in.IsPrimaryUnknown() {
+		if err := x.dir().claim(next.Generation); err != nil {
+			return c, err
+		}
+		return x.peers().record(ctx, c, next)
+	}
+	c, err := x.peers().record(ctx, c, next)
+	if err != nil {
+		return c, err
+	}
+	current, err := x.peers().members(ctx)
+	if err != nil {
+		return c, err
+	}
+	self := all[at(all, x.node)]
+	in.Members = withMember(x.withoutForeignData(in.Record, current), self)
+	if !in.IsComplete(self) {
+		return c, ocf.Errorf(ocf.ErrGeneric, "not promoted: a replica has left the election, so %s may have "+
+			"acknowledged more commits", in.Record.Primary)
+	}
+	return c, x.dir().claim(next.Generation)
+}
+
+// withoutForeignData corrects the reports of members that have another database, or were promoted by hand.
+func (x election) withoutForeignData(r arbitration.Record, all []arbitration.Member) []arbitration.Member {
+	return arbitration.WithoutForeignTerms(r, x.peers().withoutOtherSystems(all), x.reports)
 }
 
 // turnFile is there after a promotion until that is in the history. It has the name of the primary before.

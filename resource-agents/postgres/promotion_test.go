@@ -243,6 +243,6 @@ func TestStart_WhileTheDaemonsAreAway(t *testing.T) {
 			return err
 		}
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n2", Term: 1, Rule: arbitration.Rule{Copies: 1, Members: []string{"n1"}}}}
-		return x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1}})
+		return x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1}, {Node: "n2", Dead: true}})
 	})
 }

@@ -1,0 +1,68 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+// electWithoutPrimary locks nodeB and nodeC as if a partition had hidden nodeA, which stays the primary. The function
+// that it returns is the rest of nodeB's promotion.
+func (c *testCluster) electWithoutPrimary() (finish func() error) {
+	c.t.Helper()
+	var config configuration
+	var members []arbitration.Member
+	for _, node := range []string{nodeC, nodeB} {
+		c.ask(node, fmt.Sprintf(`do $$ begin while pg_last_wal_replay_lsn() - '0/0' < %d
+			loop perform pg_sleep(0.01); end loop; end $$`, c.member(nodeC).Position)) // nodeB must not be behind
+		if err := c.call(node, "notify", func(ctx context.Context, x *instance) (err error) {
+			if config, err = x.peers().configured(ctx); err != nil {
+				return err
+			}
+			return x.election().lockNow(ctx, nodeB)
+		}); err != nil {
+			c.t.Fatal(err)
+		}
+		members = append(members, c.member(node))
+	}
+	return func() error {
+		return c.call(nodeB, "promote", func(ctx context.Context, x *instance) error {
+			return x.election().lead(ctx, config, members)
+		})
+	}
+}
+
+func TestPromote_BesideAnUnfencedPrimary(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	if err := c.electWithoutPrimary()(); err != nil {
+		t.Fatal(err)
+	}
+	c.expect(nodeB, "select pg_is_in_recovery()", "f")
+}
+
+// A restart ends a lock. The replica then confirms commits of the old primary, which the candidate lacks.
+func TestPromote_NoticesALostLock(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	finish := c.electWithoutPrimary()
+
+	candidate := [2]string{nodeB, arbitration.Property(testResource)}
+	report := c.attrs[candidate]
+	delete(c.attrs, candidate) // the partition has moved
+	c.powerOff(nodeC)
+	c.powerOn(nodeC)
+	c.must(nodeC, "monitor")
+	c.ask(nodeA, "insert into t values (1)")
+	c.attrs[candidate] = report
+
+	if err := finish(); err == nil {
+		t.Fatalf("promoted with %s of 1 rows", c.ask(nodeB, "select count(*) from t"))
+	}
+	if isWorking(c.try(nodeA, "monitor")) {
+		t.Error("the old primary continues in the new generation")
+	}
+	c.must(nodeA, "demote")
+	c.promote(nodeB)
+	c.expect(nodeB, "select count(*) from t", "1")
+}
