@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -108,5 +109,20 @@ func TestTicket_NewDCKeepsTheEndOfTheLease(t *testing.T) {
 	}
 	if w.play("after 1s"); isGranted(w.m.Document()) {
 		t.Error("the ticket is granted beyond its lease")
+	}
+}
+
+// The other DC has already read this node's tickets, so it would never learn of the change.
+func TestTicket_IsNotWrittenOnADeposedDC(t *testing.T) {
+	w := newTicketWorld(t, "cluster n1 n1 n2 n3", "raft leader=n1", "view ring=1 members=n1,n2,n3",
+		"enlisted n1 n2 n3", "planned", "cib modify status "+leased, "planned")
+	revoke := "cib modify status " + strings.Replace(leased, `granted="true"`, `granted="false"`, 1)
+	w.m.Step(w.now, Enticed("n1", "n2"))
+	isRetry := func(o Output) bool { a, _ := o.(Answer); return errors.As(a.Err, new(Temporary)) }
+	if out := w.play(revoke); !slices.ContainsFunc(out, isRetry) || !isGranted(w.m.Document()) {
+		t.Errorf("the client is not told to retry: %v", out)
+	}
+	if w.play("after 1s", "enlisted n1", revoke); isGranted(w.m.Document()) {
+		t.Error("the write is refused although the node follows itself again")
 	}
 }
