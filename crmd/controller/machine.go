@@ -140,6 +140,9 @@ func (m *Machine) routeInput(in Input) {
 	case NodeReported:
 		tell[join.Input](m, m.members, join.Reported(in))
 	case CRMGone:
+		if in.Node == m.cluster.Node { // see Enticed
+			tell[election.Input](m, m.role, election.Contested{})
+		}
 		tell[join.Input](m, m.members, join.Disconnected(in))
 	case RemoteSilent:
 		for _, s := range in.Nodes {

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
-// pollInterval is how often the candidates ask for each other's raft log positions. Two may lead, or none, if a log
-// has changed since.
+// pollInterval is how often the candidates ask for each other's raft log positions. If a log has changed since, none
+// may lead, or two until one of them is Contested.
 const pollInterval = 5 * time.Second
 
 // positions are the raft log positions of the members of one view.

@@ -54,6 +54,9 @@ type Grown struct{}
 // Refused says that a member has not joined. It may follow a newer generation: its own, if it was alone for a moment.
 type Refused struct{}
 
+// Contested says that this node has joined another DC. An acting DC then compares the raft log positions again.
+type Contested struct{}
+
 // Renew starts a new generation if one is needed, and it is clear that this node leads. If several DCs with equal
 // generations had the members join at the same time, some would follow the one that resigns.
 type Renew struct{}
@@ -66,6 +69,7 @@ func (DCHeard) input()     {}
 func (Fenced) input()      {}
 func (Grown) input()       {}
 func (Refused) input()     {}
+func (Contested) input()   {}
 func (Renew) input()       {}
 
 // Campaign asks raft to elect this node. With PreVote, a leader that this node has not heard of is not deposed.
@@ -145,6 +149,10 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.outdated = true
 	case Refused:
 		m.outdated = m.outdated || m.generation.Before(m.nextGeneration())
+	case Contested:
+		if m.acting {
+			m.positions.askAgain = now
+		}
 	case Renew:
 		if m.outdated && !m.undecided {
 			m.renewGeneration()
