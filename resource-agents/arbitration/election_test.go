@@ -11,22 +11,23 @@ func (w *world) carryOut(orders []Output, read Input) {
 		}
 		switch o.Do {
 		case Lock:
-			s.source, s.locked = nil, read.Record.Generation
+			s.source, s.locked, s.relays = nil, read.Record.Generation, false
 			if w.quiet || w.rng.IntN(6) > 0 {
 				w.publish(s)
+				w.relay(s, w.named(read.Choice))
 			}
 		case Fetch:
 			if from := w.named(o.From); s.hasDiverged(from) {
 				s.failures++
 			} else {
-				s.source = from
+				s.source, s.relays = from, false
 				w.publish(s)
 			}
 		case Yield:
 			s.failures++
 		case Follow:
 			s.published = nil // first nobody may count its lock any more
-			s.source, s.locked = w.named(o.From), 0
+			s.source, s.locked, s.relays = w.named(o.From), 0, false
 			w.publish(s)
 		case Demote:
 			s.primary, s.source = false, nil
@@ -37,8 +38,7 @@ func (w *world) carryOut(orders []Output, read Input) {
 				continue // the cluster promotes one at a time, unless it has forgotten the first one
 			}
 			if !w.quiet && w.rng.IntN(2) == 0 {
-				s.busy = true
-				w.late = append(w.late, func() { w.promote(s, read) })
+				w.postpone(s, func() { w.promote(s, read) })
 			} else {
 				w.promote(s, read)
 			}
@@ -46,15 +46,30 @@ func (w *world) carryOut(orders []Output, read Input) {
 	}
 }
 
+// relay has a replica that was just locked stream from the candidate. The cluster does not announce a promotion again
+// while it is in flight.
+func (w *world) relay(s, candidate *server) {
+	if candidate != nil && candidate != s && !candidate.primary && !candidate.busy && w.verified(s).Term != 0 {
+		s.source, s.relays = candidate, true
+	}
+}
+
+// postpone interrupts a promotion until goOn.
+func (w *world) postpone(s *server, rest func()) {
+	s.busy = true
+	w.late = append(w.late, rest)
+}
+
 // goOn has the promotions take place that were decided.
 func (w *world) goOn() {
-	for _, do := range w.late {
-		do()
-	}
+	late := w.late
+	w.late = nil
 	for _, s := range w.servers {
 		s.busy = false
 	}
-	w.late = nil
+	for _, do := range late {
+		do()
+	}
 }
 
 // arbitrate is a step of the side with a majority. It fences everybody else first, if it can.
@@ -95,9 +110,10 @@ func (w *world) arbitrate() {
 // promote makes a server the primary, as an agent does: it records the next generation before it takes writes.
 func (w *world) promote(s *server, in Input) {
 	read := in.Record
-	if !s.up || s.primary || s.locked != read.Generation || s.source != nil || w.verified(s).Term == 0 {
+	if !s.up || s.primary || s.locked != read.Generation || s.report().Source != "" || w.verified(s).Term == 0 {
 		return
 	}
+	s.source = nil // the notification of its own promotion has ended a relay
 	if s.defect == promotionFails {
 		s.failures++
 		return
@@ -127,8 +143,25 @@ func (w *world) promote(s *server, in Input) {
 		s.failures++
 		return
 	}
+	if !w.quiet && w.rng.IntN(3) == 0 {
+		w.say("%s pauses in its promotion", s.name)
+		crashes := s.crashes
+		w.postpone(s, func() {
+			if s.crashes == crashes {
+				w.takeWrites(s, next)
+			}
+		})
+		return
+	}
+	w.takeWrites(s, next)
+}
+
+// takeWrites ends a promotion. If it has paused, another server may have been promoted since.
+func (w *world) takeWrites(s *server, next Record) {
 	w.say("%s is primary %d with %d writes; %v", s.name, next.Generation, len(s.log), next.Rule)
-	w.checkComplete(s)
+	if next.Generation == w.record.Generation {
+		w.checkComplete(s)
+	}
 	for _, o := range w.servers {
 		o.failures = 0
 	}

@@ -27,6 +27,8 @@ type server struct {
 	rule    Rule   // that it enforces
 	busy    bool   // being promoted, and does nothing else until that has ended
 	source  *server
+	relays  bool // its source is a candidate, which its reports omit
+	crashes int
 	locked  int
 	claim   int // on its disk, as the log is
 	// published is what it last said of itself, which others go by; nil after a restart.
@@ -54,7 +56,7 @@ type world struct {
 	skipsRecheck bool     // a planted mistake: locks are not checked again
 	isUnstable   bool     // promotions are slow, and faults come during elections
 	promised     int      // failovers that the status has promised
-	late         []func() // promotions that were decided and have not begun
+	late         []func() // promotions that were decided and have not ended
 	quiet        bool     // no new faults
 	wears        bool     // disks are replaced, and replicas take a new base backup
 	gives        bool     // an administrator gives up the newest writes
@@ -262,7 +264,7 @@ func (s *server) report() Member {
 	if len(s.log) > 0 {
 		m.Term = s.log[len(s.log)-1].term
 	}
-	if s.source != nil {
+	if s.source != nil && !s.relays {
 		m.Source = s.source.name
 	}
 	return m
@@ -310,7 +312,7 @@ func (w *world) empty(s *server) {
 func (w *world) giveUp() {
 	var heir *server
 	for _, s := range w.servers {
-		if s.primary && w.quorate(s) {
+		if (s.primary || s.busy) && w.quorate(s) { // hcs refuses while a missing server may be running
 			return
 		}
 	}
@@ -356,6 +358,7 @@ func (w *world) bury() bool {
 
 func (w *world) crash(s *server) {
 	s.up, s.busy, s.primary, s.source, s.locked, s.published = false, false, false, nil, 0, nil
+	s.crashes++
 }
 
 func (w *world) String() string { return strings.Join(w.trace, "\n") }
