@@ -171,8 +171,9 @@ func (m *Machine) publishReachability(now time.Time, n *node) {
 	}
 	published := status.UnreachableFrom()
 	isNews := slices.ContainsFunc(hosts, func(host string) bool { return !slices.Contains(published, host) })
-	if !isNews && (len(p.pending) > 0 || len(hosts) == len(published)) {
-		return // a node that is back gets one plan, not one for each member
+	// A node that is back gets one plan, not one for each member. One that needs a host cannot wait for a lost member.
+	if !isNews && (len(p.pending) > 0 && !m.lacksHost(n) || len(hosts) == len(published)) {
+		return
 	}
 	if status = m.Cluster.EditStatus(n.Name); !status.IsRemote() {
 		status.MarkRemote(livestatus.Absent, "unreachable")

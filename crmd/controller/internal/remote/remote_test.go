@@ -308,3 +308,22 @@ func TestSilence_OfAStalledDaemonIsRecordedAlsoAfterTheGracePeriod(t *testing.T)
 		t.Errorf("recorded %+v", pause)
 	}
 }
+
+// The host is lost during a round of probes, which then does not end. Without a host, the plan would drain the node.
+func TestLostHost_DoesNotDelayLiftingTheBansOfOthers(t *testing.T) {
+	d := newDC()
+	d.step(remote.Configured{Nodes: []remote.Config{far}})
+	d.step(remote.Begin{Action: &graph.Action{ID: 1, Kind: graph.Resource, Task: "start", Node: "n3",
+		Resource: &graph.Primitive{ID: "far", Class: "ocf", Provider: "pacemaker", Type: "remote"}}})
+	d.answer(api.Refused, api.Refused, api.Reachable) // its daemon has started during the round
+	d.record("n3", "start")
+	d.join()
+	d.wait(time.Second)
+	if d.answer(api.Reachable, api.Reachable); len(d.StatusOf("far").UnreachableFrom()) != 2 {
+		t.Fatalf("the bans are %v before the round has ended", d.StatusOf("far").UnreachableFrom())
+	}
+	d.step(remote.Fenced{Node: "n3"})
+	if d.wait(time.Second); len(d.StatusOf("far").UnreachableFrom()) > 0 {
+		t.Errorf("%v are still banned", d.StatusOf("far").UnreachableFrom())
+	}
+}
