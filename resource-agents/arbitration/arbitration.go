@@ -154,8 +154,8 @@ type rules struct {
 }
 
 // New makes a machine.
-func New(patience time.Duration) *Machine {
-	return &Machine{Patience: patience, rules: rules{enough, Newest, over, Input.IsComplete}}
+func New(quorumTimeout time.Duration) *Machine {
+	return &Machine{Patience: quorumTimeout, rules: rules{enough, Newest, over, Input.IsComplete}}
 }
 
 // Deadline is when Step has to be called again without news; zero if there is nothing to wait for.
@@ -241,7 +241,7 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 		}
 		return append(out, Output{Do: Wait, Why: why})
 	}
-	if in.IsPrimaryUnknown() && now.Before(m.missed.Add(m.Patience)) {
+	if in.IsPrimaryUnknown() && now.Before(m.Deadline()) {
 		return append(out, Output{Do: Wait,
 			Why: in.Record.Primary + " may still accept writes, until it notices that it has lost quorum"})
 	}

@@ -65,12 +65,9 @@ func (w *world) disturb() {
 		alone := w.rng.IntN(3) > 0 // who was cut off before comes back at the same moment
 		for _, o := range w.servers {
 			o.side = w.rng.IntN(2)
-			if alone {
-				o.side = 0
-			}
 		}
 		if alone {
-			s.side = 1
+			w.isolate(s)
 		}
 		w.say("the network is cut; %s", s.name)
 	default:
