@@ -122,6 +122,9 @@ func TestTicket_IsNotWrittenOnADeposedDC(t *testing.T) {
 	if out := w.play(revoke); !slices.ContainsFunc(out, isRetry) || !isGranted(w.m.Document()) {
 		t.Errorf("the client is not told to retry: %v", out)
 	}
+	if out := w.m.Step(w.now, Cleanup{Ticket: 9}); !slices.ContainsFunc(out, isRetry) {
+		t.Errorf("a cleanup is not retried: %v", out)
+	}
 	if w.play("after 1s", "enlisted n1", revoke); isGranted(w.m.Document()) {
 		t.Error("the write is refused although the node follows itself again")
 	}

@@ -95,6 +95,9 @@ func (m *Machine) AwaitsHistory() bool {
 	})
 }
 
+// IsOwnNodeJoined is false while this DC's own node may follow another DC, whose status would replace this one's.
+func (m *Machine) IsOwnNodeJoined() bool { return m.Member(m.c.Node).IsReady() }
+
 // HasUnheard reports whether a member has yet to answer or be fenced.
 func (m *Machine) HasUnheard() bool {
 	for _, x := range m.members {

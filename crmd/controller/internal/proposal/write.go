@@ -32,8 +32,8 @@ func (m *Machine) write(now time.Time, w Write) {
 	switch {
 	case persists && m.parts.Role.IsActing():
 		m.writeWithoutRaft(now, w, res)
-	case !persists && w.With == nil && res.Status && !m.parts.Members.Member(m.parts.Cluster.Node).IsReady():
-		m.out.Add(Answer{Ticket: w.Ticket, Err: errNotJoined}) // another DC's status would replace the change
+	case !persists && w.With == nil && res.Status && !m.parts.Members.IsOwnNodeJoined():
+		m.out.Add(Answer{Ticket: w.Ticket, Err: errNotJoined})
 	case !persists && w.With == nil && res.Status:
 		m.replaceStatus(res.Doc.Child("status"), w.Command.Op == cib.OpReplace)
 		m.out.Add(Answer{Ticket: w.Ticket, Result: &res})
