@@ -82,7 +82,7 @@ type Remembered struct{ Met []Met }
 // Tickets is a node's copy of the tickets in the status section. As an input, it is this node's from before its crmd
 // restarted.
 type Tickets struct {
-	// Revision orders the copies: the Unix ms of the last change on the DC's clock, but always above the one before.
+	// Revision orders the copies: the higher one is newer.
 	Revision int64  `json:"revision"`
 	XML      string `json:"xml,omitempty"` // "" when the element was deleted
 }

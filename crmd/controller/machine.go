@@ -178,7 +178,7 @@ func (m *Machine) routeInput(in Input) {
 		switch {
 		case !m.role.Leads():
 			m.emit(Answer{Ticket: in.Ticket, Err: ErrNotDC})
-		case m.members.AwaitsHistory(), !m.members.IsOwnNodeJoined(): // it may not know the failures to delete yet
+		case m.members.AwaitsHistory(): // it may not know the failures to delete yet
 			m.emit(Answer{Ticket: in.Ticket, Err: Temporary{errHistoriesPending}})
 		default:
 			tell[ophistory.Input](m, m.histories, ophistory.Cleanup(in))

@@ -105,14 +105,3 @@ func (m *Machine) routeMirror(in Mirrored) {
 		m.tickets.Mirror(in.Tickets, m.cluster.Status)
 	}
 }
-
-// adoptTickets takes a node's copy if it is newer. Once a DC has planned, its own counts.
-func (m *Machine) adoptTickets(node string, t Tickets) {
-	if m.members.IsSettled() {
-		return
-	}
-	if err := m.tickets.Adopt(t.Revision, t.XML, m.cluster.Status); err != nil {
-		m.emit(Note{Kind: "protocol", Subject: node, Loud: true,
-			Text: "cannot read the tickets of " + node + ": " + err.Error()})
-	}
-}

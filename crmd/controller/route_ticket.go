@@ -3,6 +3,7 @@ package controller
 import (
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ticket"
 )
 
@@ -13,9 +14,27 @@ func (m *Machine) trackTickets(in Input) {
 		from = ticket.FromClient
 	}
 	m.leases.Observe(m.now, m.cluster.Status, from)
-	if m.role.Leads() {
+	if !m.role.Leads() {
+		return
+	}
+	if m.cluster.View.Quorum.Quorate {
 		m.tickets.Revise(m.now, m.cluster.Status)
-		m.enforceLeases()
+	} else {
+		m.tickets.Amend(m.cluster.Status)
+	}
+	m.enforceLeases()
+}
+
+// adoptTickets takes a node's copy if it is newer.
+func (m *Machine) adoptTickets(node string, t Tickets) {
+	before := m.cluster.Status.Tickets()
+	if err := m.tickets.Adopt(t.Revision, t.XML, m.cluster.Status); err != nil {
+		m.emit(Note{Kind: "protocol", Subject: node, Loud: true,
+			Text: "cannot read the tickets of " + node + ": " + err.Error()})
+	}
+	if m.members.IsSettled() && !before.Equal(m.cluster.Status.Tickets()) {
+		m.note("ticket", node, node+" has joined with newer tickets, which replace the DC's")
+		m.route(effect.Replan{Reason: "Newer tickets from " + node})
 	}
 }
 

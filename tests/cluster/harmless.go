@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -32,10 +33,12 @@ var harmlessKinds = []faultKind{
 		}
 	}},
 	{"a ticket changes and the DC's crmd restarts", func(c *Cluster, e event) {
-		c.flipTicket(func(dc *node) { c.restartCRMs(e.last/4, dc) })
+		c.flipTicket("site", func(dc *node) { c.restartCRMs(e.last/4, dc) })
+		c.flipTicketOnNextDC("other")
 	}},
 	{"a ticket changes and every crmd restarts", func(c *Cluster, e event) {
-		c.flipTicket(func(*node) { c.restartCRMs(e.last/4, c.present()...) })
+		c.flipTicket("site", func(*node) { c.restartCRMs(e.last/4, c.present()...) })
+		c.flipTicketOnNextDC("other")
 	}},
 	{"several clients write at once", func(c *Cluster, e event) { c.writeConcurrently(2 + e.with%4) }},
 }
@@ -49,6 +52,11 @@ type harmlessState struct {
 	linkDown bool
 	rolling  bool
 	clients  []*admin
+	tickets  map[string]*ticketWrites
+}
+
+// ticketWrites is what the administrator has written to a ticket.
+type ticketWrites struct {
 	// granted lists the values that the ticket may have: the last acknowledged one, and later unanswered ones.
 	granted []string
 	flips   int
@@ -93,24 +101,40 @@ func (c *Cluster) restartCRMs(pause time.Duration, nodes ...*node) {
 }
 
 // flipTicket grants or revokes a ticket, and calls acknowledged right after the DC's answer.
-func (c *Cluster) flipTicket(acknowledged func(dc *node)) {
-	dc, h := c.leader(), &c.harmless
+func (c *Cluster) flipTicket(id string, acknowledged func(dc *node)) {
+	dc, h := c.leader(), c.harmless.tickets[id]
 	if dc == nil {
 		return
 	}
 	h.flips++
 	flip, value := h.flips, fmt.Sprint(h.flips%2 == 1)
 	h.granted = append(h.granted, value)
-	command := modify("status", `<status><tickets><ticket_state id="site" granted="%s"/></tickets></status>`, value)()
+	command := modify("status", `<status><tickets><ticket_state id="%s" granted="%s"/></tickets></status>`, id, value)()
 	command.Client, command.User, command.Now = "crm_ticket", "root", dc.clock().Unix()
-	request := func(id int) controller.Input { return controller.CIBCommand{Ticket: id, Command: command} }
+	request := func(number int) controller.Input { return controller.CIBCommand{Ticket: number, Command: command} }
 	dc.ask(request, func(answer controller.Answer) {
 		if answer.Err == nil && flip == h.flips {
-			c.note("administrator: granted=%s is acknowledged by %s", value, dc.n.name)
+			c.note("administrator: granted=%s of ticket %s is acknowledged by %s", value, id, dc.n.name)
 			h.granted = []string{value}
 			c.net.At(time.Microsecond, func() { acknowledged(dc.n) })
 		}
 	})
+}
+
+// flipTicketOnNextDC flips a ticket in the first millisecond of the next DC, which may lack the members' tickets.
+func (c *Cluster) flipTicketOnNextDC(id string) {
+	last := c.leader()
+	var awaitDC func()
+	awaitDC = func() {
+		switch dc := c.leader(); {
+		case c.calm:
+		case dc != nil && dc != last:
+			c.flipTicket(id, func(*node) {})
+		default:
+			c.net.At(time.Millisecond, awaitDC)
+		}
+	}
+	awaitDC()
 }
 
 // writeConcurrently has several clients write at the same moment, each to a property of its own.
@@ -136,8 +160,10 @@ func (c *Cluster) checkHarmless() {
 	if _, err := cibxml.Parse(doc.Compact()); err != nil {
 		c.fail("the CIB %s cannot be read back: %v", cib.VersionOf(doc), err)
 	}
-	granted := doc.Child("status").Child("tickets").Child("ticket_state").Get("granted")
-	if !slices.Contains(c.harmless.granted, granted) {
-		c.fail("the ticket was acknowledged as granted=%q and is %q", c.harmless.granted, granted)
+	for _, id := range slices.Sorted(maps.Keys(c.harmless.tickets)) {
+		granted := doc.Child("status").Child("tickets").Find("ticket_state", id).Get("granted")
+		if want := c.harmless.tickets[id].granted; !slices.Contains(want, granted) {
+			c.fail("ticket %s was acknowledged as granted=%q and is %q", id, want, granted)
+		}
 	}
 }

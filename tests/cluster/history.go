@@ -59,7 +59,8 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 	c := newCluster(h.seed, s, trace)
 	c.mistake, c.inputs = h.mistake, h.inputs
 	c.form()
-	c.harmless = harmlessState{active: s.harmless, granted: []string{""}}
+	c.harmless = harmlessState{active: s.harmless,
+		tickets: map[string]*ticketWrites{"site": {granted: []string{""}}, "other": {granted: []string{""}}}}
 	c.remotes.guarded = s.gentle
 	end := time.Duration(0)
 	for _, e := range h.events {

@@ -86,17 +86,21 @@ func (m *Machine) isStarting(x *Member) bool {
 	return m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan))
 }
 
+// IsStatusCurrent is false while a newer status may be about to replace this DC's: that of another DC, which its own
+// node follows, or the tickets of a member that is joining.
+func (m *Machine) IsStatusCurrent() bool {
+	return m.Member(m.c.Node).IsReady() &&
+		!slices.ContainsFunc(m.Names(), func(name string) bool { return m.isStarting(m.members[name]) })
+}
+
 // AwaitsHistory reports whether a member's operation history may be about to arrive. One that may be running resources
 // has the whole grace period for that.
 func (m *Machine) AwaitsHistory() bool {
-	return slices.ContainsFunc(m.Names(), func(name string) bool {
+	return !m.IsStatusCurrent() || slices.ContainsFunc(m.Names(), func(name string) bool {
 		x := m.members[name]
-		return m.isStarting(x) || m.isNew(x) && m.mayRunResources(x) && m.c.Now.Before(x.since.Add(m.timeouts.Grace))
+		return m.isNew(x) && m.mayRunResources(x) && m.c.Now.Before(x.since.Add(m.timeouts.Grace))
 	})
 }
-
-// IsOwnNodeJoined is false while this DC's own node may follow another DC, whose status would replace this one's.
-func (m *Machine) IsOwnNodeJoined() bool { return m.Member(m.c.Node).IsReady() }
 
 // HasUnheard reports whether a member has yet to answer or be fenced.
 func (m *Machine) HasUnheard() bool {

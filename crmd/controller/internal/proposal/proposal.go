@@ -38,7 +38,7 @@ var (
 	ErrBusy  = fmt.Errorf("the change was not made: %d other changes are already queued for the raft log",
 		MaxQueued)
 	errBaseLost    = Temporary{errors.New("the change was not made, because an earlier one failed; try again")}
-	errNotJoined   = Temporary{errors.New("the status was not changed, because the DC is changing; try again")}
+	errNotJoined   = Temporary{errors.New("the status was not changed, because nodes are joining the DC; try again")}
 	errModeChanged = Temporary{errors.New(
 		"the change was not made, because raft lost or regained its majority; try again")}
 )

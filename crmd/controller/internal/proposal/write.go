@@ -32,7 +32,8 @@ func (m *Machine) write(now time.Time, w Write) {
 	switch {
 	case persists && m.parts.Role.IsActing():
 		m.writeWithoutRaft(now, w, res)
-	case !persists && w.With == nil && res.Status && !m.parts.Members.IsOwnNodeJoined():
+	case !persists && w.With == nil && (res.Status || w.Command.Section == "status") &&
+		!m.parts.Members.IsStatusCurrent(): // a write that changes nothing in an outdated status is lost too
 		m.out.Add(Answer{Ticket: w.Ticket, Err: errNotJoined})
 	case !persists && w.With == nil && res.Status:
 		m.replaceStatus(res.Doc.Child("status"), w.Command.Op == cib.OpReplace)

@@ -1,6 +1,6 @@
 // Package ticket keeps the status section's tickets, and revokes those whose lease has expired. Unlike the operation
 // history, no node can report tickets again from its own state. So every node keeps its copy across a restart of crmd,
-// and a new DC takes the newest.
+// and the DC takes the newest of those that join it.
 package ticket
 
 import (
@@ -12,7 +12,7 @@ import (
 
 // Copy is the tickets element that a revision stands for. The zero value knows of no tickets.
 type Copy struct {
-	// Revision is the Unix ms of the last change on the DC's clock, but always above the one before.
+	// Revision orders the copies. See Revise and Amend.
 	Revision int64
 	element  *cibxml.Element
 }
@@ -25,15 +25,16 @@ func (c *Copy) XML() string {
 	return c.element.Compact()
 }
 
-// Revise gives the tickets on the DC a new revision if a client has changed them.
+// Revise gives the tickets on the DC a new revision if a client has changed them: the Unix ms on the DC's clock, but
+// always above the one before.
 func (c *Copy) Revise(now time.Time, s *livestatus.Section) {
 	if e := s.Tickets(); !e.Equal(c.element) {
 		*c = Copy{max(c.Revision+1, now.UnixMilli()), e}
 	}
 }
 
-// Amend is Revise for the DC's own change. The revision grows by one only, so that a revocation in a partition that has
-// missed booth's renewals does not outrank them.
+// Amend is Revise for a change that must not outrank the writes of another partition: the expiry of a lease, or a write
+// without quorum. The revision grows by one only.
 func (c *Copy) Amend(s *livestatus.Section) {
 	if e := s.Tickets(); !e.Equal(c.element) {
 		*c = Copy{c.Revision + 1, e}
