@@ -67,6 +67,9 @@ func (w *world) strike(k kill) (hit bool, end func()) {
 	if k.onDC {
 		victim = dc
 	}
+	if slices.Contains(w.Bare(), victim) {
+		k.daemon = "holdfast-remote" // its only daemon
+	}
 	if k.daemon == "corosyncd" {
 		w.harmed = append(w.harmed, victim.Name)
 	}
