@@ -14,7 +14,7 @@ func (w *world) carryOut(orders []Output, read Input) {
 			s.source, s.locked, s.relays = nil, read.Record.Generation, false
 			if w.quiet || w.rng.IntN(6) > 0 {
 				w.publish(s)
-				w.relay(s, w.named(read.Choice))
+				w.relay(s, read)
 			}
 		case Fetch:
 			if from := w.named(o.From); s.hasDiverged(from) {
@@ -46,10 +46,11 @@ func (w *world) carryOut(orders []Output, read Input) {
 	}
 }
 
-// relay has a replica that was just locked stream from the candidate. The cluster does not announce a promotion again
-// while it is in flight.
-func (w *world) relay(s, candidate *server) {
-	if candidate != nil && candidate != s && !candidate.primary && !candidate.busy && w.verified(s).Term != 0 {
+// relay has a replica that was just locked stream from the candidate, unless that is the recorded primary.
+func (w *world) relay(s *server, read Input) {
+	candidate := w.named(read.Choice)
+	if candidate != nil && candidate != s && !candidate.primary && read.Choice != read.Record.Primary &&
+		w.verified(s).Term != 0 {
 		s.source, s.relays = candidate, true
 	}
 }
@@ -113,7 +114,7 @@ func (w *world) promote(s *server, in Input) {
 	if !s.up || s.primary || s.locked != read.Generation || s.report().Source != "" || w.verified(s).Term == 0 {
 		return
 	}
-	s.source = nil // the notification of its own promotion has ended a relay
+	s.source = nil // a candidate ends its own relay
 	if s.defect == promotionFails {
 		s.failures++
 		return

@@ -66,3 +66,33 @@ func TestPromote_NoticesALostLock(t *testing.T) {
 	c.promote(nodeB)
 	c.expect(nodeB, "select count(*) from t", "1")
 }
+
+// A replica that confirms commits of the recorded primary must not count as locked against it.
+func TestLock_DoesNotStreamFromTheRecordedPrimary(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.powerOff(nodeA)
+	c.notifyPromotion("pre", nodeB)
+	candidate := [2]string{nodeB, arbitration.Property(testResource)}
+	report := c.attrs[candidate]
+	c.must(nodeB, "promote")
+	c.attrs[candidate] = report // it has not published its new role yet
+
+	c.notifyPromotion("pre", nodeB)
+	if locked, generation := c.member(nodeC).Locked, c.record().Generation; locked != generation {
+		t.Fatalf("%s is locked in generation %d, want %d", nodeC, locked, generation)
+	}
+	c.expect(nodeC, "show primary_conninfo", "")
+}
+
+// If its promotion paused, the candidate would confirm the commits of a source that is promoted instead.
+func TestPromote_StopsStreamingAfterAFetch(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.powerOff(nodeB)
+	c.ask(nodeA, "insert into t values (1)")
+	c.powerOff(nodeA)
+	c.powerOn(nodeB)
+	c.notifyPromotion("pre", nodeB)
+	c.must(nodeB, "promote")
+	c.expect(nodeB, "select count(*) from t", "1")
+	c.expect(nodeB, "show primary_conninfo", "")
+}

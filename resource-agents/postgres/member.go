@@ -141,6 +141,9 @@ func (x election) lockNow(ctx context.Context, next string) error {
 	if err != nil || m.IsRestored() { // only a primary is certain to have the commits that a restored member lacks
 		return err
 	}
+	if next == c.record.Primary { // its promotion may be in flight, and this lock would confirm its commits
+		return nil
+	}
 	if i := at(all, next); !x.engine.traits().relays || next == x.node || i < 0 || all[i].Primary || all[i].Dead {
 		return nil
 	}

@@ -155,7 +155,11 @@ func (x election) seen(ctx context.Context) (c configuration, in arbitration.Inp
 	if c.record.Generation == 0 {
 		c.record.Copies, c.record.Members = 1, x.expected()
 	}
-	s := x.snapshot(c, withMember(all, x.watermarks().verified(c.record, f, x.supervisor().self(ctx, f, all), all)))
+	self := x.supervisor().self(ctx, f, all)
+	if x.engine.traits().relays {
+		self.Source = f.source // a candidate that streams is locked again: its source may be promoted instead
+	}
+	s := x.snapshot(c, withMember(all, x.watermarks().verified(c.record, f, self, all)))
 	s.Online = here
 	all = x.withFencedMembers(c, s.WithFenced())
 	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node}, nil
