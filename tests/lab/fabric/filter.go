@@ -19,7 +19,8 @@ func (f *Fabric) apply() error {
 	var errs []error
 	for node := range f.plugged {
 		for link := range f.links {
-			errs = append(errs, f.unlessDead(node, errors.Join(f.filter(cable{node, link}), f.tendRelay(cable{node, link}))))
+			at := cable{node, link}
+			errs = append(errs, f.unlessDead(node, errors.Join(f.disableOffloads(at), f.filter(at), f.tendRelay(at))))
 		}
 	}
 	return errors.Join(errs...)

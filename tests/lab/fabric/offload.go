@@ -5,13 +5,25 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/tests/lab/enter"
 )
 
 // ethtoolValue is struct ethtool_value of linux/ethtool.h.
 type ethtoolValue struct{ cmd, data uint32 }
 
-// plainFrames switches off the features that leave checksums and segmentation to the receiver's interface. Otherwise a copy
-// of such a frame would be broken when it is sent again.
+// disableOffloads makes a sender complete its frames if a rule needs that. A relayed copy would be broken otherwise,
+// and an MTU would drop whole batches of TCP segments that each fit it.
+func (f *Fabric) disableOffloads(at cable) error {
+	for d, how := range f.rules {
+		if d.from == at.node && d.link == at.link && (how.Delay > 0 || how.Jitter > 0 || how.MTU > 0) {
+			return enter.Do(f.plugged[at.node], enter.Net, func() error { return plainFrames(f.NIC(at.link)) })
+		}
+	}
+	return nil
+}
+
+// plainFrames switches off the features that leave checksums and segmentation to the receiver's interface.
 func plainFrames(nic string) error {
 	s, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

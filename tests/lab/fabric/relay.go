@@ -12,7 +12,6 @@ import (
 	"github.com/mdlayher/packet"
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/tests/lab/enter"
 )
 
 // relayQueue bounds the frames that wait for one receiver. If there are more, they are lost, as in a router.
@@ -52,10 +51,6 @@ func (f *Fabric) tendRelay(at cable) error {
 	}
 	if len(r.lanes) == 0 {
 		return nil
-	}
-	err := enter.Do(f.plugged[at.node], enter.Net, func() error { return plainFrames(f.NIC(at.link)) })
-	if err != nil {
-		return fmt.Errorf("delay frames of node %d: %w", at.node, err)
 	}
 	if err := r.open(f, at); err != nil {
 		r.close()
