@@ -142,6 +142,7 @@ func TestTicket_SurvivesRestartsAndItsRevocationToo(t *testing.T) {
 	requireLongRun(t)
 	g := start(t, layout{2, "expire=1200", "fence"})
 	lead := g.first[0]
+	g.run(lead, "crm_resource --wait") // a start that the kill interrupts is repeated
 	g.signal(g.findDC(g.first), "crmd", syscall.SIGKILL)
 	g.awaitOutput(lead, "crm_resource --wait && hcs booth restart && crm_ticket -t T -G granted", "true")
 	if intervals := g.listIntervals("web"); len(intervals) != 1 || !g.isActive("web", g.first) {
