@@ -46,6 +46,9 @@ type CIBRequest struct {
 	Base string `json:"base,omitempty"`
 }
 
+// IsRead reports whether the request changes nothing, so that a client may retry it.
+func (r CIBRequest) IsRead() bool { return r.Op == "query" }
+
 // CIBReply is the result of a CIBRequest. Errors come as ipc.Error.
 type CIBReply struct {
 	XML string `json:"xml,omitempty"`

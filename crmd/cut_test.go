@@ -172,3 +172,19 @@ func TestCluster_AttributesAreThereAfterARestartOfTheDC(t *testing.T) {
 	})
 	c.until("every node knows them again", everywhere)
 }
+
+// booth does not repeat a revocation for which crm_ticket could not read the CIB.
+func TestCluster_FirstQueryAfterARestartHasTheCIB(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	c.up()
+	n := c.node("n1")
+	c.until("there is a CIB", func() bool { _, err := n.cib(api.CIBRequest{Op: "query"}); return err == nil })
+	for range 20 {
+		n.kill()
+		n.start()
+		if _, err := n.cib(api.CIBRequest{Op: "query"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

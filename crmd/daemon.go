@@ -184,7 +184,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 		func(ctx context.Context) error { return d.archive.RunYielding(ctx, d.yieldToRecovery) },
 		func(ctx context.Context) error { return d.raft.bootstrap(ctx, d.cfg.Dirs) },
 		func(ctx context.Context) error { return scrape.Serve(ctx, d.exporter.address, d.exporter.page, d.log) },
-		func(ctx context.Context) error { return ipc.Serve(ctx, d.listener, d.clientHandler(false), d.log) },
+		d.serveClients,
 	} {
 		g.Go(func() error { return run(ctx) })
 	}

@@ -16,6 +16,15 @@ import (
 // Routes lists what the daemon's socket answers and what each request needs.
 func Routes() []ipc.Route { return (&Daemon{}).clientHandler(false).Routes() }
 
+// serveClients answers on the socket once the loop has the stored configuration. Commands that have waited for a
+// restart are queued there already, and would be told that there is no CIB.
+func (d *Daemon) serveClients(ctx context.Context) error {
+	if d.store.Document() != nil {
+		_, _ = d.snaps.await(ctx, dcWait, func(s *snapshot) bool { return s.doc != nil }) // or the requests fail
+	}
+	return ipc.Serve(ctx, d.listener, d.clientHandler(false), d.log)
+}
+
 // clientHandler answers commands: those of this node, and (forwarded) those that another node passes on
 // because this one is the DC. A forwarded request is never passed on again.
 func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {

@@ -48,7 +48,7 @@ const maxReply = 512 << 20
 type Client struct {
 	who  string // name of the daemon, for errors
 	http *http.Client
-	// readRetries is how often a GET is retried when the daemon exits before it answers.
+	// readRetries is how often a read is retried when the daemon exits before it answers.
 	readRetries int
 }
 
@@ -101,7 +101,7 @@ func (c *Client) do(ctx context.Context, method, path string, in any) (*http.Res
 	defer slowwait.Begin(ctx, slowwait.Wait{For: "an answer from " + c.who, Request: in})()
 	for retries := c.readRetries; ; {
 		resp, err := c.send(ctx, method, path, in)
-		if method == http.MethodGet && retries > 0 && isConnectionLost(err) {
+		if isRead(method, in) && retries > 0 && isConnectionLost(err) {
 			retries--
 			continue
 		}

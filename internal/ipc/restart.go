@@ -31,10 +31,19 @@ func NewCRMClient(dirs paths.Dirs, waits time.Duration) *Client {
 	return c
 }
 
+// reader is a request body that may change nothing, although it is sent with POST.
+type reader interface{ IsRead() bool }
+
+func isRead(method string, body any) bool {
+	r, ok := body.(reader)
+	return method == http.MethodGet || ok && r.IsRead()
+}
+
 func isConnectionLost(err error) bool {
 	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.EOF)
 }
 
+// awaitRestart retries after any error: a new socket refuses the administrators until crmd has set its group.
 func awaitRestart(t *http.Transport, dirs paths.Dirs) func(context.Context, string, string) (net.Conn, error) {
 	dial := t.DialContext
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -43,7 +52,7 @@ func awaitRestart(t *http.Transport, dirs paths.Dirs) func(context.Context, stri
 			if err == nil {
 				crmdAwaySince.Store(0)
 			}
-			if !errors.Is(err, syscall.ECONNREFUSED) && !errors.Is(err, os.ErrNotExist) || !isCRMExpected(dirs) {
+			if err == nil || !isCRMExpected(dirs) {
 				return c, err
 			}
 			crmdAwaySince.CompareAndSwap(0, time.Now().UnixNano())
@@ -59,7 +68,7 @@ func awaitRestart(t *http.Transport, dirs paths.Dirs) func(context.Context, stri
 	}
 }
 
-// isCRMExpected reports whether crmd has run and has not left the cluster, and corosyncd still runs.
+// isCRMExpected reports whether crmd has run and has not left the cluster, and corosyncd still accepts this user.
 func isCRMExpected(dirs paths.Dirs) bool {
 	if _, err := os.Stat(dirs.Joined()); err != nil {
 		return false
