@@ -11,7 +11,6 @@ import (
 
 	"github.com/mdlayher/packet"
 	"golang.org/x/sys/unix"
-
 )
 
 // relayQueue bounds the frames that wait for one receiver. If there are more, they are lost, as in a router.
