@@ -126,7 +126,7 @@ func TestSettled_OnlyWhenCommitsWait(t *testing.T) {
 }
 
 // The others receive from the next primary before they are told to follow it, so that its first commits need not wait for that. They stay locked
-// for the old one, also when that is the next one and has not stopped yet.
+// for the old one, and do not stream from a server that is still a primary.
 func TestLock_ReceivesFromTheNextPrimary(t *testing.T) {
 	p := newPair(t)
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
@@ -134,7 +134,7 @@ func TestLock_ReceivesFromTheNextPrimary(t *testing.T) {
 			return err
 		}
 		for next, want := range map[string]string{"standby 4 2 1 - - 0": "n2", "primary 0 2 1 - - 0": ""} {
-			x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n2 - 2 2 n1,n2 ` +
+			x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n3 - 2 2 n1,n2,n3 ` +
 				x.dir().system() + `"/>`, "n2 replication-holdfast-test": next}
 			if err := x.election().lockNow(ctx, "n2"); err != nil {
 				return err
