@@ -20,7 +20,8 @@ func Routes() []ipc.Route { return (&Daemon{}).clientHandler(false).Routes() }
 // restart are queued there already, and would be told that there is no CIB.
 func (d *Daemon) serveClients(ctx context.Context) error {
 	if d.store.Document() != nil {
-		_, _ = d.snaps.await(ctx, dcWait, func(s *snapshot) bool { return s.doc != nil }) // or the requests fail
+		// After a timeout, each request gets its own error.
+		_, _ = d.snaps.await(ctx, dcWait, func(s *snapshot) bool { return s.doc != nil })
 	}
 	return ipc.Serve(ctx, d.listener, d.clientHandler(false), d.log)
 }
