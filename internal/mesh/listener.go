@@ -103,18 +103,20 @@ func ReadProtocol(c net.Conn) string {
 	return c.(*tls.Conn).ConnectionState().NegotiatedProtocol
 }
 
-// Run accepts connections until ctx ends. It returns when all goroutines that it has started have ended.
+// Run accepts connections until ctx ends. It returns when the port is closed and all its goroutines have ended.
 func (l *Listener) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
-	stop := context.AfterFunc(ctx, func() { l.tcp.Close() })
-	defer stop()
+	wg.Go(func() {
+		<-ctx.Done()
+		l.tcp.Close() // Accept can return before the port is closed
+	})
 	var waiting pending
 	for {
 		c, err := l.accept(ctx)
-		if ctx.Err() != nil {
+		if err != nil && ctx.Err() != nil {
 			return nil
 		}
 		if err != nil {
