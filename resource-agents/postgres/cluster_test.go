@@ -206,7 +206,7 @@ func (c *testCluster) call(node, action string, run func(context.Context, *insta
 		c.t.Fatalf("%s on %s: %s", action, node, said.String())
 	}
 	if said.Len() > 0 {
-		c.t.Logf("%s on %s: %s", action, node, said.String())
+		fmt.Fprintf(c.t.Output(), "%s on %s: %s", action, node, said.String()) // not quoted as the cause of a failure
 	}
 	return result
 }
