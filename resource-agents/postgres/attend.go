@@ -125,6 +125,10 @@ func (x supervisor) attend(ctx context.Context) error {
 // trackData returns this node's report, and the alarms of data that is not known to be complete.
 func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (m arbitration.Member, alarms []string) {
+	// A replica at the end of its WAL looks busy while it retries restore_command. Its alarms must not flap with that.
+	if i := at(all, x.node); i >= 0 && isReportedEnd(all[i], f.position) {
+		f.whole = true
+	}
 	if x.call.Action != "notify" && x.diskWatch().unanswered() == 0 && c.other == "" {
 		if f.streaming && f.source == c.record.Primary {
 			if err := x.watermarks().boundWatermark(ctx, c.record, f.source); err != nil {
@@ -143,6 +147,12 @@ func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all
 		alarms = append(alarms, x.watermarks().describeShortfall(m))
 	}
 	return m, alarms
+}
+
+// isReportedEnd reports whether a restored member has published that its replay has ended at a position.
+func isReportedEnd(m arbitration.Member, position uint64) bool {
+	isReplaying := m.Position != 0
+	return !m.Dead && m.IsRestored() && !isReplaying && m.Restored.Position == position
 }
 
 // attendRefused is attend for a server that works, but refuses the agent. A restart would not help, and a failover

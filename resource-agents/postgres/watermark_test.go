@@ -69,6 +69,33 @@ func TestRestoredPrimary_DiscardsNoCommit(t *testing.T) {
 	c.expect(nodeB, "select count(*) from t", "1")
 }
 
+// A replica at the end of its WAL runs restore_command again and again, and looks busy meanwhile.
+func TestShortfall_IsReportedDuringARetry(t *testing.T) {
+	c := newCluster(t, "restore_command=''\n", nodeA)
+	c.snapshot(nodeA)
+	c.ask(nodeA, "insert into t values (1)")
+	c.must(nodeA, "demote")
+	c.must(nodeA, "stop")
+	c.putBack(nodeA, c.other)
+	c.must(nodeA, "start")
+	c.await("the restore is noticed", func() bool { return c.member(nodeA).IsRestored() })
+	for replayed, wantAlarms := range []int{1, 0} {
+		err := c.call(nodeA, "monitor", func(ctx context.Context, x *instance) error {
+			f, err := x.engine.facts(ctx)
+			f.whole, f.position = false, f.position+uint64(replayed)
+			all := []arbitration.Member{c.member(nodeA)}
+			_, got := x.supervisor().trackData(ctx, configuration{record: c.record()}, f, all)
+			if len(got) != wantAlarms {
+				t.Errorf("after %d more bytes: got the alarms %q", replayed, got)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestRestoredMachine_OfTheReplicaIsNotPromoted(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
 	c.must(nodeB, "stop")
