@@ -37,6 +37,19 @@ func hang(t *testing.T, path string) (answer func()) {
 	return answer
 }
 
+// awaitNoReads waits for the reads that a test has left, which would count against the limit in the next one.
+func awaitNoReads() {
+	for {
+		stuck.mu.Lock()
+		left := len(stuck.files)
+		stuck.mu.Unlock()
+		if left == 0 {
+			return
+		}
+		time.Sleep(time.Millisecond)
+	}
+}
+
 func TestReadFile_GivesUpAndIsNotPiledUp(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pid")
 	answer := hang(t, path)
@@ -70,6 +83,7 @@ func TestReadFile_GivesUpAndIsNotPiledUp(t *testing.T) {
 
 func TestReadFile_BoundsWhatHangs(t *testing.T) {
 	dir := t.TempDir()
+	t.Cleanup(awaitNoReads) // runs after the files answer
 	before := runtime.NumGoroutine()
 	for i := range most + 8 {
 		path := filepath.Join(dir, fmt.Sprint(i))
