@@ -37,17 +37,15 @@ func hang(t *testing.T, path string) (answer func()) {
 	return answer
 }
 
-// awaitNoReads waits for the reads that a test has left, which would count against the limit in the next one.
-func awaitNoReads() {
-	for {
-		stuck.mu.Lock()
-		left := len(stuck.files)
-		stuck.mu.Unlock()
-		if left == 0 {
-			return
+// awaitRelease waits until a file can be read again, which means that its hung read has ended.
+func awaitRelease(t *testing.T, path string) {
+	t.Helper()
+	for deadline := time.Now().Add(5 * time.Second); !begin(path); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("%s responds again, but still counts as hung", path)
 		}
-		time.Sleep(time.Millisecond)
 	}
+	end(path)
 }
 
 func TestReadFile_GivesUpAndIsNotPiledUp(t *testing.T) {
@@ -73,17 +71,16 @@ func TestReadFile_GivesUpAndIsNotPiledUp(t *testing.T) {
 		t.Errorf("another file: %q, %v", text, err)
 	}
 	answer()
-	for end := time.Now().Add(5 * time.Second); !begin(path); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("a file that answers again stays given up")
-		}
-	}
-	end(path)
+	awaitRelease(t, path)
 }
 
 func TestReadFile_BoundsWhatHangs(t *testing.T) {
 	dir := t.TempDir()
-	t.Cleanup(awaitNoReads) // runs after the files answer
+	t.Cleanup(func() { // hung reads would count against the limit in the next test
+		for i := range most {
+			awaitRelease(t, filepath.Join(dir, fmt.Sprint(i)))
+		}
+	})
 	before := runtime.NumGoroutine()
 	for i := range most + 8 {
 		path := filepath.Join(dir, fmt.Sprint(i))
