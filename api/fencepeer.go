@@ -37,6 +37,8 @@ type FenceOffer struct {
 	Notice int64 `json:"notice,omitempty"`
 	// Delay is the longest delay of the device's own in ms.
 	Delay int64 `json:"delay,omitempty"`
+	// MinDelay is the shortest one.
+	MinDelay int64 `json:"min_delay,omitempty" older:"omit"`
 	// Power tells that the device resets the target or cuts its power. Fingerprint is as in FenceDeviceRef.
 	Power       bool   `json:"power,omitempty"`
 	Fingerprint string `json:"fingerprint,omitempty"`

@@ -116,7 +116,7 @@ func Enticed(node, dc string) CRMGone {
 type Planned struct {
 	Run   int
 	Graph *graph.Graph
-	// Load is how much each node runs: the sum of 1 + priority over its active resources. When the cluster is cut into
+	// Load is how much each node runs, and more for a node that a fencing delay protects. When the cluster is cut into
 	// equal halves, it decides which one fences first.
 	Load map[string]int
 	Err  error

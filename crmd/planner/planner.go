@@ -20,7 +20,7 @@ type Plan struct {
 	Graph    *graph.Graph
 	Notes    []api.Note
 	Warnings []string // mistakes in the configuration that the scheduler survived
-	// Load is how much each node runs: the sum of 1 + priority over its active resources.
+	// Load is each node's weight in a fence race. See computeLoad.
 	Load map[string]int
 	// Changes are what becomes of resources.
 	Changes []incident.Change

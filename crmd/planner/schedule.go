@@ -34,7 +34,8 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	}
 	d := whatif.Plan(sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}, sched.Options{})
 	m, r := d.Model, d.Result
-	p = Plan{Graph: executable(r), Notes: account.Changes(r), Load: loadOf(m), Changes: changesOf(r), Banned: bannedBy(r), Managed: managedBy(r)}
+	p = Plan{Graph: executable(r), Notes: account.Changes(r), Changes: changesOf(r), Banned: bannedBy(r)}
+	p.Load, p.Managed = computeLoad(m, current, now), managedBy(r)
 	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
 	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
 	p.RemoteNodes, p.LeaseSteps, p.Relations = listRemoteNodes(r), listLeaseSteps(d), findRelations(r, p.Graph)
@@ -85,54 +86,6 @@ func isDispensable(r *sched.Result, c compile.Change) bool {
 	}
 	active, promoted := instancesIn(r)(c.Resource.XMLID)
 	return active > 0 && (c.Role != model.Promoted || promoted > 0)
-}
-
-// matters is the load of a node that priority-fencing-delay spares: more than all that nodes can run.
-const matters = 1 << 30
-
-// loadOf is how much each node runs: 1 + priority for each active resource. With priority-fencing-delay the nodes that
-// the scheduler spares have more than all others, or the two rules would each prefer another side of a cut cluster.
-func loadOf(m *model.Model) map[string]int {
-	load := make(map[string]int)
-	for _, r := range m.All {
-		if r.Kind != model.Primitive || r.FenceDevice {
-			continue
-		}
-		for _, n := range m.State.Rsc(r).Running {
-			load[n.Name] += 1 + max(0, r.Priority)
-		}
-	}
-	if m.Options.PriorityDelay > 0 {
-		for _, n := range mostImportant(m) {
-			load[n.Name] += matters
-		}
-	}
-	return load
-}
-
-// mostImportant are the members of the highest priority, none when all have the same.
-func mostImportant(m *model.Model) []*model.Node {
-	var top []*model.Node
-	members := 0
-	for _, n := range m.Nodes {
-		if n.Kind != model.Member {
-			continue
-		}
-		members++
-		if len(top) > 0 {
-			highest := m.State.Node(top[0]).Priority
-			if p := m.State.Node(n).Priority; p < highest {
-				continue
-			} else if p > highest {
-				top = nil
-			}
-		}
-		top = append(top, n)
-	}
-	if len(top) == members {
-		return nil
-	}
-	return top
 }
 
 // bannedBy tells whether a resource may not run on a node.

@@ -68,6 +68,40 @@ func TestSchedule_LoadFollowsPriorityFencingDelay(t *testing.T) {
 	}
 }
 
+// n2 runs everything, and has the higher priority.
+func TestSchedule_StaticDelayDecidesTheFenceRace(t *testing.T) {
+	device := func(id string, params ...string) string {
+		set := cibxml.New("instance_attributes", "id", id+"-params")
+		for _, p := range params {
+			name, value, _ := strings.Cut(p, "=")
+			set.Append(cibxml.New("nvpair", "id", id+"-"+name, "name", name, "value", value))
+		}
+		return cibxml.New("primitive", "id", id, "class", "stonith", "type", "fence_lab").Append(set).Compact()
+	}
+	for _, c := range []struct{ name, devices, priorityDelay, winner string }{
+		{"no delay", device("a"), "0", "n2"},
+		{"a delay by target", device("a", "pcmk_delay_base=N1:5s"), "0", "n1"},
+		{"a device for each node",
+			device("a", "pcmk_host_list=n1", "pcmk_delay_base=5s") + device("b", "pcmk_host_list=n2"), "0", "n1"},
+		{"the agent's delay", device("a", "pcmk_host_map=n1:1", "delay=15") +
+			device("b", "pcmk_host_map=n2:2", "pcmk_delay_base=5s"), "0", "n1"},
+		{"the same delay for both", device("a", "pcmk_delay_base=5s", "delay=1"), "0", "n2"},
+		{"a random delay", device("a", "pcmk_host_list=n1", "pcmk_delay_max=5s"), "0", "n2"},
+		{"priority-fencing-delay", device("a", "pcmk_delay_base=n1:5s"), "15s", "n2"},
+	} {
+		doc, err := cibxml.Parse(strings.NewReplacer("RUNS", running("db", "vip", "site"),
+			`<primitive id="power" class="stonith" type="fence_lab"/>`, c.devices,
+			"<crm_config/>", `<crm_config><cluster_property_set id="o"><nvpair id="d" name="priority-fencing-delay" `+
+				`value="`+c.priorityDelay+`"/></cluster_property_set></crm_config>`).Replace(twoNodes))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p := Schedule(doc, time.Unix(1000000, 0)); p.Err != nil || p.Load["n1"] > p.Load["n2"] != (c.winner == "n1") {
+			t.Errorf("%s: load %v, error %v; %s has to win", c.name, p.Load, p.Err, c.winner)
+		}
+	}
+}
+
 // Whatever the CIB, the cluster goes on.
 func TestSchedule_SurvivesEveryOwnCase(t *testing.T) {
 	files, err := filepath.Glob("../../sched/testdata/*.txtar")

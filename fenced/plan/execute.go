@@ -61,11 +61,12 @@ const tieMargin = 100 * time.Millisecond
 
 // headStart is the delay of the request in ms: what the other side of a cut cluster gets to shoot first. It is not
 // less than what its shot takes to have its effect: the cut is noticed, its devices' own delays pass, the device acts.
+// This device's pcmk_delay_base follows the delay, and counts towards it.
 func (f *Fencer) headStart(op *operation, o *offer) int64 {
 	if !op.req.HeadStart || op.req.Delay <= 0 || o.Notice == 0 {
 		return max(op.req.Delay, 0)
 	}
-	shot := tieMargin + f.reachOfTheLost(op.req.Target, ms(o.Notice)) + f.delayAgainstUs()
+	shot := tieMargin + f.reachOfTheLost(op.req.Target, ms(o.Notice)) + f.delayAgainstUs() - ms(o.MinDelay)
 	if f.view != nil {
 		shot += ms(f.view.TokenInterval)
 	}

@@ -57,7 +57,7 @@ func understand(d api.FenceDevice) Device {
 		return 0
 	}
 	x := Device{ID: d.ID, Kind: kinds[fencekind.Classify(d.Agent).Method()], Hosts: devices.Hosts(d),
-		AgentDelay: span("delay"), PowerWait: span("power_wait")}
+		AgentDelay: devices.AgentDelay(d), PowerWait: span("power_wait")}
 	// Agents that a cluster runs heed their own time limits only if they are told to.
 	if heed, err := value.Bool(d.Params["disable_timeout"]); err == nil && !heed {
 		x.Login, x.Shell, x.Power = span("login_timeout"), span("shell_timeout"), span("power_timeout")

@@ -43,3 +43,21 @@ func (b BaseDelay) Longest() (longest time.Duration) {
 	}
 	return longest
 }
+
+// AgentDelay returns the parameter delay, which the agent itself waits before an off or a reboot.
+func AgentDelay(d api.FenceDevice) time.Duration {
+	ms, _ := value.Duration(d.Params["delay"]) // the agent reports what is invalid
+	return time.Duration(ms) * time.Millisecond
+}
+
+// StaticDelay returns the longest fixed delay of the devices that may fence a target. An administrator gives it to the
+// node that has to win a fence race.
+func StaticDelay(devices []api.FenceDevice, target string) (longest time.Duration) {
+	for _, d := range devices {
+		if hosts := Hosts(d); len(hosts) == 0 || containsFold(hosts, target) {
+			base, _ := ParseBaseDelay(d) // fenced reports what is invalid
+			longest = max(longest, base.For(target)+AgentDelay(d))
+		}
+	}
+	return longest
+}

@@ -103,13 +103,14 @@ setsid ipmi_sim -n -c lan.conf -f sim.emu -s state </dev/null >log 2>&1 &
 	}
 }
 
-func TestCutTwoNodes_FencedByIPMI(t *testing.T) {
+// startWithIPMI starts two nodes with a BMC each. ready restarts the BMC that a node reaches, after that node's boot.
+func startWithIPMI(t *testing.T) (w *world, ready func(*lab.Node)) {
 	if _, err := exec.LookPath("ipmi_sim"); err != nil {
 		t.Skip("ipmi_sim (package openipmi) is not installed")
 	}
-	w := start(t, 2, 1)
+	w = start(t, 2, 1)
 	n1, n2 := w.Node("n1"), w.Node("n2")
-	ready := func(n *lab.Node) { w.card(n, map[*lab.Node]*lab.Node{n1: n2, n2: n1}[n]) }
+	ready = func(n *lab.Node) { w.card(n, map[*lab.Node]*lab.Node{n1: n2, n2: n1}[n]) }
 	ready(n1)
 	ready(n2)
 	card := func(node string) *cibxml.Element {
@@ -118,7 +119,28 @@ func TestCutTwoNodes_FencedByIPMI(t *testing.T) {
 	}
 	w.fenceWith([]*cibxml.Element{card("n1"), card("n2")}, map[string]string{"card-n1": "n1", "card-n2": "n2"})
 	w.native()
+	return w, ready
+}
+
+func TestCutTwoNodes_FencedByIPMI(t *testing.T) {
+	w, ready := startWithIPMI(t)
 	w.cut(trial.Runs(1), ready)
+}
+
+// The protected node runs nothing and has the higher id, so without the delay it would lose.
+func TestCutTwoNodes_StaticDelayPicksTheSurvivor(t *testing.T) {
+	for _, parameter := range []string{"pcmk_delay_base", "delay"} {
+		t.Run(parameter, func(t *testing.T) {
+			w, _ := startWithIPMI(t)
+			_, err := w.Node("n1").Exec(w.Ctx, "crm_resource", "-r", "card-n2", "--set-parameter", parameter, "-v", "2")
+			w.Must(err)
+			w.place("j1", "n1")
+			if survivor := w.cutOnce(0, time.Second); survivor.Name != "n2" {
+				t.Errorf("%s has survived: %+v", survivor.Name, w.Power.Events())
+			}
+			w.Once()
+		})
+	}
 }
 
 // native proves that our own driver serves the devices.

@@ -128,10 +128,10 @@ func define(config api.FenceDevice) (*definition, []string) {
 
 // Delays are the longest that devices wait before they fence a target, by its lower-case name. "" stands for the targets
 // that no device names.
-func Delays(devices []api.FenceDevice) map[string]time.Duration {
+func Delays(all []api.FenceDevice) map[string]time.Duration {
 	var defs []*definition
 	delays := map[string]time.Duration{"": 0}
-	for _, d := range devices {
+	for _, d := range all {
 		def, _ := define(d)
 		defs = append(defs, def)
 		for _, host := range def.hosts {
@@ -144,7 +144,7 @@ func Delays(devices []api.FenceDevice) map[string]time.Duration {
 	for _, def := range defs {
 		for host := range delays {
 			if len(def.hosts) == 0 || contains(def.hosts, host) {
-				delays[host] = max(delays[host], def.longestDelay(host))
+				delays[host] = max(delays[host], def.longestDelay(host)+devices.AgentDelay(def.config))
 			}
 		}
 	}

@@ -324,6 +324,8 @@ func TestDelays_AreThoseOfTheDevicesThatFenceTheTarget(t *testing.T) {
 			map[string]time.Duration{"": 0, "n1": 2 * time.Second, "n2": 0}},
 		{"a device that finds its targets itself", []api.FenceDevice{device("pcmk_delay_max", "5s"), device("pcmk_host_list", "n1", "pcmk_delay_base", "7s")},
 			map[string]time.Duration{"": 5 * time.Second, "n1": 7 * time.Second}},
+		{"the agent's delay", []api.FenceDevice{device("pcmk_host_list", "n1", "pcmk_delay_base", "2s", "delay", "15")},
+			map[string]time.Duration{"": 0, "n1": 17 * time.Second}},
 		{"a delay for each target", []api.FenceDevice{device("pcmk_delay_base", "n1:1s;n2:3s")},
 			map[string]time.Duration{"": 0, "n1": time.Second, "n2": 3 * time.Second}},
 	} {

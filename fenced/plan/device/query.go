@@ -139,8 +139,9 @@ func (e *Executor) offer(d *device, target string) api.FenceOffer {
 	o := api.FenceOffer{
 		Device: d.def.config.ID, Verified: d.verified, Required: d.unfences(caps),
 		On:    caps.has(On) && !d.unfences(caps) && d.def.actions[Reboot].name != Off,
-		Delay: d.def.longestDelay(target).Milliseconds(), Notice: caps.Notice,
-		Power: d.endsNode(caps), Fingerprint: d.def.fingerprint(),
+		Delay: d.def.longestDelay(target).Milliseconds(), MinDelay: d.def.ownDelay(target, 0).Milliseconds(),
+		Notice: caps.Notice,
+		Power:  d.endsNode(caps), Fingerprint: d.def.fingerprint(),
 	}
 	for _, a := range []string{Reboot, Off, On} {
 		t := d.def.actions[a].timeout
