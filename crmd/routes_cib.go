@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/rights"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
+	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
@@ -136,11 +137,25 @@ func (c cibRoutes) mayWrite(cmd *cib.Command, req api.CIBRequest) error {
 }
 
 func (c cibRoutes) write(ctx context.Context, cmd cib.Command, request string) (api.CIBReply, error) {
-	reply, err := c.control.write(ctx, controller.CIBCommand{Command: cmd, Request: request})
-	if errors.Is(err, content.ErrStale) { // the controller had not heard of the last change yet
+	a, err := c.control.ask(ctx, func(ticket int) controller.Input {
+		return controller.CIBCommand{Ticket: ticket, Command: cmd, Request: request}
+	})
+	switch {
+	case errors.Is(err, content.ErrStale): // the controller had not heard of the last change yet
 		err = controller.Temporary{Err: err}
+	case err == nil && a.IsStatusOnly:
+		err = c.awaitTicketCopies(ctx)
 	}
-	return reply, err
+	return a.Write, err
+}
+
+// awaitTicketCopies waits until the present tickets would outlast this DC.
+func (c cibRoutes) awaitTicketCopies(ctx context.Context) error {
+	revision, err := loop.Ask(ctx, c.control.calls, c.control.machine.TicketRevision)
+	if err != nil {
+		return errStopping
+	}
+	return ticketCopies{node: c.dc.node, snaps: c.dc.snaps, client: c.dc.client}.awaitMajority(ctx, revision)
 }
 
 // visible is how long a command waits for its change to reach this node's copy, so that what it reads next

@@ -36,6 +36,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	d.revisions.Handle(mux)
 	d.remotes.handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
+	mux.HandleFunc("GET "+pathTickets, d.snaps.serveTicketRevision)
 	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("GET "+pathProtocol, d.abilities.serveProtocol)
 	mux.HandleFunc("POST "+pathProposedFacts, d.readiness.serveProposedFacts)

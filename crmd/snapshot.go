@@ -24,7 +24,9 @@ type snapshot struct {
 	tickets int64           // revision of the tickets in doc
 	// awaitsVote is set on the DC while a member has not become a raft voter.
 	awaitsVote bool
-	next       chan struct{}
+	// pendingFences counts the lost nodes that are about to be fenced.
+	pendingFences int
+	next          chan struct{}
 }
 
 // snapshots has the latest snapshot. There is none before Run.

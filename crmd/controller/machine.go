@@ -215,7 +215,10 @@ func (m *Machine) canAct() bool { return m.role.Leads() && !m.cluster.View.Stale
 
 // Deadline is when Step has to be called with Wake; the zero time means never.
 func (m *Machine) Deadline() time.Time {
-	next := deadline.Earliest(m.attributes.Store.Deadline(), m.role.Deadline(), m.leaseDeadline())
+	next := deadline.Earliest(m.attributes.Store.Deadline(), m.role.Deadline())
+	if m.canEnforceLeases() {
+		next = deadline.Earliest(next, m.leases.Deadline())
+	}
 	if !m.canAct() {
 		return next
 	}

@@ -131,6 +131,8 @@ type Answer struct {
 	// api.CleanupReply.
 	Value any
 	Err   error
+	// IsStatusOnly marks a write to the status section that raft has not replicated.
+	IsStatusOnly bool
 }
 
 // ErrNotDC is the answer to a request that came when this node had just ceased to be the DC. Nothing was done.

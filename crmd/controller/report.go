@@ -57,6 +57,21 @@ func (m *Machine) CheckRemoval(node string) error { return m.cluster.CheckRemova
 // FenceFailures says which nodes could not be fenced, and why.
 func (m *Machine) FenceFailures() map[string]string { return m.fences.Failures() }
 
+// CountPendingFences counts the lost nodes that are about to be fenced, without those whose fence has failed.
+// Only the DC knows them, so another node counts all that have left.
+func (m *Machine) CountPendingFences() (count int) {
+	c := m.cluster
+	if !m.role.Leads() || c.Config == nil {
+		return len(c.View.Departed)
+	}
+	for _, d := range c.View.Departed {
+		if c.IsUnclean(d.Name) && !c.Options().Maintenance && !m.fences.HasFailed(d.Name) {
+			count++
+		}
+	}
+	return count
+}
+
 // RunsElsewhere reports whether a resource is active on another node than this one.
 func (m *Machine) RunsElsewhere(rsc string) bool {
 	return slices.ContainsFunc(m.cluster.Status.Nodes(), func(n *livestatus.Node) bool {

@@ -144,7 +144,7 @@ func (m *Machine) routeWrites(o effect.Output) bool {
 }
 
 func toAnswer(in proposal.Answer) Answer {
-	a := Answer{Ticket: in.Ticket, Err: in.Err}
+	a := Answer{Ticket: in.Ticket, Err: in.Err, IsStatusOnly: in.IsStatusOnly}
 	switch err := in.Err.(type) {
 	case proposal.Temporary:
 		a.Err = Temporary(err)

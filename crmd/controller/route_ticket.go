@@ -1,8 +1,6 @@
 package controller
 
 import (
-	"time"
-
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ticket"
 )
@@ -51,11 +49,4 @@ func (m *Machine) enforceLeases() {
 	for _, o := range outputs {
 		m.route(o)
 	}
-}
-
-func (m *Machine) leaseDeadline() time.Time {
-	if !m.canEnforceLeases() {
-		return time.Time{}
-	}
-	return m.leases.Deadline()
 }

@@ -41,7 +41,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	node, session := mesh.Peer(r.Context()), r.URL.Query().Get("session")
 	stream := ipc.NewStream(w)
 	var sent *cibxml.Element
-	version, log := cib.Version{}, api.LogPosition{}
+	version, log, tickets := cib.Version{}, api.LogPosition{}, int64(0)
 	defer s.forget(node)
 	tick := wakeup.NewTicker(mirrorEvery)
 	defer tick.Stop()
@@ -53,7 +53,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		if status := now.Doc.Child("status"); status != nil {
 			v := cib.VersionOf(now.Doc)
-			if sent != status || v != version || log != now.Log {
+			if sent != status || v != version || log != now.Log || tickets != now.Tickets {
 				m := s.shareStep(sent, status)
 				m.NumUpdates, m.Version, m.Acting, m.Log = v.NumUpdates, v.String(), now.Acting, now.Log
 				m.Tickets = now.Tickets
@@ -63,7 +63,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				}
 				pause = max(pacer.next(began, time.Now()), s.fanOutPause())
 			}
-			sent, version, log = status, v, now.Log
+			sent, version, log, tickets = status, v, now.Log, now.Tickets
 			s.note(node, status)
 		}
 		time.Sleep(pause)

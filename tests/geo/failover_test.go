@@ -2,7 +2,9 @@ package geo
 
 import (
 	"context"
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -161,5 +163,28 @@ func TestTicket_SurvivesRestartsAndItsRevocationToo(t *testing.T) {
 	g.checkFailover()
 	if outages := g.Outages(); len(outages) > 0 {
 		t.Errorf("a planned move has fenced a node: %v", outages)
+	}
+}
+
+// The DC does not know yet that it is cut off, and is then fenced. Only it can have the write.
+func TestTicket_KeepsAnAcknowledgedRevocationOfAnIsolatedDC(t *testing.T) {
+	requireLongRun(t)
+	for _, nodes := range []int{2, 3} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			g := start(t, layout{nodes, "expire=1200", "stop"})
+			dc := g.findDC(g.first)
+			others := slices.DeleteFunc(slices.Clone(g.first), func(n *lab.Node) bool { return n == dc })
+			g.run(dc, "hcs stonith update power pcmk_delay_base=%s:20s", others[0].Name) // the DC loses the race
+			g.run(others[0], "crm_ticket -t X --grant --force && crm_resource --wait")
+
+			g.partition([]*lab.Node{dc}, others)
+			_, err := dc.Exec(t.Context(), "crm_ticket", "-t", "X", "--revoke", "--force")
+			t.Log("the revocation: ", err)
+			g.await("the fence of the DC", func(context.Context) (bool, error) { return len(g.Outages()) > 0, nil })
+			granted := g.run(others[0], "crm_resource --wait && crm_ticket -t X -G granted")
+			if err == nil && strings.TrimSpace(granted) != "false" {
+				t.Errorf("the revocation was acknowledged, but granted=%s", granted)
+			}
+		})
 	}
 }

@@ -187,6 +187,12 @@ func (m *Machine) RetryAt() time.Time {
 	return next
 }
 
+// HasFailed reports whether the last attempt to fence a node has failed.
+func (m *Machine) HasFailed(node string) bool {
+	_, hasFailed := m.backoffs[node]
+	return hasFailed
+}
+
 // Failures says which nodes could not be fenced, and why.
 func (m *Machine) Failures() map[string]string {
 	reasons := make(map[string]string)

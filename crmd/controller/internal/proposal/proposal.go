@@ -95,6 +95,8 @@ type Answer struct {
 	Version string
 	Result  *cib.Result
 	Err     error
+	// IsStatusOnly marks a write to the status section that raft has not replicated.
+	IsStatusOnly bool
 }
 
 func (Submit) Effect() {}

@@ -29,17 +29,18 @@ func (m *Machine) write(now time.Time, w Write) {
 		return
 	}
 	persists := res.Configuration || !hasSameHeader(live, res.Doc)
+	// A write that changes nothing counts too: the status that it has found may be outdated, or not replicated yet.
+	isStatusOnly := !persists && w.With == nil && (res.Status || w.Command.Section == "status")
 	switch {
 	case persists && m.parts.Role.IsActing():
 		m.writeWithoutRaft(now, w, res)
-	case !persists && w.With == nil && (res.Status || w.Command.Section == "status") &&
-		!m.parts.Members.IsStatusCurrent(): // a write that changes nothing in an outdated status is lost too
+	case isStatusOnly && !m.parts.Members.IsStatusCurrent():
 		m.out.Add(Answer{Ticket: w.Ticket, Err: errNotJoined})
-	case !persists && w.With == nil && res.Status:
+	case isStatusOnly && res.Status:
 		m.replaceStatus(res.Doc.Child("status"), w.Command.Op == cib.OpReplace)
-		m.out.Add(Answer{Ticket: w.Ticket, Result: &res})
+		m.out.Add(Answer{Ticket: w.Ticket, Result: &res, IsStatusOnly: true})
 	case !persists && w.With == nil:
-		m.answerLater(Answer{Ticket: w.Ticket, Result: &res})
+		m.answerLater(Answer{Ticket: w.Ticket, Result: &res, IsStatusOnly: isStatusOnly})
 	case len(m.queue) >= MaxQueued:
 		m.out.Add(Answer{Ticket: w.Ticket, Err: ErrBusy})
 	default:
