@@ -238,6 +238,13 @@ func TestConvert_ReportsEveryProblemWithItsLine(t *testing.T) {
 	}
 }
 
+func TestConvert_ReportsANodeWithoutNameAndAddress(t *testing.T) {
+	_, err := Convert(Source{Name: "c.conf", Text: conf("", " node {\n  ring0_adr: 10.0.0.3\n }\n")})
+	if want := "c.conf:15: nodelist.node: has no ring0_addr"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
 func TestTotem_KeepsWhatLinksAreTold(t *testing.T) {
 	root, err := Parse("made", `totem {
  token: 1000

@@ -99,6 +99,7 @@ func (c *converter) node(s *Section) *node {
 		n.links = []string{""}
 		c.options = append(c.options, Option{Line: s.Line, Key: s.Path + ".ring0_addr", Fate: Missing, Why: "fill in the address of " + n.name + " at [[node]] links"})
 	case len(n.links) == 0:
+		n.links = []string{""} // the remaining checks still run, and expect a link
 		c.problem(s, nil, "has no ring0_addr")
 	case n.old == 0:
 		n.old = c.generated(n.links[0])
