@@ -111,8 +111,8 @@ func (x *exporter) xml(section string, e *cibxml.Element) {
 func quoteXML(e *cibxml.Element) string {
 	src := strings.TrimRight(e.String(), "\n")
 	quote := "'''"
-	if strings.Contains(src, quote) {
-		src, quote = strings.NewReplacer(`\`, `\\`, `"""`, `\"\"\"`).Replace(src), `"""`
+	if strings.Contains(src, quote) || strings.Contains(src, "\x7f") { // XML allows DEL, a literal TOML string does not
+		src, quote = strings.NewReplacer(`\`, `\\`, `"""`, `\"\"\"`, "\x7f", `\u007F`).Replace(src), `"""`
 	}
 	return quote + "\n" + src + "\n" + quote
 }

@@ -16,6 +16,7 @@ func FuzzSections_LoadAgain(f *testing.F) {
 	} {
 		f.Add("name", text)
 		f.Add(text, "value")
+		f.Add("", text) // exported as [[xml]]
 	}
 	f.Fuzz(func(t *testing.T, name, value string) {
 		set := cibxml.New("instance_attributes", "id", "r-instance_attributes").
