@@ -66,6 +66,9 @@ func (q query) path() string {
 func (s *Session) view(ctx context.Context, q query) (doc *cibxml.Element, partial bool, err error) {
 	if s.CIBFile != "" {
 		doc, _, err := s.readFile()
+		if err == nil && doc.Child("configuration") == nil {
+			return nil, false, Fail(api.CodeBadData, "invalid CIB %s: it has no <configuration>", s.CIBFile)
+		}
 		return doc, false, err
 	}
 	reply, err := s.cib(ctx, api.CIBRequest{Op: string(cib.OpQuery), Latest: q.latest}, q.path())

@@ -103,7 +103,7 @@ func (c *comparison) isImplied(r *model.Resource) bool {
 // bundle compares the replicas of a bundle, and reports them by their hosts.
 func (c *comparison) bundle(r *model.Resource) {
 	x := c.then.Model.Resource(r.ID)
-	if x == nil {
+	if x == nil || x.Kind != model.Bundle { // a file that was never validated can use the id twice
 		return
 	}
 	var before, after, primaries int
