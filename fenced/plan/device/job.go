@@ -86,6 +86,14 @@ type job struct {
 
 func (j *job) running() bool { return j.call != 0 }
 
+// describe names the job in the log. A monitor or list has no target.
+func (j *job) describe() string {
+	if j.target == "" {
+		return j.steps[0].action + " of " + j.dev
+	}
+	return fmt.Sprintf("%s of %s with %s", j.steps[0].action, j.target, j.dev)
+}
+
 // holds reports whether the job occupies one of the device's slots, which it also does between its steps.
 func (j *job) holds() bool { return j.running() || !j.started.IsZero() }
 
@@ -230,8 +238,7 @@ func (e *Executor) drop(now time.Time, j *job) {
 		j.release()
 	case j.withdrawn:
 		j.release()
-		e.note(false, j.dev, fmt.Sprintf("%s of %s with %s was dropped: the request is no longer pending",
-			j.steps[0].action, j.target, j.dev))
+		e.note(false, j.dev, j.describe()+" was dropped: the request is no longer pending")
 	case j.started.IsZero() && !j.expires.IsZero() && !j.expires.After(now):
 		e.finish(now, j, e.explainExpiry(now, j))
 	}

@@ -85,8 +85,7 @@ func (e *Executor) again(now time.Time, j *job, r Result) bool {
 		j.tries >= j.first.tries || float64(now.Sub(j.started)) >= retryShare*float64(j.timeout) || now.Sub(j.started)+retryPause >= j.timeout {
 		return false
 	}
-	e.note(true, j.dev, fmt.Sprintf("%s of %s with %s failed and will be retried: %s",
-		j.steps[0].action, j.target, j.dev, r.reason()))
+	e.note(true, j.dev, fmt.Sprintf("%s failed and will be retried: %s", j.describe(), r.reason()))
 	j.at, j.after = 0, now.Add(retryPause)
 	return true
 }
@@ -119,8 +118,7 @@ func (e *Executor) finish(now time.Time, j *job, r Result) {
 	if !j.withdrawn {
 		e.emit(Finished{j.id, r})
 	} else if !r.ok() {
-		e.note(true, j.dev, fmt.Sprintf("%s of %s with %s failed after the request had ended: %s",
-			j.steps[0].action, j.target, j.dev, r.reason()))
+		e.note(true, j.dev, fmt.Sprintf("%s failed after the request had ended: %s", j.describe(), r.reason()))
 	}
 }
 
