@@ -71,7 +71,7 @@ type Mirrored struct {
 type Met struct {
 	Node        string          `json:"node"`
 	Incarnation api.Incarnation `json:"incarnation"`
-	// LeftActive has the histories of the resources that a clean shutdown has left running, as XML.
+	// LeftActive has the histories of the resources that a clean shutdown has left running or locked, as XML.
 	LeftActive string `json:"left_active,omitempty"`
 }
 

@@ -13,7 +13,8 @@ import (
 type Known struct {
 	Node        string
 	Incarnation api.Incarnation
-	// LeftActive has the histories of the resources that a clean shutdown has left running, as in maintenance.
+	// LeftActive has the histories of the resources that a clean shutdown has left running, as in maintenance, or
+	// has locked to the node.
 	LeftActive string
 }
 
@@ -28,8 +29,8 @@ func (m *Machine) ListKnown() (known []Known) {
 		n := m.c.Status.Find(status.NodeOf(x.ID, x.Name))
 		switch st := n.State(); {
 		case m.incarnations.IsFenced(x):
-		case st.Expected == livestatus.Down && n.ActiveXML() != "":
-			known = append(known, Known{x.Name, x.Incarnation, n.ActiveXML()})
+		case st.Expected == livestatus.Down && n.RetainedXML() != "":
+			known = append(known, Known{x.Name, x.Incarnation, n.RetainedXML()})
 		case st.Expected == livestatus.Member && (st.Controller == livestatus.Online || !m.c.View.Has(x.ID)):
 			known = append(known, Known{Node: x.Name, Incarnation: x.Incarnation})
 		case st.Expected != livestatus.Down || isUnaccountedFor(st):
@@ -67,7 +68,7 @@ func (m *Machine) restoreState(key livestatus.Key, i api.Incarnation) {
 		return
 	}
 	n, expected := m.c.Status.Ensure(key), livestatus.Member
-	if k.LeftActive != "" && n.RestoreActive(k.LeftActive) == nil && i != 0 {
+	if k.LeftActive != "" && n.RestoreRetained(k.LeftActive) == nil && i != 0 {
 		expected = livestatus.Down
 	}
 	n.Update(livestatus.State{Presence: livestatus.Present, Expected: expected})

@@ -55,7 +55,7 @@ type Node struct {
 	attributes *cibxml.Element // transient_attributes, in which a client may have written any set or rule
 	history    history
 	xml        *cibxml.Element // nil after a change
-	active     *string         // the result of ActiveXML, nil after a change
+	retained   *string         // the result of RetainedXML, nil after a change
 }
 
 func parseNode(s *Section, e *cibxml.Element) *Node {
@@ -66,7 +66,7 @@ func parseNode(s *Section, e *cibxml.Element) *Node {
 }
 
 func (n *Node) markChanged() {
-	n.xml, n.active = nil, nil
+	n.xml, n.retained = nil, nil
 	n.section.markChanged()
 }
 
@@ -225,24 +225,25 @@ func (n *Node) ListActive() (names []string) {
 	return names
 }
 
-// ActiveXML returns the histories of those resources as text, "" if there are none.
-func (n *Node) ActiveXML() string {
-	if n.active == nil {
+// RetainedXML returns the histories that the scheduler needs after the node has shut down: those of the resources that
+// may be running, or are locked to it. It returns "" if there are none.
+func (n *Node) RetainedXML() string {
+	if n.retained == nil {
 		list := cibxml.New("lrm_resources")
 		for _, r := range n.Resources() {
-			if !r.IsFenceDevice() && r.IsActive() {
+			if !r.IsFenceDevice() && r.IsActive() || r.IsLocked() {
 				list.Append(r.xml)
 			}
 		}
-		if n.active = new(string); len(list.Children) > 0 {
-			*n.active = list.Compact()
+		if n.retained = new(string); len(list.Children) > 0 {
+			*n.retained = list.Compact()
 		}
 	}
-	return *n.active
+	return *n.retained
 }
 
-// RestoreActive adds the histories that ActiveXML has returned.
-func (n *Node) RestoreActive(text string) error {
+// RestoreRetained adds the histories that RetainedXML has returned.
+func (n *Node) RestoreRetained(text string) error {
 	list, err := cibxml.Parse(text)
 	if err != nil {
 		return err
