@@ -160,8 +160,9 @@ func (w *world) verb(f []string) []Output {
 	case "restart": // this crmd restarts, and knows only what it has saved
 		met := w.m.Met()
 		return append(w.verb(append([]string{"cluster", w.m.cluster.Node}, w.nodes...)), w.m.Step(w.now, Remembered{met})...)
-	case "refresh":
-		return w.m.Step(w.now, Cleanup{Ticket: 3, Request: api.CleanupRequest{Refresh: true}})
+	case "refresh": // refresh [node=NODE]
+		req := api.CleanupRequest{Node: arg(f, "node", ""), Refresh: true}
+		return w.m.Step(w.now, Cleanup{Ticket: 3, Request: req})
 	case "result": // result NODE OPKEY rc=N [status=N] [seq=N] [as=last_failure]
 		return w.m.Step(w.now, NodeReported{w.result(f)})
 	case "deleted": // deleted NODE RSC: the node confirms the end of a history

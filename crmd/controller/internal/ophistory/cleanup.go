@@ -35,11 +35,9 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 			continue
 		}
 		first := len(cleaned)
-		// An absent node cannot be probed. Its history is the only record of what it may still be running.
-		isAbsent := !n.IsRemote() && m.members.Member(node) == nil && m.c.IsFencingEnabled()
 		for _, r := range slices.Backward(n.Resources()) { // deleting from the end moves nothing
 			if (req.Resource == "" || asked.MatchString(r.ID())) && (req.Refresh || hasFailure(r, req)) &&
-				!(isAbsent && r.IsActive()) {
+				!m.mustRetain(n, r, req) {
 				m.forget(node, r.ID())
 				cleaned = append(cleaned, r.ID())
 			}
@@ -54,6 +52,15 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 		m.out.Replan("Resource history deleted")
 	}
 	return cleaned
+}
+
+// mustRetain reports whether a cleanup has to spare a history. An absent node cannot be probed, so its history is the
+// only record of what it may still be running, and of a shutdown lock. Naming the node releases the lock.
+func (m *Machine) mustRetain(n *livestatus.Node, r *livestatus.Resource, req api.CleanupRequest) bool {
+	if m.members.Member(n.Key().Name) != nil {
+		return false
+	}
+	return r.IsLocked() && req.Node == "" || r.IsActive() && !n.IsRemote() && m.c.IsFencingEnabled()
 }
 
 // matchMembers returns a pattern for the history names of a resource and all that belongs to it: the members of a
