@@ -115,7 +115,10 @@ func (a *Attrs) Update(now time.Time, u api.AttrUpdate, members []string) ([]Out
 		out = append(out, Broadcast{changed})
 	}
 	if u.Op == "refresh" {
-		a.writeAll(now)
+		for _, at := range a.byName {
+			at.markUnwritten()
+			at.due = now
+		}
 	}
 	return append(out, a.Wake(now)...), nil
 }
@@ -272,22 +275,19 @@ func (a *Attrs) Forget(node string) {
 	}
 }
 
-// SetWriter makes this node the one that writes to the CIB, or not. A new writer writes everything.
+// SetWriter makes this node the one that writes to the CIB, or not. A new writer writes everything, but lets
+// the dampening of a recent change run out: the fault that changed the writer may have caused that change too.
 func (a *Attrs) SetWriter(now time.Time, writer bool) []Output {
 	if writer && !a.writer {
-		a.writeAll(now)
+		for _, at := range a.byName {
+			at.markUnwritten()
+		}
 	}
 	a.writer = writer
 	return a.Wake(now)
 }
 
-func (a *Attrs) writeAll(now time.Time) {
-	for _, at := range a.byName {
-		if !at.private {
-			at.dirty, at.due, at.written = true, now, nil
-		}
-	}
-}
+func (at *attribute) markUnwritten() { at.dirty, at.written = !at.private, nil }
 
 // Wake writes what is due.
 func (a *Attrs) Wake(now time.Time) []Output {

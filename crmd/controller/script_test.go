@@ -185,8 +185,10 @@ func (w *world) verb(f []string) []Output {
 			Incarnation: api.Incarnation(inc), Result: api.FenceResult{Delegate: "n1"}}}})
 	case "fenced-by-other":
 		return w.m.Step(w.now, FenceHappened{api.FenceEvent{ID: "x", Target: f[1], State: "done", Action: "off", Client: "stonith_admin.7", Result: api.FenceResult{Delegate: "n3"}}})
-	case "attr": // attr NODE NAME VALUE
-		return w.m.Step(w.now, AttrRequest{Ticket: 1, Update: api.AttrUpdate{Op: "update", Node: f[1], Name: f[2], Value: f[3], Dampen: -1}})
+	case "attr": // attr NODE NAME VALUE [dampen=MS]
+		dampen, _ := strconv.ParseInt(arg(f, "dampen", "-1"), 10, 64)
+		u := api.AttrUpdate{Op: "update", Node: f[1], Name: f[2], Value: f[3], Dampen: dampen}
+		return w.m.Step(w.now, AttrRequest{Ticket: 1, Update: u})
 	case "repeated": // repeated NODE NAME VALUE: a node that is back repeats its attribute
 		return w.m.Step(w.now, AttrReceived{repeated(f[1], f[2]+":"+f[3])})
 	case "property": // property NAME VALUE

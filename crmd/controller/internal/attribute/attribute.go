@@ -131,6 +131,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.dropStaleStatus()
 		}
 		m.publish(m.Store.SetWriter(now, in.Leads))
+		if in.Leads {
+			m.writeMissing()
+		}
 	case ViewChanged:
 		m.forgetDeparted(in)
 		m.trackIncarnations(now)
@@ -221,6 +224,16 @@ func (m *Machine) publish(changes []attrs.Output) {
 			for _, e := range o.Values {
 				m.write(e)
 			}
+		}
+	}
+}
+
+// writeMissing does not wait for the dampening of values that a new DC's status lacks. A rule with not_defined would
+// stop resources meanwhile.
+func (m *Machine) writeMissing() {
+	for _, e := range m.Store.All() {
+		if !e.Private && !e.Deleted && m.c.StatusOf(e.Node).Attribute(e.Name) == "" {
+			m.write(e)
 		}
 	}
 }
