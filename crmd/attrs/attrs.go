@@ -263,15 +263,21 @@ func (a *Attrs) Forget(node string) {
 	if node == a.local {
 		a.own++
 	}
-	for name, at := range a.byName {
-		if at.values[node] != nil {
-			delete(at.values, node)
-			at.sorted = slices.Delete(at.sorted, at.search(node), at.search(node)+1)
-			a.count--
-		}
-		if len(at.values) == 0 {
-			delete(a.byName, name)
-		}
+	for name := range a.byName {
+		a.drop(name, node)
+	}
+}
+
+// drop removes a value from this copy only.
+func (a *Attrs) drop(name, node string) {
+	at := a.byName[name]
+	if at.values[node] != nil {
+		delete(at.values, node)
+		at.sorted = slices.Delete(at.sorted, at.search(node), at.search(node)+1)
+		a.count--
+	}
+	if len(at.values) == 0 {
+		delete(a.byName, name)
 	}
 }
 

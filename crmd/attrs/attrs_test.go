@@ -151,12 +151,51 @@ func TestMerge_WhatWasForgottenIsNotDampenedAgain(t *testing.T) {
 	a.SetWriter(t0, true)
 	ping := api.AttrUpdate{Op: "update", Name: "pingd", Value: "1000", Dampen: 5000}
 	must(t, b, t0, ping)
-	b.Merge(t0, []Entry{{Name: "#node-unfenced", Node: "n2", Value: "7", Version: Version{9, "n1"}}, {Name: "pingd", Node: "n3", Value: "1", Dampen: 5000, Version: Version{9, "n3"}}})
-	expect(t, a.Merge(t0, b.Own()), "write pingd@n2=1000")
+	b.Merge(t0, []Entry{{Name: "#health-disk", Node: "n2", Value: "red", Version: Version{9, "n1"}}, {Name: "pingd", Node: "n3", Value: "1", Dampen: 5000, Version: Version{9, "n3"}}})
+	expect(t, a.Merge(t0, b.Own()), "write #health-disk@n2=red; write pingd@n2=1000")
 	expect(t, a.Merge(t0, b.Own()), "") // nothing new
 	must(t, b, t0, api.AttrUpdate{Op: "update", Name: "pingd", Value: "0", Dampen: -1})
 	expect(t, a.Merge(t0, b.Own()), "") // a change is dampened
 	expect(t, a.Wake(t0.Add(5*time.Second)), "write pingd@n2=0")
+}
+
+func TestSetMembers_OnlyAPeerCarriesUnfencingIntoANewIncarnation(t *testing.T) {
+	in := func(i api.Incarnation) []api.Member { return []api.Member{{Name: "n2", Incarnation: i}} }
+	const kept = " #node-unfenced@n2=7 pingd@n2=1"
+	for _, c := range []struct{ steps, want string }{
+		{"", kept},
+		{"restart-crmd", kept},
+		{"view", " pingd@n2=1"},
+		{"view restart-crmd", " pingd@n2=1"},
+		{"restart-crmd view", " pingd@n2=1"},
+		{"view peer", kept},
+		{"peer view", kept},
+	} {
+		node, peer := New("n2"), New("n1")
+		peer.SetMembers(in(1))
+		must(t, peer, t0, api.AttrUpdate{Op: "update", Name: Unfenced, Node: "n2", Value: "7"})
+		must(t, peer, t0, api.AttrUpdate{Op: "update", Name: "pingd", Node: "n2", Value: "1"})
+		view := in(1)
+		node.SetMembers(view)
+		node.Merge(t0, peer.All())
+		peer.SetMembers(in(2))
+		for _, step := range strings.Fields(c.steps) {
+			switch step {
+			case "restart-crmd":
+				saved := node.Own()
+				node = New("n2")
+				node.Merge(t0, saved)
+			case "view":
+				view = in(2)
+			case "peer":
+				node.Merge(t0, peer.Of("n2"))
+			}
+			node.SetMembers(view)
+		}
+		if got := list(node.Own()); got != c.want {
+			t.Errorf("after %q n2 repeats %q, want %q", c.steps, got, c.want)
+		}
+	}
 }
 
 // The crmd of n1 restarts, and something is set there before the others have told it what they know.

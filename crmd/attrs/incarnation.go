@@ -2,8 +2,24 @@ package attrs
 
 import "github.com/holdfast-ha/holdfast/api"
 
+// These attributes record that a node was unfenced, and with which devices. Without them, the scheduler unfences it
+// again and restarts its resources.
+const (
+	Unfenced      = "#node-unfenced"
+	DigestsAll    = "#digests-all"
+	DigestsSecure = "#digests-secure"
+)
+
+// IsUnfencing reports whether an entry is part of that record.
+func (e Entry) IsUnfencing() bool {
+	return e.Name == Unfenced || e.Name == DigestsAll || e.Name == DigestsSecure
+}
+
+func (a *Attrs) isOwnUnfencing(e Entry) bool { return e.Node == a.local && e.IsUnfencing() }
+
 // SetMembers names the incarnations to which the members' values belong from now on. That includes the present
-// values, which outlast a restart of corosyncd.
+// values, which outlast a restart of corosyncd. The exception is this node's record of unfencing: only its peers can
+// tell whether it was fenced in between, and they send the record back if it was not.
 func (a *Attrs) SetMembers(members []api.Member) {
 	old := a.incarnations
 	a.incarnations = make(map[string]api.Incarnation, len(members))
@@ -12,8 +28,12 @@ func (a *Attrs) SetMembers(members []api.Member) {
 		if old[x.Name] == x.Incarnation {
 			continue
 		}
-		for _, at := range a.byName {
-			if e := at.values[x.Name]; e != nil {
+		for name, at := range a.byName {
+			switch e := at.values[x.Name]; {
+			case e == nil || e.Incarnation == x.Incarnation:
+			case a.isOwnUnfencing(*e):
+				a.drop(name, x.Name)
+			default:
 				e.Incarnation = x.Incarnation
 			}
 		}

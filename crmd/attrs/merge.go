@@ -2,7 +2,6 @@ package attrs
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -24,6 +23,9 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 		at.dampen = time.Duration(e.Dampen) * time.Millisecond
 		old := at.values[e.Node]
 		if old != nil && !e.Version.Newer(old.Version) {
+			if e.Version == old.Version && a.isOwnUnfencing(e) {
+				old.Incarnation = e.Incarnation // a peer can see this node's new incarnation first
+			}
 			continue
 		}
 		same := old != nil && old.Value == e.Value && old.Deleted == e.Deleted
@@ -41,13 +43,15 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 	return append(out, a.Wake(now)...)
 }
 
+// FeatureSet is the one attribute that no node repeats, because the DC sets it at each join.
+const FeatureSet = "#feature-set"
+
 // Own are the entries that this node repeats to one that may have forgotten them: its own, those of remote nodes,
 // the cluster-wide ones, and those of the other nodes that are named.
-// What the cluster has found out about a node (#...) is not among them: that is for the DC to find out again.
 func (a *Attrs) Own(others ...string) []Entry {
 	var out []Entry
 	for _, name := range a.names() {
-		if strings.HasPrefix(name, "#") && name != Connected && name != Boot {
+		if name == FeatureSet {
 			continue
 		}
 		out = slices.Grow(out, len(a.byName[name].sorted))

@@ -114,8 +114,8 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	tell[ophistory.Input](m, m.histories, ophistory.Joined{Node: node, Answer: a})
 	if !isRemote {
 		tell[attribute.Input](m, m.attributes, attribute.Received{Entries: in.Attributes})
-		tell[attribute.Input](m, m.attributes, attribute.Set{
-			Update: api.AttrUpdate{Op: "update", Name: "#feature-set", Node: node, Value: a.FeatureSet, Dampen: -1}})
+		tell[attribute.Input](m, m.attributes, attribute.Set{Update: api.AttrUpdate{
+			Op: "update", Name: attrs.FeatureSet, Node: node, Value: a.FeatureSet, Dampen: -1}})
 		tell[remote.Input](m, m.remotes, remote.HostJoined{Node: node})
 	}
 	tell[inflight.Input](m, m.flights, inflight.Inherit{Node: node, Running: a.Running})

@@ -189,7 +189,16 @@ func (m *Machine) noteRestarts(old api.View) {
 	for _, was := range old.Members {
 		if x := m.c.Member(was.Name); x != nil && x.Name != m.c.Node && x.Incarnation != was.Incarnation {
 			m.inherited[x.Name] = inherited{was.Incarnation, m.Store.Of(x.Name)}
+			m.returnUnfencing(x.Name)
 		}
+	}
+}
+
+// returnUnfencing sends a member that has restarted without leaving the view the record that it has dropped.
+func (m *Machine) returnUnfencing(node string) {
+	record := slices.DeleteFunc(m.Store.Of(node), func(e attrs.Entry) bool { return !e.IsUnfencing() })
+	if len(record) > 0 {
+		m.out.Add(Share{node, record})
 	}
 }
 

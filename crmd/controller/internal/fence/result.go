@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
@@ -66,8 +67,8 @@ func (m *Machine) recordUnfencing(now time.Time, r *request) {
 	if x := m.c.Member(r.target); !m.remotes.Has(r.target) && (x == nil || x.Incarnation != r.incarnation) {
 		return
 	}
-	for _, a := range [][2]string{{"#node-unfenced", strconv.FormatInt(now.Unix(), 10)},
-		{"#digests-all", r.digestsAll}, {"#digests-secure", r.digestsSecure}} {
+	for _, a := range [][2]string{{attrs.Unfenced, strconv.FormatInt(now.Unix(), 10)},
+		{attrs.DigestsAll, r.digestsAll}, {attrs.DigestsSecure, r.digestsSecure}} {
 		m.out.Add(effect.SetAttribute{
 			Update: api.AttrUpdate{Op: "update", Name: a[0], Node: r.target, Value: a[1], Dampen: -1}})
 	}
