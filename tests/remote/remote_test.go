@@ -224,3 +224,24 @@ func TestRemoteNode_OutlastsARestartOfTheWholeCluster(t *testing.T) {
 	}
 	w.Once()
 }
+
+func TestRemoteNode_KeepsItsShutdownLocksWhenCrmdRestarts(t *testing.T) {
+	t.Parallel()
+	w := start(t)
+	w.run(w.member(), "crm_attribute -n shutdown-lock -v true")
+	w.Idle()
+	w.run(w.remote, "touch "+holdfast.RemoteHalted+"; pkill -TERM -x holdfast-remote")
+	w.awaitOutput(w.remote, "pgrep -x holdfast-remote || echo exited", "exited")
+	for _, n := range w.Nodes() {
+		w.awaitOutput(n, "cat /run/holdfast/crmd/attributes.json", `{"node":"n4","incarnation":0,"left_active"`)
+	}
+	for _, n := range w.Nodes() {
+		_, err := n.Signal("crmd", syscall.SIGKILL)
+		w.Must(err)
+	}
+	w.Idle()
+	w.awaitOutput(w.member(), "crm_mon -1r | grep j1", "Stopped n4 (LOCKED)")
+	w.run(w.remote, "rm "+holdfast.RemoteHalted)
+	w.awaitServices("n4")
+	w.Once()
+}

@@ -39,7 +39,34 @@ func (m *Machine) ListKnown() (known []Known) {
 			}
 		}
 	}
+	return append(known, m.listRemoteLocks()...)
+}
+
+// listRemoteLocks returns the disconnected remote nodes to which resources are locked. They have no incarnation.
+func (m *Machine) listRemoteLocks() (known []Known) {
+	for _, k := range m.remembered {
+		isRemote := k.Incarnation == 0 && k.LeftActive != "" && m.c.NodeID(k.Node) == 0
+		if isRemote && m.c.StatusOf(k.Node) == nil && !slices.Contains(known, k) {
+			known = append(known, k)
+		}
+	}
+	if m.c.Config == nil || !m.c.Options().ShutdownLock { // spares large fleets the scan
+		return known
+	}
+	for _, n := range m.c.Status.Nodes() {
+		if n.IsRemote() && n.State().Presence == livestatus.Absent && n.RetainedXML() != "" && n.ListActive() == nil {
+			known = append(known, Known{Node: n.Key().Name, LeftActive: n.RetainedXML()})
+		}
+	}
 	return known
+}
+
+// RecallLocks returns the locked histories that a remote node had before this crmd started, "" for none.
+func (m *Machine) RecallLocks(node string) string {
+	if k := m.recall(node, 0); k != nil {
+		return k.LeftActive
+	}
+	return ""
 }
 
 // RemembersAny reports whether any member was online before this crmd started.

@@ -196,6 +196,11 @@ func (m *Machine) restoreStatus(n *node, isAdded bool) {
 	switch isInUse := m.isInUse(n); {
 	case isClean:
 		status.SetRecord(n.Address, false, false)
+		if locks := m.Members.RecallLocks(n.Name); locks != "" {
+			if err := status.RestoreRetained(locks); err != nil {
+				m.out.Warnf("remote", n.Name, "cannot read the saved shutdown locks of %s: %v", n.Name, err)
+			}
+		}
 	case !isInUse && isAdded, !c.Options().StartupFencing && (!isInUse || isColdStart):
 		// A wrong address must not get a new machine fenced, nor after a restart. A deletion needs an entry.
 		m.markInUse(n)
