@@ -21,6 +21,9 @@ const (
 
 // telling reports whether something was moved, fenced or failed in an incident. A side without quorum cannot tell.
 func telling(in api.Incident) bool {
+	if in.Cause.Name == string(api.CauseUnfencing) && in.State == api.IncidentRecovered {
+		return false // it follows every boot, and would hide why the node has booted
+	}
 	switch in.Kind {
 	case api.IncidentLoss, api.IncidentFence, api.IncidentResource, api.IncidentChange, api.IncidentMultiple:
 		return !in.Isolated

@@ -17,6 +17,11 @@ func TestSubject_PicksWhatExplainsItsPresentState(t *testing.T) {
 	web, stoppedWeb := Subject{Names: []string{"web"}}, Subject{Names: []string{"web"}, IsDown: true}
 	isolated := in(loss, "n2", over, 50, 51)
 	isolated.Isolated = true
+	unfenced := func(state string) []api.Incident {
+		x := in(api.IncidentFence, "n1", state, 95, 96)
+		x.Cause.Name = string(api.CauseUnfencing)
+		return []api.Incident{x, in(api.IncidentReboot, "n1", over, 90, 90), in(loss, "n1", recovered, 10, 13)}
+	}
 	reconnects := []api.Incident{in(failure, "r1", failed, 50, 51), in(failure, "r1", failed, 11, 13),
 		in(loss, "r1", recovered, 10, 13)}
 	startFails := []api.Incident{in(failure, "web", failed, 11, 13), in(loss, "n1", failed, 10, 13)}
@@ -38,6 +43,8 @@ func TestSubject_PicksWhatExplainsItsPresentState(t *testing.T) {
 			[]api.Incident{in(api.IncidentPause, "n1", over, 50, 53), in(loss, "n1", recovered, 10, 13)}, 0},
 		"a node that was fenced and has booted": {node(false, "n1"),
 			[]api.Incident{in(api.IncidentReboot, "n1", over, 90, 90), in(loss, "n1", recovered, 10, 13)}, 1},
+		"a node that was unfenced since": {node(false, "n1"), unfenced(recovered), 2},
+		"a node that cannot be unfenced": {node(false, "n1"), unfenced(failed), 0},
 		"a node that has booted again, unseen": {node(false, "n1"), []api.Incident{
 			in(api.IncidentReboot, "n1", over, 99, 99), in(api.IncidentReboot, "n1", over, 90, 90),
 			in(loss, "n1", recovered, 10, 13)}, 0},
