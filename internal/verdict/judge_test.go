@@ -19,6 +19,8 @@ const (
 	running  = nodes + web + "n1 web start\n"
 	database = nodes + "-- resources --\n<clone id=\"dbs\" meta=\"promotable=true\"><stateful id=\"db\"/></clone>\n" +
 		"-- history --\n"
+	remote = "-- nodes --\nn1 lost\nn2\nr1 remote\n-- options --\nstonith-enabled=true\n-- resources --\n" +
+		"<dummy id=\"web\"/><remote id=\"r1\"/><fence id=\"power\"/>\n-- history --\nr1 web start\nn1 r1 start\n"
 	maintenance = "-- options --\nmaintenance-mode=true\n"
 )
 
@@ -89,7 +91,9 @@ func TestJudge(t *testing.T) {
 			"unknown unknown its node n1 is not a member"},
 		"its crmd is unreachable": {running,
 			crm(func(s *api.CRMStatus) { s.Unreachable = map[string]string{"n1": "timeout"} }), "unknown unknown"},
-		"others are hidden": {running, hide, "unknown running"},
+		"its connection is lost":   {remote, nil, "unknown unknown the connection to its node r1"},
+		"its connection has moved": {remote + "n2 r1 start\n", nil, "available running"},
+		"others are hidden":        {running, hide, "unknown running"},
 		"its state is hidden": {running, func(in *Input) { in.Hidden, in.Doc = true, hideHistory(in.Doc) },
 			"unknown unknown access control"},
 		"a suspect DC":         {running, suspect("n2"), "unknown unknown the heartbeats of the DC"},

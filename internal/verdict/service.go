@@ -105,6 +105,9 @@ func (j *judge) judgeNode(n *model.Node) finding {
 			return j.judgeNode(host)
 		}
 	}
+	if n.Connection != nil && j.hasOnlyLostHosts(n.Connection) {
+		return finding{Unknown, "the connection to its node " + n.Name + " is on a lost node"}
+	}
 	if v := j.Daemons.view(); v != nil && !n.IsRemoteType() {
 		if !slices.ContainsFunc(v.Members, func(m api.Member) bool { return m.Name == n.Name }) {
 			return finding{Unknown, "its node " + n.Name + " is not a member"}
@@ -117,6 +120,14 @@ func (j *judge) judgeNode(n *model.Node) finding {
 		return finding{Unknown, "its node " + n.Name + " does not report to the DC"}
 	}
 	return finding{state: Running}
+}
+
+// hasOnlyLostHosts reports whether a connection is active only on nodes that await their fence. The scheduler then
+// takes the remote node for online, although nothing watches it.
+func (j *judge) hasOnlyLostHosts(connection *model.Resource) bool {
+	hosts := j.Model.State.Rsc(connection).Running
+	isWorking := func(host *model.Node) bool { return !j.Model.State.Node(host).Unclean }
+	return len(hosts) > 0 && !slices.ContainsFunc(hosts, isWorking)
 }
 
 // isSilent reports whether the host of a remote or guest node's connection cannot reach it. The DC has only a sentence
