@@ -223,9 +223,15 @@ func TestSetWriter_NewWriterWritesEverythingAfterItsDampening(t *testing.T) {
 	expect(t, a.SetWriter(t0.Add(time.Second), true), "write y@n1=1")
 	expect(t, a.SetWriter(t0.Add(time.Second), true), "")
 	expect(t, a.Wake(a.Deadline()), "write x@n1=1")
-	expect(t, must(t, a, t0, api.AttrUpdate{Op: "refresh"}), "write x@n1=1 y@n1=1")
 	a.SetWriter(t0.Add(time.Minute), false)
 	expect(t, a.SetWriter(t0.Add(time.Minute), true), "write x@n1=1 y@n1=1")
+}
+
+func TestUpdate_RefreshDoesNotWaitForDampening(t *testing.T) {
+	a := New("n2")
+	a.SetWriter(t0, true)
+	expect(t, a.Merge(t0, []Entry{{Name: "x", Node: "n1", Value: "1", Version: Version{7, "n1"}, Dampen: 60000}}), "")
+	expect(t, must(t, a, t0, api.AttrUpdate{Op: "refresh"}), "write x@n1=1")
 }
 
 // However broadcasts are delayed, doubled and reordered, all nodes end with the same values.
