@@ -8,14 +8,20 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/status"
 )
 
-// Known is an incarnation of a node that may be running resources. The status section ends with crmd, and an absent
-// node cannot report again, so every node keeps this list across a restart of its crmd.
+// Known is an incarnation of a node that may be running resources, or has shutdown locks. The status section ends with
+// crmd, and an absent node cannot report again, so every node keeps this list across a restart of its crmd.
 type Known struct {
 	Node        string
 	Incarnation api.Incarnation
 	// LeftActive has the histories of the resources that a clean shutdown has left running, as in maintenance, or
 	// has locked to the node.
 	LeftActive string
+}
+
+// hasOnlyLocks reports whether the node has shut down cleanly and left nothing running.
+func (k Known) hasOnlyLocks() bool {
+	n := livestatus.New().Ensure(livestatus.Key{Name: k.Node})
+	return k.LeftActive != "" && n.RestoreRetained(k.LeftActive) == nil && n.ListActive() == nil
 }
 
 // ListKnown returns those incarnations, for the next session of this crmd and the next DC.
@@ -63,8 +69,8 @@ func (m *Machine) listRemoteLocks() (known []Known) {
 
 // RecallLocks returns the locked histories that a remote node had before this crmd started, "" for none.
 func (m *Machine) RecallLocks(node string) string {
-	if k := m.recall(node, 0); k != nil {
-		return k.LeftActive
+	if at := slices.IndexFunc(m.remembered, func(k Known) bool { return k.Node == node }); at >= 0 {
+		return m.remembered[at].LeftActive
 	}
 	return ""
 }
@@ -72,9 +78,12 @@ func (m *Machine) RecallLocks(node string) string {
 // RemembersAny reports whether any member was online before this crmd started.
 func (m *Machine) RemembersAny() bool { return len(m.remembered) > 0 }
 
-// recall finds a remembered incarnation. Any will do for a node that this corosyncd has not seen, which has 0.
+// recall finds a remembered incarnation. For a node that this corosyncd has not seen, which has 0, any will do that may
+// be running resources: the node is fenced for it.
 func (m *Machine) recall(node string, i api.Incarnation) *Known {
-	matches := func(k Known) bool { return k.Node == node && (k.Incarnation == i || i == 0) }
+	matches := func(k Known) bool {
+		return k.Node == node && (i != 0 && k.Incarnation == i || i == 0 && !k.hasOnlyLocks())
+	}
 	if at := slices.IndexFunc(m.remembered, matches); at >= 0 {
 		return &m.remembered[at]
 	}
