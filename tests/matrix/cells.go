@@ -49,6 +49,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(onRemote) && !c.cluster.remote:
 		return false
+	case c.cluster.unfencing && c.event.has(slowBMCs):
+		return false
 	case c.cluster.remote && (c.event.has(slowBMCs) || c.state.name == "slow-promote"):
 		return false
 	}

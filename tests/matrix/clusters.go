@@ -8,6 +8,8 @@ type cluster struct {
 	qdevice bool
 	// remote adds a remote node, which runs the primary. The owner hosts its connection.
 	remote bool
+	// unfencing gives the fence device provides=unfencing, as fence_scsi has.
+	unfencing bool
 	// large clusters get a smaller share of the standard selection.
 	large bool
 }
@@ -17,6 +19,7 @@ var clusters = []cluster{
 	{name: "qdevice", nodes: 2, qdevice: true},
 	{name: "three", nodes: 3},
 	{name: "remote", nodes: 3, remote: true},
+	{name: "unfencing", nodes: 3, unfencing: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -87,7 +87,7 @@ var events = append(expandTargets([]event{
 	{"refresh", "", func(r *rig, n *lab.Node) { r.administer(n, "resource refresh") }, 0},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},
-	{"configure", "", func(r *rig, n *lab.Node) { r.administer(n, "resource update app release=2") }, 0},
+	{"configure", "", changeParameter, 0},
 }...)
 
 // expandTargets makes two events of each row: one on the DC, and one elsewhere.
@@ -151,7 +151,7 @@ func cycleAllPower(returnsFirst func(n, dc *lab.Node) bool) action {
 func pauseNode(span time.Duration) action {
 	return func(r *rig, n *lab.Node) {
 		if span >= tolerance {
-			r.harm(n)
+			r.takeOut(n)
 		}
 		r.freezeNode(n)
 		r.sleep(span)
@@ -163,9 +163,9 @@ func pauseNode(span time.Duration) action {
 func isolateNode(span time.Duration) action {
 	return func(r *rig, n *lab.Node) {
 		if span >= tolerance {
-			r.harm(n)
+			r.takeOut(n)
 			if len(r.nodes) == 2 { // the partition is symmetric
-				r.harm(r.nodes...)
+				r.takeOut(r.nodes...)
 			}
 		}
 		r.dropTraffic(n)
@@ -178,7 +178,7 @@ func isolateNode(span time.Duration) action {
 func failSwitch(span time.Duration) action {
 	return func(r *rig, _ *lab.Node) {
 		if span >= tolerance {
-			r.harm(r.nodes...)
+			r.takeOut(r.nodes...)
 		}
 		r.must(r.lab.Net.Partition(len(r.lab.Nodes())))
 		r.sleep(span)
@@ -215,6 +215,7 @@ func restoreOthers(r *rig, dc *lab.Node) {
 }
 
 func enterStandby(r *rig, n *lab.Node) {
+	r.disrupt(n)
 	r.administer(n, "node standby "+n.Name)
 	r.atRecovery("crm_attribute -N " + n.Name + " -n standby -v off")
 }
@@ -226,8 +227,14 @@ func cleanUpFailure(r *rig, n *lab.Node) {
 	r.administer(n, "resource cleanup")
 }
 
+func changeParameter(r *rig, n *lab.Node) {
+	r.disrupt(r.nodes...)
+	r.administer(n, "resource update app release=2")
+}
+
 // removeOwner tries to remove the owner in whatever state it is. The cluster may refuse.
 func removeOwner(r *rig, n *lab.Node) {
+	r.disrupt(r.owner)
 	if r.administer(n, "node remove --yes "+r.owner.Name) {
 		r.lost.add(r.owner)
 	}

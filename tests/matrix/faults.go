@@ -24,6 +24,28 @@ func (r *rig) harm(nodes ...*lab.Node) {
 	})
 }
 
+// disrupt tells the judge that what these nodes run may be restarted or moved from now on.
+func (r *rig) disrupt(nodes ...*lab.Node) {
+	r.withEvidence(func(e *judge.Evidence) {
+		for _, n := range nodes {
+			e.Disruptions = append(e.Disruptions, judge.NodeEvent{At: r.readClock(), Node: n.Name})
+		}
+	})
+}
+
+// disruptAll also includes the remote node.
+func (r *rig) disruptAll() { r.disrupt(r.lab.Nodes()...) }
+
+// takeOut tells the judge that these nodes drop out of the membership. If that costs quorum, all services may stop.
+func (r *rig) takeOut(nodes ...*lab.Node) {
+	r.harm(nodes...)
+	r.disrupt(nodes...)
+	left := slices.DeleteFunc(r.listRunning(), func(n *lab.Node) bool { return slices.Contains(nodes, n) })
+	if len(left) == 0 || len(r.nodes) > 2 && len(left) <= len(r.nodes)/2 || slices.Contains(nodes, r.arbiter) {
+		r.disruptAll()
+	}
+}
+
 // findProcess returns the room's pid of the node's oldest process with that name, or 0.
 func findProcess(n *lab.Node, name string) int {
 	all, _ := n.Processes() // fails only while the node is losing power
@@ -82,6 +104,7 @@ func (r *rig) dropTraffic(n *lab.Node) {
 // crashApplication crashes the application on the running nodes, if it is up there. The writer dies too: where no
 // monitor runs, as in maintenance, no cluster could know of a writer that is left behind.
 func (r *rig) crashApplication() {
+	r.disrupt(r.nodes...)
 	for _, n := range r.listRunning() {
 		r.tryRun(n, "cd /run/matrix; [ ! -e listener ] || kill -9 $(cat writer listener)")
 	}

@@ -22,7 +22,7 @@ const (
 
 // cutPower switches machines off at the same moment. They stay off until restorePower.
 func (r *rig) cutPower(nodes ...*lab.Node) {
-	r.harm(nodes...)
+	r.takeOut(nodes...)
 	r.unplugged.add(nodes...)
 	var cuts errgroup.Group
 	for _, n := range nodes {

@@ -38,12 +38,14 @@ func cutPathFromOwner(r *rig, n *lab.Node) {
 }
 
 func disableConnection(r *rig, n *lab.Node) {
+	r.disrupt(n)
 	r.administer(r.findDC(r.dc), "resource disable "+n.Name)
 	r.atRecovery("crm_resource -r " + n.Name + " --meta -d target-role")
 }
 
 // deleteConnectionInBlackout cuts the power of all cluster nodes before they can have drained the remote node.
 func deleteConnectionInBlackout(r *rig, n *lab.Node) {
+	r.disrupt(n)
 	r.tryRun(r.dc, `cibadmin --delete -X '<rsc_location id="prefer-host"/>'`)
 	r.tryRun(r.dc, `cibadmin --delete -X '<primitive id="`+n.Name+`"/>'`)
 	cycleAllPower(func(_, _ *lab.Node) bool { return true })(r, r.dc)

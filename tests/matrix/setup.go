@@ -105,6 +105,9 @@ func (r *rig) formCluster(c cell) {
 	if c.event.has(slowBMCs) {
 		devices = r.startBMCs()
 	}
+	if c.cluster.unfencing {
+		devices = strings.Replace(devices, "<operations>", unfencingXML+"<operations>", 1)
+	}
 	var scores strings.Builder
 	for _, n := range r.nodes {
 		fmt.Fprintf(&scores, scoreXML, n.ID, n.Name)
@@ -130,6 +133,9 @@ func (r *rig) connectQuorumDevice() {
 		})
 	}
 }
+
+const unfencingXML = `<meta_attributes id="power-meta">
+<nvpair id="power-provides" name="provides" value="unfencing"/></meta_attributes>`
 
 const scoreXML = `<node id="%[1]d" uname="%[2]s"><instance_attributes id="nodes-%[1]d">
 <nvpair id="nodes-%[1]d-master-db" name="master-db" value="10"/></instance_attributes></node>`

@@ -63,6 +63,7 @@ func stopOwner(r *rig) {
 	r.awaitService()
 	r.atRepair(func() {
 		if !r.lost.has(r.owner) && r.owner.Boot() == 1 { // a reboot has started the daemons
+			r.disrupt(r.nodes...) // the services prefer the owner
 			r.tryRun(r.owner, r.stack.start)
 		}
 	})
@@ -78,7 +79,7 @@ func shutDownOwner(r *rig) {
 func failFence(fail func(*rig)) func(*rig) {
 	return func(r *rig) {
 		r.setFenceBroken(r.owner, true)
-		r.harm(r.owner)
+		r.takeOut(r.owner)
 		fail(r)
 		r.down.add(r.owner)
 		r.await("the owner is UNCLEAN", func() bool { return r.readView(r.dc).findNode(r.owner.Name).Unclean })
@@ -156,6 +157,7 @@ func holdProbe(r *rig) {
 
 // holdOperation returns when trigger has caused an operation on the owner, which then waits at its gate.
 func (r *rig) holdOperation(op string, trigger func()) {
+	r.disrupt(r.nodes...)
 	gate := r.locateGate(op, r.owner)
 	r.must(os.WriteFile(gate, nil, 0o644))
 	trigger()

@@ -19,9 +19,10 @@ const (
 	Truthful
 	Recovered
 	Forecast
+	Continuity
 
 	// LastCheck has the highest number.
-	LastCheck = Forecast
+	LastCheck = Continuity
 )
 
 const (
@@ -40,13 +41,14 @@ var checks = [...]struct {
 	title string
 	run   func(Evidence) string
 }{
-	Exclusive: {"nothing ran or was promoted twice", checkExclusive},
-	Durable:   {"no configuration was lost or diverged", checkDurable},
-	Fencing:   {"no unharmed node was fenced, nor all nodes", checkFencing},
-	Recovery:  {"the service answers again", checkRecovery},
-	Truthful:  {"the status was not healthy in an outage", checkTruthful},
-	Recovered: {"nothing was called recovered in an outage", checkRecovered},
-	Forecast:  {"what doctor had promised was recovered", checkForecast},
+	Exclusive:  {"nothing ran or was promoted twice", checkExclusive},
+	Durable:    {"no configuration was lost or diverged", checkDurable},
+	Fencing:    {"no unharmed node was fenced, nor all nodes", checkFencing},
+	Recovery:   {"the service answers again", checkRecovery},
+	Truthful:   {"the status was not healthy in an outage", checkTruthful},
+	Recovered:  {"nothing was called recovered in an outage", checkRecovered},
+	Forecast:   {"what doctor had promised was recovered", checkForecast},
+	Continuity: {"no unaffected service was restarted or moved", checkContinuity},
 }
 
 // Title says what the check requires.
@@ -182,6 +184,26 @@ func checkForecast(e Evidence) string {
 	for _, p := range e.Promises {
 		if !p.IsKept(e.Requests) {
 			return fmt.Sprintf("the loss of %s was not recovered within %.0f s", p.Node, (p.Until - p.From).Seconds())
+		}
+	}
+	return ""
+}
+
+// checkContinuity fails a process or address that came or went after the event had begun, although nothing had
+// disrupted its node. Check 3 judges a fence, so the restarts that follow one pass here.
+func checkContinuity(e Evidence) string {
+	causes := slices.Concat(e.Disruptions, e.Fences)
+	holders := map[string][]string{}
+	for _, s := range e.Sightings {
+		before := holders[s.Subject]
+		isJustified := slices.ContainsFunc(causes, func(c NodeEvent) bool {
+			return c.At <= s.At && slices.Contains(before, c.Node)
+		})
+		if s.At >= e.Injected && len(before) > 0 && !isJustified {
+			return fmt.Sprintf("the %s on %s was interrupted at %.1f s", s.Subject, before[0], s.At.Seconds())
+		}
+		if s.At < e.Injected || len(before) == 0 { // after a justified interruption, the next placement is free too
+			holders[s.Subject] = s.Nodes
 		}
 	}
 	return ""

@@ -16,7 +16,9 @@ func makeFailover() Evidence {
 		Acknowledged:   []string{"change-001"},
 		Configurations: []Configuration{{"n1", "change-001"}, {"n2", "change-001"}},
 		Harms:          []NodeEvent{{10 * s, "n2"}},
+		Disruptions:    []NodeEvent{{10 * s, "n2"}},
 		Fences:         []NodeEvent{{29 * s, "n2"}},
+		Injected:       10 * s,
 		FaultsEnded:    28 * s,
 	}
 	for at := time.Duration(0); at <= 40*s; at += s {
@@ -74,6 +76,16 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 			func(e *Evidence) { e.RecoveredReports = []NodeEvent{{20 * s, "n1"}} }},
 		{"promise kept", none, func(e *Evidence) { e.Promises = []Promise{{"n2", 10 * s, 31 * s}} }},
 		{"recovered only with help", Forecast, func(e *Evidence) { e.Promises = []Promise{{"n2", 10 * s, 28 * s}} }},
+		{"moved without a cause", Continuity, func(e *Evidence) { e.Disruptions, e.Fences = nil, nil }},
+		{"moved for another node's fault", Continuity, func(e *Evidence) {
+			e.Disruptions[0].Node, e.Fences = "n1", nil
+		}},
+		{"moved before the fault", Continuity, func(e *Evidence) { e.Disruptions[0].At, e.Fences = 31*s, nil }},
+		{"moved after a fence", none, func(e *Evidence) { e.Disruptions = nil }},
+		{"moved before the event", none, func(e *Evidence) { e.Disruptions, e.Fences, e.Injected = nil, nil, 31*s }},
+		{"moved back after a failover", none, func(e *Evidence) {
+			e.Sightings = append(e.Sightings, Sighting{32 * s, "writer", []string{"n2"}})
+		}},
 	} {
 		e := makeFailover()
 		c.change(&e)

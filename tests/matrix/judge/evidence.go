@@ -16,6 +16,8 @@ type Evidence struct {
 	Configurations []Configuration
 	// Harms are the injected faults that justify a fence.
 	Harms []NodeEvent
+	// Disruptions are the faults and commands that justify a restart or a move of what a node runs.
+	Disruptions []NodeEvent
 	// Fences are the power losses that the test did not cause.
 	Fences []NodeEvent
 	// Requests are the client's requests, in order.
@@ -33,7 +35,8 @@ type Evidence struct {
 	FaultsEnded time.Duration
 }
 
-// Sighting lists the nodes that had an exclusive process or address at the same moment.
+// Sighting lists the nodes that had an exclusive process or address at the same moment. A process is sighted
+// when it starts, and the address whenever its nodes change.
 type Sighting struct {
 	At      time.Duration
 	Subject string
