@@ -50,11 +50,10 @@ func (d *Daemon) remoteHandler(node string) http.Handler {
 }
 
 func (x remoteRoutes) scope() confinement.Scope {
-	s := confinement.Scope{Node: x.node}
-	if x.remotes.containers.Hosts(x.node) {
-		s.Host = x.dc.node
+	if x.remotes.containers.Hosts(x.node) { // the mirrored status may not show that yet
+		return confinement.Scope{Node: x.node, Host: x.dc.node}
 	}
-	return s
+	return confinement.Scope{Node: x.node, Host: confinement.FindReplicaHost(x.dc.snaps.doc(), x.node)}
 }
 
 func (x remoteRoutes) refuse(*http.Request) (any, error) {
