@@ -34,6 +34,7 @@ var causes = []struct{ prefix, names string }{
 	{"bmc-partition", "heartbeat.network isolated"},
 	{"clock", "agent clock.jump"},
 	{"cleanup", "agent"},
+	{"restart-stack", "asked node-left"},
 	{"standby", "asked"},
 	{"refresh", "asked"},
 	{"configure", "asked"},

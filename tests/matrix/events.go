@@ -2,6 +2,7 @@ package matrix
 
 import (
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -62,6 +63,7 @@ var events = append(expandTargets([]event{
 	{"clock", "-back", stepClock(-time.Hour), holdfastOnly},
 	{"clock", "-forward", stepClock(time.Hour), holdfastOnly},
 	{"restore", "", restoreNode, snapshots | needsPair},
+	{"restart-stack", "", restartStack, 0},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -109,6 +111,21 @@ func killDaemon(d daemon) action {
 
 func restartDaemon(d daemon) action {
 	return func(r *rig, n *lab.Node) { r.replaceDaemon(n, d, syscall.SIGTERM) }
+}
+
+// restartStack shuts a node down cleanly and starts it again. A degraded cluster may delay that until its repair.
+func restartStack(r *rig, n *lab.Node) {
+	if !r.isInMaintenance {
+		r.disruptByLeaving(n)
+	}
+	var isDone atomic.Bool
+	r.background.Go(func() {
+		out, err := r.runScript(n, r.stack.stop+"; "+r.stack.start, setupTimeout)
+		r.logf("restarted the stack of %s: %s %v", n.Name, out, err)
+		r.remedies.Clear()
+		isDone.Store(true)
+	})
+	r.poll(restartLimit, isDone.Load)
 }
 
 // upgradePackages restarts the daemons as the package's postinstall script does, node by node.

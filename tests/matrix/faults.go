@@ -36,9 +36,14 @@ func (r *rig) disrupt(nodes ...*lab.Node) {
 // disruptAll also includes the remote node.
 func (r *rig) disruptAll() { r.disrupt(r.lab.Nodes()...) }
 
-// takeOut tells the judge that these nodes drop out of the membership. If that costs quorum, all services may stop.
+// takeOut tells the judge that these nodes drop out of the membership without a clean shutdown.
 func (r *rig) takeOut(nodes ...*lab.Node) {
 	r.harm(nodes...)
+	r.disruptByLeaving(nodes...)
+}
+
+// disruptByLeaving disrupts these nodes, and all others if they lose quorum without them.
+func (r *rig) disruptByLeaving(nodes ...*lab.Node) {
 	r.disrupt(nodes...)
 	left := slices.DeleteFunc(r.listRunning(), func(n *lab.Node) bool { return slices.Contains(nodes, n) })
 	if len(left) == 0 || len(r.nodes) > 2 && len(left) <= len(r.nodes)/2 || slices.Contains(nodes, r.arbiter) {

@@ -46,10 +46,13 @@ type rig struct {
 	lost      nodeSet // destroyed or removed, and never returns
 	unfenced  nodeSet // has a broken fence device
 
+	isInMaintenance bool
+
 	gates      []string
 	repairs    []func()
 	reverts    []string
 	powerCuts  []boot
+	remedies   sync.Map // those that the operator has run
 	markers    atomic.Int32
 	result     result
 	witness    witness

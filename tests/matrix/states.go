@@ -122,6 +122,7 @@ func loseQuorum(r *rig) {
 
 func enterMaintenance(r *rig) {
 	r.mustRun(r.dc, "crm_attribute -n maintenance-mode -v true")
+	r.isInMaintenance = true
 	r.awaitIdle()
 	r.atRecovery("crm_attribute -n maintenance-mode -v false")
 }

@@ -60,7 +60,8 @@ func (r *rig) recordStatus(n *lab.Node) status {
 	return s
 }
 
-// followAdvice runs the first remedy that hcs status prints and that has not succeeded before.
+// followAdvice runs the first remedy that hcs status prints and that has not succeeded before. A restart of a
+// whole stack may be a cold start, after which an operator has to confirm again that a node is off.
 func (r *rig) followAdvice() {
 	for _, n := range r.listPowered() {
 		problems := r.readStatus(n).Problems
@@ -78,8 +79,9 @@ func (r *rig) followAdvice() {
 			for _, remedy := range judge.FindRemedies(p.Text, p.Advice, situation) {
 				note := "operator on " + remedy.Node + ": " + remedy.Command
 				// --yes stands in for the answer at the terminal.
-				if !slices.Contains(r.result.notes, note) &&
+				if _, isDone := r.remedies.Load(remedy); !isDone &&
 					r.tryRun(r.lab.Node(remedy.Node), remedy.Command+" --yes") {
+					r.remedies.Store(remedy, true)
 					r.result.addNote(note)
 					return
 				}

@@ -190,20 +190,21 @@ func checkForecast(e Evidence) string {
 }
 
 // checkContinuity fails a process or address that came or went after the event had begun, although nothing had
-// disrupted its node. Check 3 judges a fence, so the restarts that follow one pass here.
+// disrupted the node that had it then. Check 3 judges a fence, so the restarts that follow one pass here.
 func checkContinuity(e Evidence) string {
 	causes := slices.Concat(e.Disruptions, e.Fences)
 	holders := map[string][]string{}
 	for _, s := range e.Sightings {
+		if s.At < e.Injected {
+			holders[s.Subject] = s.Nodes
+			continue
+		}
 		before := holders[s.Subject]
 		isJustified := slices.ContainsFunc(causes, func(c NodeEvent) bool {
 			return c.At <= s.At && slices.Contains(before, c.Node)
 		})
-		if s.At >= e.Injected && len(before) > 0 && !isJustified {
+		if len(before) > 0 && !isJustified {
 			return fmt.Sprintf("the %s on %s was interrupted at %.1f s", s.Subject, before[0], s.At.Seconds())
-		}
-		if s.At < e.Injected || len(before) == 0 { // after a justified interruption, the next placement is free too
-			holders[s.Subject] = s.Nodes
 		}
 	}
 	return ""
