@@ -17,6 +17,8 @@ type RemoteNode struct {
 	// Container is the resource in which a guest runs, "" for a machine of its own.
 	Container string
 	InBundle  bool
+	// GuestAddr and GuestPort are the parameters of a guest's connection while its container stays where it is.
+	GuestAddr, GuestPort string
 	// Disabled says that the connection is not going to be started.
 	Disabled bool
 	// Maintenance says that the cluster must not react to the loss of the node.

@@ -27,7 +27,11 @@ func listRemoteNodes(r *sched.Result) (list []controller.RemoteNode) {
 		x.Disconnected = isDisconnected(r.Model.State, n)
 		switch {
 		case c.Container != nil:
-			x.Container = c.Container.ID
+			params := r.Assignment.B.Conf.Params(c, nil)
+			x.Container, x.GuestAddr, x.GuestPort = c.Container.ID, params.Get("addr"), params.Get("port")
+			if host := r.Model.State.Current(c.Container); host != nil && r.Assignment.B.Conf.NeedsHostAddress(c) {
+				x.GuestAddr = host.Name
+			}
 		case c.Orphan:
 			x.Address = n.State.Get(lrm.AttrAddress)
 		default:

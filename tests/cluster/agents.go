@@ -163,6 +163,7 @@ func (a *agents) opens(r *agentRun) {
 	case "stop":
 		if s != nil {
 			a.c.checkUntouched(s, op.Task)
+			a.c.checkGuestFence(s)
 			a.c.stops(s)
 			s.ending = true
 		}

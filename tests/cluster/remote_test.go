@@ -15,6 +15,7 @@ func TestRemoteScenarios(t *testing.T) {
 			{kind: "the host's crmd is killed", remote: guest, last: second},
 			{at: 5 * second, kind: "the crmds of host and DC are killed", remote: far, last: second}},
 		"a bundle's connection is refreshed": {{kind: "a connection is refreshed", remote: replica}},
+		"a guest's connection is refreshed":  {{at: 10 * second, kind: "a connection is refreshed", remote: guest}},
 		"a guest reboots":                    {{kind: "a remote node reboots", remote: guest, last: second}},
 		"the DC restarts while a connection is disabled": {
 			{kind: "a connection is disabled for a while", remote: far, last: 12 * second},
@@ -31,6 +32,11 @@ func TestRemoteScenarios(t *testing.T) {
 			{kind: "the power switch is slow", last: 6 * second},
 			{kind: "a remote node loses power", remote: far},
 			{kind: "a connection is removed for a while", remote: far, last: 20 * second}},
+		"all leave in turn during maintenance": {
+			{at: 10 * second, kind: "maintenance for a while", last: 20 * second},
+			{at: 11 * second, kind: "all leave in turn"},
+			{at: 35 * second, kind: "a write"}},
+		"all restart while a guest is unmanaged": {{at: 10 * second, kind: "all restart while a guest is unmanaged"}},
 		"two fences fail": {
 			{kind: "the power switch is broken", last: 6 * second},
 			{at: second, kind: "the host is alone with the remote node", remote: far, last: 5 * second}},

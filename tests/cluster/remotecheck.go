@@ -133,6 +133,23 @@ func (c *Cluster) checkRemoteFence(dc *crm, r *remoteNode) {
 	}
 }
 
+// checkGuestFence checks that the container of a healthy guest is only stopped after the services in it. Without
+// quorum, it has to stop even if it cannot be connected.
+func (c *Cluster) checkGuestFence(container *service) {
+	r := c.findGuest(container)
+	if r == nil || container.failed || container.partial || !r.faultAt.IsZero() || !r.isReachedBy(c.nodes) {
+		return
+	}
+	if host := container.n.crm; host == nil || host.view == nil || !host.view.Quorum.Quorate {
+		return
+	}
+	for _, s := range c.agents.services {
+		if s.n == r.node && !s.dead && !s.failed {
+			c.fail("%s is fenced while %s runs there, although a member reaches it", r.name, s.rsc)
+		}
+	}
+}
+
 // checkUntouched checks that the loss of a host or of a path does not stop or demote a service on a remote machine.
 func (c *Cluster) checkUntouched(s *service, task string) {
 	r, rsc := s.n.remote, c.site.resource(s.rsc)

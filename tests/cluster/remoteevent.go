@@ -137,6 +137,18 @@ var remoteKinds = []faultKind{
 			}
 		}
 	}),
+	{"all restart while a guest is unmanaged", func(c *Cluster, e event) {
+		if c.remotes.byContainer["vm"] == nil {
+			return
+		}
+		vm := &resource{id: "vm", agent: "Machine"}
+		c.lasts(20*time.Second + e.last)
+		c.admin.manage(vm, false)
+		for _, n := range c.present() {
+			c.net.At(time.Second, func() { n.restart(5*time.Second, func() {}) })
+		}
+		c.net.At(20*time.Second+e.last, func() { c.admin.manage(vm, true) })
+	}},
 	{"all cluster nodes lose power", func(c *Cluster, e event) { c.blackOut(e.last) }},
 	onRemote("a connection is refreshed", func(c *Cluster, r *remoteNode, _ event) {
 		c.admin.refresh(&resource{id: r.name})

@@ -176,15 +176,17 @@ func (a *admin) putBack(saved *cibxml.Element) {
 	}
 }
 
-// stopByHand ends what the cluster has left alone on a node that leaves.
+// stopByHand ends what the cluster has left alone on a node that leaves, except the containers of guests.
 func (c *Cluster) stopByHand(n *node) {
 	for _, s := range slices.Clone(c.agents.services) {
 		if s.n == n && !s.dead && !c.site.device(s.rsc) {
 			if c.managed(s.rsc) && managedIn(n.disk.content().Doc.Child("configuration"), s.rsc) { // it may be cut off
 				c.fail("%s leaves while %s is active there", n.name, s.rsc)
 			}
-			c.agents.remove(s)
-			c.agents.stopped = append(c.agents.stopped, stopped{rsc: s.rsc, n: n})
+			if c.findGuest(s) == nil {
+				c.agents.remove(s)
+				c.agents.stopped = append(c.agents.stopped, stopped{rsc: s.rsc, n: n})
+			}
 		}
 	}
 }

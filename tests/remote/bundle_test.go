@@ -108,10 +108,13 @@ func TestBundle_RunsAPromotableServiceInAnImageWithoutClusterSoftware(t *testing
 	}
 }
 
-func TestGuest_IsFencedByTheRestartOfItsContainer(t *testing.T) {
-	t.Parallel()
-	w := startWithPodman(t)
-	host := w.Node("n1")
+// guestState prints what the guest's agent has done, and the ID of its container.
+const guestState = "podman exec vm cat /run/resource-agents/app; podman inspect -f '{{.Id}}' vm"
+
+// addGuest returns when the resource app runs in the guest g1.
+func (w *world) addGuest() (host *lab.Node) {
+	w.T.Helper()
+	host = w.Node("n1")
 	join := w.run(host, "hcs cluster token --remote g1")
 	w.run(host, "HOLDFAST_ETC_DIR=/srv/g1 "+join)
 	w.Modify("configuration", fmt.Sprintf(`<configuration><resources>
@@ -125,15 +128,67 @@ func TestGuest_IsFencedByTheRestartOfItsContainer(t *testing.T) {
 <rsc_location id="vm-on-n1" rsc="vm" node="n1" score="INFINITY"/>
 <rsc_location id="app-on-g1" rsc="app" node="g1" score="INFINITY"/></constraints></configuration>`,
 		holdfast.Image, host.Addr(0)))
-	state := "podman exec vm cat /run/resource-agents/app; podman inspect -f '{{.Id}}' vm"
-	w.awaitOutput(host, state, "started")
+	w.awaitOutput(host, guestState, "started")
 	w.awaitOutput(host, "crm_mon -1", "GuestOnline: [ g1 ]", "Started g1")
-	before := w.run(host, state)
+	return host
+}
+
+func TestGuest_IsConnectedAgainAfterARefreshOrARestartOfTheCluster(t *testing.T) {
+	t.Parallel()
+	w := startWithPodman(t)
+	host := w.addGuest()
+	before := w.run(host, guestState)
+	checkUntouched := func(after string) {
+		t.Helper()
+		w.Idle()
+		w.awaitOutput(host, "crm_mon -1", "Started g1")
+		for _, n := range w.Nodes() {
+			if _, err := n.ReadFile("/run/resource-agents/app"); err == nil {
+				t.Fatalf("after %s, app also runs on %s", after, n.Name)
+			}
+		}
+		if now := w.run(host, guestState); now != before {
+			t.Fatalf("after %s, the guest has changed from %q to %q", after, before, now)
+		}
+	}
+	w.run(host, "crm_resource --refresh -r g1")
+	checkUntouched("a refresh of the connection")
+
+	w.run(host, "hcs node maintenance n1")
+	w.restartStacks(host)
+	checkUntouched("a restart of the host's daemons")
+	w.run(host, "hcs node unmaintenance n1")
+	checkUntouched("the end of maintenance")
+
+	w.run(host, "hcs resource unmanage vm")
+	w.restartStacks(w.Nodes()...)
+	checkUntouched("a restart of the cluster")
+	w.run(host, "hcs resource manage vm")
+	checkUntouched("hcs resource manage")
+}
+
+// restartStacks stops the daemons of these nodes cleanly, and then starts them.
+func (w *world) restartStacks(nodes ...*lab.Node) {
+	w.T.Helper()
+	w.Idle()
+	for _, n := range nodes {
+		w.run(n, "lab-stack stop")
+	}
+	for _, n := range nodes {
+		w.run(n, "lab-stack start")
+	}
+}
+
+func TestGuest_IsFencedByTheRestartOfItsContainer(t *testing.T) {
+	t.Parallel()
+	w := startWithPodman(t)
+	host := w.addGuest()
+	before := w.run(host, guestState)
 
 	// The container has no monitor, so only the guest's heartbeat can notice.
 	w.run(host, "podman kill vm")
 	w.Until("the service runs in a new container", func(ctx context.Context) (bool, error) {
-		now, err := host.Exec(ctx, "sh", "-c", state)
+		now, err := host.Exec(ctx, "sh", "-c", guestState)
 		return strings.HasPrefix(now, "started") && strings.TrimSpace(now) != before, err
 	})
 	if w.Idle(); w.countFences("n1") > 0 {

@@ -40,7 +40,7 @@ type Doubts struct {
 	from Sources
 	plan *plan
 	// unfenced are the nodes that can be neither asked nor fenced: lost nodes while there is no fence device, and
-	// disconnected remote nodes in maintenance.
+	// disconnected remote nodes in maintenance or in an unmanaged container.
 	unfenced []string
 	// awaits says by component whether it depends on an awaited node.
 	awaits map[string]bool
@@ -105,7 +105,7 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 		return false
 	}
 	// A resource is not stopped for a start that cannot follow, except without quorum.
-	if len(d.Silent) > 0 || !d.plan.connecting[a.ID] && d.awaitsRemote(a.Resource.ID) {
+	if len(d.Silent) > 0 || d.fencesAwaitedGuest(a) || !d.plan.connecting[a.ID] && d.awaitsRemote(a.Resource.ID) {
 		return d.from.Cluster.View.Quorum.Quorate || livestatus.Activates(a.Task)
 	}
 	if livestatus.Activates(a.Task) && d.from.Remotes.Has(a.Node) && d.from.Flights.IsFencing(a.Node) {
@@ -115,6 +115,12 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 		return d.unlocated[livestatus.TrimInstance(a.Resource.ID)] || d.mayRunUnfenced(a)
 	}
 	return d.stopWaits(a) && d.blocked[d.plan.componentOf(a.Resource.ID)] && !d.plan.beforeProbes[a.ID]
+}
+
+// fencesAwaitedGuest reports whether an action stops a container in order to fence a guest that is about to answer.
+func (d *Doubts) fencesAwaitedGuest(a *graph.Action) bool {
+	guest := d.from.Remotes.FindNodeOf(a.Resource.ID)
+	return a.Task == "stop" && guest != a.Resource.ID && d.plan.fences[guest] && slices.Contains(d.Awaited, guest)
 }
 
 // awaitsRemote reports whether the plan's decision about a resource may depend on an awaited node.
@@ -132,8 +138,8 @@ func (d *Doubts) awaitsRemote(resource string) bool {
 
 // mayRunUnfenced reports whether such a node lacks a result for a resource. The scheduler accounts for any result, but
 // takes a missing or pending one for "stopped". A remote machine's results only count in maintenance, during which no
-// other DC can have started anything. A guest has none for what it cannot run, nor has a machine for the resource
-// inside a bundle.
+// other DC can have started anything. The resource inside a bundle runs nowhere else, and one replica only conflicts
+// with the promotion of another. A guest's container and connection do not wait for the guest.
 func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 	if a.Resource.Class == "stonith" || remote.IsConnectionAction(a) {
 		return false
@@ -144,7 +150,11 @@ func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 		if last != nil && (config.Maintenance || config.Address == "") {
 			return last.Status == lrm.Pending
 		}
-		return config.Container == "" && !remotes.ConfigOf(a.Node).InBundle && d.plan.reaches(a.Resource.ID, node)
+		if config.Container != "" && (a.Resource.ID == config.Container || d.plan.connecting[a.ID]) {
+			return false
+		}
+		return config.InBundle == remotes.ConfigOf(a.Node).InBundle && d.plan.reaches(a.Resource.ID, node) &&
+			(!config.InBundle || announcedTask(a) == "promote")
 	})
 }
 

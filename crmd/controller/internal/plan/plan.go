@@ -193,6 +193,11 @@ func (m *Machine) endDeferrals() {
 		m.replan("Every member has answered or failed")
 	}
 	remotes := m.parts.Remotes
+	isKnown := func(node string) bool { return remotes.DoubtOf(node) != remote.Unfenced }
+	if i := slices.IndexFunc(t.unfenced, isKnown); i >= 0 {
+		m.replan("Remote node has answered or stopped: " + t.unfenced[i])
+		t.unfenced = nil
+	}
 	for len(t.awaited) > 0 && remotes.DoubtOf(t.awaited[0]) != remote.Awaited {
 		if t.awaited = t.awaited[1:]; len(t.awaited) == 0 {
 			m.replan("Every remote node has answered or failed")

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/evidence"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
@@ -24,9 +25,9 @@ type current struct {
 	replanAfter      string
 	doubts           *evidence.Doubts
 	hasSilentMembers bool
-	// awaited are the remote nodes for whose answers actions are deferred, and spared those whose fences are.
-	awaited, spared []string
-	leavesStopped   bool // a resource stays stopped
+	// awaited and unfenced are the remote nodes for which actions are deferred, and spared those whose fences are.
+	awaited, unfenced, spared []string
+	leavesStopped             bool // a resource stays stopped
 }
 
 func (t *current) hasAction(matches func(*graph.Action) bool) bool {
@@ -60,6 +61,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	t.doubts = evidence.Find(evidence.Sources{Cluster: c, Members: m.parts.Members, Flights: m.parts.Flights,
 		Migrations: m.parts.Migrations, Histories: m.parts.Histories, Remotes: m.parts.Remotes}, in.Graph, in.Relations)
 	t.hasSilentMembers, t.awaited = len(t.doubts.Silent) > 0, t.doubts.Awaited
+	t.unfenced = m.parts.Remotes.ListDoubtful(remote.Unfenced)
 	for _, s := range in.Graph.Synapses {
 		if m.defersFence(s.Action) {
 			t.spared = append(t.spared, s.Action.Node)

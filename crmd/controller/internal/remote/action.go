@@ -99,6 +99,8 @@ func (m *Machine) releaseAll() {
 // intent is what the last plan does about a node.
 type intent struct {
 	isCurrent, connects, fences bool
+	// handlesGuest says that it starts or moves a guest's connection, or stops its container.
+	handlesGuest bool
 	// misjudges says that it takes the node for lost only because a cluster node has yet to probe the connection or the
 	// container, after a restart of crmd or a refresh.
 	misjudges bool
@@ -116,17 +118,19 @@ func (m *Machine) takePlan(now time.Time, in Planned) {
 	if len(m.nodes) == 0 {
 		return
 	}
-	fenced, tasks := in.Graph.FindFenced(), make(map[*node]string)
+	fenced, tasks, handled := in.Graph.FindFenced(), make(map[*node]string), make(map[*node]bool)
 	for _, s := range in.Graph.Synapses {
 		if n, _ := m.findNewHost(s.Action); n != nil {
 			tasks[n] = s.Action.Task
+		} else if n := m.findHandledGuest(s.Action); n != nil {
+			handled[n] = true
 		}
 	}
 	for _, n := range m.nodes {
 		isCutOff := n.host != "" && slices.Contains(m.Cluster.StatusOf(n.Name).UnreachableFrom(), n.host)
 		// A start may be ordered after an operation in flight on the node, which needs the connection to end.
 		n.plan = intent{isCurrent: !in.Outdated, fences: fenced[n.Name], strands: isCutOff && tasks[n] != "migrate_to",
-			connects: tasks[n] != "" && len(m.Flights.List(n.Name, "")) == 0}
+			connects: tasks[n] != "" && len(m.Flights.List(n.Name, "")) == 0, handlesGuest: handled[n]}
 		if !n.plan.fences {
 			n.sparedSince = time.Time{}
 		}
@@ -142,7 +146,9 @@ func (m *Machine) takePlan(now time.Time, in Planned) {
 			m.markInUse(n)
 		}
 	}
-	for _, n := range m.list(func(n *node) bool { return m.lacksHost(n) || n.plan.strands || n.plan.fences }) {
+	for _, n := range m.list(func(n *node) bool {
+		return m.lacksHost(n) || m.needsRelay(n) || n.plan.strands || n.plan.fences
+	}) {
 		m.schedule(now, n)
 	}
 }

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
@@ -20,6 +19,7 @@ func (m *Machine) readHistory(now time.Time, in Recorded) {
 	if x := m.Members.Member(in.Node); x != nil && !x.IsRemote {
 		m.readConnection(in.Node, r)
 	}
+	m.reprobeGuest(m.nodes[m.FindNodeOf(in.Resource)])
 	if n := m.nodes[in.Resource]; n != nil && n.host == in.Node && r == nil {
 		n.failure.recorded = false // a cleanup does not revive the node
 	}
@@ -32,6 +32,7 @@ func (m *Machine) readHistory(now time.Time, in Recorded) {
 func (m *Machine) readHost(now time.Time, host string) {
 	for _, r := range m.Cluster.StatusOf(host).Resources() {
 		m.readConnection(host, r)
+		m.reprobeGuest(m.nodes[r.ID()])
 		// A former DC has begun a move. Plans send the node's actions through the source until that has stopped.
 		if n := m.nodes[r.ID()]; n != nil && n.host == "" && r.IsConnection() && m.isInUse(n) &&
 			r.LastResult().Task == "migrate_to" {
@@ -132,9 +133,6 @@ func (t *table) isIdle(n *node) bool {
 
 // markDown records that nothing is left of what a node ran.
 func (m *Machine) markDown(n *node, origin string) {
-	if n.Container != "" && m.DoubtOf(n.Name) == Unfenced {
-		m.out.Replan("Guest node stopped: " + n.Name)
-	}
 	status := m.Cluster.EditStatus(n.Name)
 	status.MarkRemote(livestatus.Absent, origin)
 	status.DropContents()
@@ -184,19 +182,12 @@ func (m *Machine) takeFence(now time.Time, name string) {
 	}
 }
 
-// takeResult follows the stop of a guest's container, and the failure of a connection, whoever has caused it. The plan
-// does not wait for the actions on a failed node.
+// takeResult follows the operations of a guest's container, and the failure of a connection, whoever has caused it. The
+// plan does not wait for the actions on a failed node.
 func (m *Machine) takeResult(now time.Time, in Result) {
 	n, op := m.nodes[in.Event.Rsc], in.Event.Op
-	if guest := m.nodes[m.guests[in.Event.Rsc]]; guest != nil && in.OK && op.Task == "stop" && in.Event.Recorded &&
-		in.Action != nil && !m.isActiveElsewhere(in.Event.Rsc, "") {
-		m.markDown(guest, "container_stopped")
-		if guest.containerFailed { // which is why its connection has, on whichever hosts were tried
-			guest.containerFailed = false
-			m.out.Add(attribute.ClearFailures{Resources: regexp.QuoteMeta(guest.Name)})
-		}
-	} else if guest != nil && !in.OK && in.Event.Recorded && op.IntervalMs > 0 {
-		guest.containerFailed = true
+	if guest := m.nodes[m.guests[in.Event.Rsc]]; guest != nil {
+		m.takeContainerResult(guest, in)
 	}
 	if n != nil {
 		m.takeRelayResult(now, n, in)

@@ -36,7 +36,7 @@ func (t *table) DoubtOf(name string) Doubt {
 		return NoDoubt
 	case n.plan.misjudges:
 		return Awaited
-	case n.isShadowed && t.isInUse(n):
+	case n.isShadowed && t.isInUse(n), t.isUnknownGuest(n):
 		return Unfenced
 	case n.Container != "" && n.failure.reason != "" && !t.isSettled(n): // the scheduler takes a pending stop for done
 		return Unfenced

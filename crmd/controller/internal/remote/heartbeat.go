@@ -101,8 +101,8 @@ func (n *node) needsRetry() bool {
 // supervise does what is due for a node.
 func (m *Machine) supervise(now time.Time, n *node) {
 	if !m.isSuspect(now, n) {
-		if m.endSilence(n); n.Container != "" {
-			n.probes = probes{} // a guest is only probed while it is silent, so nothing else would clear a failure
+		if m.endSilence(n); n.Container != "" && !m.needsRelay(n) {
+			n.probes = probes{} // a guest is not probed otherwise, so nothing else would clear a failure
 		}
 	} else if len(n.probes.find(api.Stalled)) > 0 {
 		n.silence.hasStalled = true

@@ -105,7 +105,7 @@ func (m *Machine) probe(now time.Time, n *node, timeout time.Duration) {
 			askPower := host == m.Cluster.Node && n.Container == "" && m.Cluster.View.Grace > 0 &&
 				(m.isSuspect(now, n) || m.lacksHost(n) && !p.failingSince.IsZero() && !m.isLost(n))
 			m.out.Add(Probe{Via: host, Round: p.round, AskPower: askPower, RemoteProbe: api.RemoteProbe{Node: n.Name,
-				Address: cmp.Or(n.silence.address, n.Address), Timeout: timeout.Milliseconds(),
+				Address: n.findProbeAddress(), Timeout: timeout.Milliseconds(),
 				ChecksDisk: p.checksDisk}})
 		}
 	}

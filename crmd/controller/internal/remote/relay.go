@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 )
 
-// A machine that is in use needs a connection, even if the plan gives it none: the connection is disabled, deleted,
+// A node that is in use needs a connection, even if the plan gives it none: the connection is disabled, deleted,
 // unmanaged, banned or blocked. The DC then starts it by itself, and the next plan drains the node or leaves it alone.
 
 // relay has the DC's own operations of a connection.
@@ -38,6 +38,8 @@ func (t *table) lacksHost(n *node) bool {
 
 func (t *table) needsRelay(n *node) bool {
 	switch {
+	case n.Container != "":
+		return !n.plan.handlesGuest && t.isUnknownGuest(n)
 	case !t.lacksHost(n):
 		return false
 	case n.plan.fences: // a start of the connection waits for that
@@ -72,7 +74,8 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 		return
 	}
 	reaching := slices.DeleteFunc(n.probes.find(api.Reachable), func(host string) bool {
-		return host == n.host || !n.probes.hasReached(now, host) || !m.Members.Member(host).IsReady()
+		return host == n.host || !n.probes.hasReached(now, host) || !m.Members.Member(host).IsReady() ||
+			n.Container != "" && !m.Cluster.StatusOf(host).Resource(n.Container).IsActive()
 	})
 	isStranded := n.plan.strands && n.failure.reason == "" && m.isSilent(now, n)
 	if len(reaching) == 0 || !isStranded && !m.needsRelay(n) || !m.mayRelay(n) {
@@ -100,9 +103,13 @@ func (m *Machine) launch(now time.Time, n *node, task, host string) {
 	key := lrm.Key{Action: firstRelayAction + m.round%inflight.KeyRange, Transition: c.Transition, UUID: c.UUID}
 	n.relay.key, n.plan.isCurrent = key.String(), false // the result causes a new plan
 	timeout := relayTimeout.Milliseconds()
+	meta := map[string]string{"timeout": strconv.FormatInt(timeout, 10)}
+	if n.Container != "" {
+		meta["container"] = n.Container
+	}
 	a := inflight.Unplanned(host, api.Order{Kind: api.OrderOp, Key: n.relay.key, Rsc: n.Name, Class: "ocf",
 		Provider: "pacemaker", Type: "remote", Task: task, Timeout: timeout, FeatureSet: c.FeatureSet,
-		Params: m.readParams(n), Meta: map[string]string{"timeout": strconv.FormatInt(timeout, 10)}})
+		Params: m.readParams(n), Meta: meta})
 	a.Since = now
 	m.out.Add(inflight.Launch{Action: a, Text: fmt.Sprintf("%s on %s, because %s may be running resources",
 		lrm.OpKey(n.Name, task, 0), host, n.Name)})
@@ -110,6 +117,9 @@ func (m *Machine) launch(now time.Time, n *node, task, host string) {
 
 // readParams returns the configured parameters, so that no later plan restarts the connection for a difference.
 func (t *table) readParams(n *node) map[string]string {
+	if n.Container != "" {
+		return n.listGuestParams()
+	}
 	config, params := t.Cluster.Effective(), make(map[string]string)
 	r := config.Resource(n.Name)
 	if r == nil || n.badAddress != "" {
