@@ -78,9 +78,10 @@ type Machine struct {
 	flights  *inflight.Machine
 	unprobed map[string]*unprobed // by node
 	// Of the last plan; see Misjudged and HasAssumed.
-	misjudged []lrm.Place
-	assumed   bool
-	out       effect.List
+	misjudged   []lrm.Place
+	assumed     bool
+	awaitsHosts bool
+	out         effect.List
 }
 
 // New returns a machine that knows of no unprobed resource.

@@ -31,13 +31,17 @@ func (m *Machine) ListUnprobed() (list []lrm.Place) {
 // Misjudged returns those that the last plan has taken for stopped.
 func (m *Machine) Misjudged() []lrm.Place { return m.misjudged }
 
+// AwaitsHosts reports whether the last plan probes one of them on a cluster node. The scheduler probes a remote node
+// only after its connection and its container, so that is left to the next plan.
+func (m *Machine) AwaitsHosts() bool { return m.awaitsHosts }
+
 // HasAssumed reports whether one of them now counts as running, so that the last plan is void.
 func (m *Machine) HasAssumed() bool { return m.assumed }
 
 // takePlan finds the misjudged resources. One that no plan will probe counts as running. For example, the scheduler
 // probes no remote node that is disconnected or about to be.
 func (m *Machine) takePlan(in Planned) {
-	m.misjudged, m.assumed = nil, false
+	m.misjudged, m.assumed, m.awaitsHosts = nil, false, false
 	unprobed := m.ListUnprobed()
 	if len(unprobed) == 0 {
 		return
@@ -58,13 +62,12 @@ func (m *Machine) takePlan(in Planned) {
 			overlooked = append(overlooked, p)
 		}
 	}
-	// The scheduler probes a remote node only after its connection and its container.
-	awaitsHosts := slices.ContainsFunc(m.misjudged,
+	m.awaitsHosts = slices.ContainsFunc(m.misjudged,
 		func(p lrm.Place) bool { return !m.members.Member(p.Node).IsRemote })
 	isProbing, configured := m.flights.Has((*inflight.Action).IsProbe), newCatalogue(m.c.Effective())
 	for _, p := range overlooked {
 		x := m.members.Member(p.Node)
-		isProbedLater := x.IsRemote && (awaitsHosts || x.IsReady() && (isProbing || !stopped[p.Node]))
+		isProbedLater := x.IsRemote && (m.awaitsHosts || x.IsReady() && (isProbing || !stopped[p.Node]))
 		if !in.Outdated && !isProbedLater {
 			m.assumeRunning(p.Node, p.Resource, configured)
 		}

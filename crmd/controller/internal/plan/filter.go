@@ -34,7 +34,8 @@ var filters = []filter{
 	}},
 	{"the remote node has yet to be probed", func(m *Machine, a *graph.Action) bool {
 		return a.Task == "stop" && remote.IsConnectionAction(a) && m.parts.Histories.HasUnprobed(a.Resource.ID) &&
-			m.parts.Members.Member(a.Resource.ID).IsReady() && m.parts.Flights.Has((*inflight.Action).IsProbe)
+			m.parts.Members.Member(a.Resource.ID).IsReady() &&
+			(m.parts.Histories.AwaitsHosts() || m.parts.Flights.Has((*inflight.Action).IsProbe))
 	}},
 }
 
