@@ -105,7 +105,7 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 		return false
 	}
 	// A resource is not stopped for a start that cannot follow, except without quorum.
-	if len(d.Silent) > 0 || d.fencesAwaitedGuest(a) || !d.plan.connecting[a.ID] && d.awaitsRemote(a.Resource.ID) {
+	if len(d.Silent) > 0 || d.stopsAwaitedGuest(a) || !d.plan.connecting[a.ID] && d.awaitsRemote(a.Resource.ID) {
 		return d.from.Cluster.View.Quorum.Quorate || livestatus.Activates(a.Task)
 	}
 	if livestatus.Activates(a.Task) && d.from.Remotes.Has(a.Node) && d.from.Flights.IsFencing(a.Node) {
@@ -117,10 +117,10 @@ func (d *Doubts) Defers(a *graph.Action) bool {
 	return d.stopWaits(a) && d.blocked[d.plan.componentOf(a.Resource.ID)] && !d.plan.beforeProbes[a.ID]
 }
 
-// fencesAwaitedGuest reports whether an action stops a container in order to fence a guest that is about to answer.
-func (d *Doubts) fencesAwaitedGuest(a *graph.Action) bool {
+// stopsAwaitedGuest reports whether an action stops the container or connection of a guest that is about to answer.
+func (d *Doubts) stopsAwaitedGuest(a *graph.Action) bool {
 	guest := d.from.Remotes.FindNodeOf(a.Resource.ID)
-	return a.Task == "stop" && guest != a.Resource.ID && d.plan.fences[guest] && slices.Contains(d.Awaited, guest)
+	return a.Task == "stop" && d.from.Remotes.ConfigOf(guest).Container != "" && slices.Contains(d.Awaited, guest)
 }
 
 // awaitsRemote reports whether the plan's decision about a resource may depend on an awaited node.

@@ -99,8 +99,8 @@ func (m *Machine) releaseAll() {
 // intent is what the last plan does about a node.
 type intent struct {
 	isCurrent, connects, fences bool
-	// handlesGuest says that it starts or moves a guest's connection, or stops its container.
-	handlesGuest bool
+	// connectsGuest says that it starts or moves a guest's connection, and stopsContainer that it stops its container.
+	connectsGuest, stopsContainer bool
 	// misjudges says that it takes the node for lost only because a cluster node has yet to probe the connection or the
 	// container, after a restart of crmd or a refresh.
 	misjudges bool
@@ -118,22 +118,23 @@ func (m *Machine) takePlan(now time.Time, in Planned) {
 	if len(m.nodes) == 0 {
 		return
 	}
-	fenced, tasks, handled := in.Graph.FindFenced(), make(map[*node]string), make(map[*node]bool)
+	fenced, tasks := in.Graph.FindFenced(), make(map[*node]string)
 	for _, s := range in.Graph.Synapses {
 		if n, _ := m.findNewHost(s.Action); n != nil {
 			tasks[n] = s.Action.Task
-		} else if n := m.findHandledGuest(s.Action); n != nil {
-			handled[n] = true
 		}
 	}
 	for _, n := range m.nodes {
 		isCutOff := n.host != "" && slices.Contains(m.Cluster.StatusOf(n.Name).UnreachableFrom(), n.host)
 		// A start may be ordered after an operation in flight on the node, which needs the connection to end.
 		n.plan = intent{isCurrent: !in.Outdated, fences: fenced[n.Name], strands: isCutOff && tasks[n] != "migrate_to",
-			connects: tasks[n] != "" && len(m.Flights.List(n.Name, "")) == 0, handlesGuest: handled[n]}
+			connects: tasks[n] != "" && len(m.Flights.List(n.Name, "")) == 0}
 		if !n.plan.fences {
 			n.sparedSince = time.Time{}
 		}
+	}
+	for _, s := range in.Graph.Synapses {
+		m.readGuestAction(s.Action)
 	}
 	for _, p := range m.Histories.Misjudged() {
 		if n := m.nodes[m.FindNodeOf(p.Resource)]; n != nil && !m.Has(p.Node) {

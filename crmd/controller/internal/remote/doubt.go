@@ -34,7 +34,7 @@ func (t *table) DoubtOf(name string) Doubt {
 	switch {
 	case n == nil:
 		return NoDoubt
-	case n.plan.misjudges:
+	case n.plan.misjudges, t.isAwaitedGuest(n):
 		return Awaited
 	case n.isShadowed && t.isInUse(n), t.isUnknownGuest(n):
 		return Unfenced

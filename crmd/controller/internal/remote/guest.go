@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remoteaddr"
 	"github.com/holdfast-ha/holdfast/sched/graph"
@@ -24,6 +25,25 @@ func (t *table) isDetached(n *node) bool {
 // rule that out, because it does not outlast a stop of the whole cluster.
 func (t *table) isUnknownGuest(n *node) bool {
 	return (!n.confirmed || t.isInUse(n)) && t.isDetached(n) && len(t.Cluster.StatusOf(n.Name).ListActive()) == 0
+}
+
+// needsGuestRelay reports whether the DC has to connect a guest, because the plan does not or stops the container first.
+func (t *table) needsGuestRelay(n *node) bool {
+	if n.plan.fences || n.plan.connectsGuest && !n.plan.stopsContainer || !t.isUnknownGuest(n) {
+		return false
+	}
+	return !slices.ContainsFunc(t.Members.Names(), func(host string) bool {
+		return slices.ContainsFunc(t.Flights.List(host, n.Container), (*inflight.Action).ChangesState)
+	})
+}
+
+// isAwaitedGuest reports whether the stop of a container waits for its guest, so that the resources in it stop first.
+func (t *table) isAwaitedGuest(n *node) bool {
+	return n.plan.stopsContainer && n.failure.reason == "" && t.Cluster.MayRecover() && t.needsGuestRelay(n) &&
+		slices.ContainsFunc(t.Members.Names(), func(host string) bool {
+			return t.Cluster.StatusOf(host).Resource(n.Container).IsActive() &&
+				!slices.Contains(n.probes.listFailures(), host)
+		})
 }
 
 // listGuestParams returns the parameters with which a plan would start the connection of a guest.
@@ -83,15 +103,15 @@ func (m *Machine) takeContainerResult(guest *node, in Result) {
 	}
 }
 
-// findHandledGuest returns the guest whose connection an action starts, or whose container it stops.
-func (t *table) findHandledGuest(a *graph.Action) *node {
-	switch {
-	case a.Kind != graph.Resource || a.Resource == nil:
-		return nil
-	case a.Task == "stop":
-		return t.nodes[t.guests[a.Resource.ID]]
-	case livestatus.Activates(a.Task) && IsConnectionAction(a):
-		return t.nodes[a.Resource.ID]
+// readGuestAction notes what the plan does with a guest's container or connection.
+func (t *table) readGuestAction(a *graph.Action) {
+	if a.Kind != graph.Resource || a.Resource == nil {
+		return
 	}
-	return nil
+	if n := t.nodes[t.guests[a.Resource.ID]]; n != nil && a.Task == "stop" {
+		n.plan.stopsContainer = true
+	}
+	if n := t.nodes[a.Resource.ID]; n != nil && livestatus.Activates(a.Task) && IsConnectionAction(a) {
+		n.plan.connectsGuest = true
+	}
 }

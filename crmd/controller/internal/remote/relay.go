@@ -39,7 +39,7 @@ func (t *table) lacksHost(n *node) bool {
 func (t *table) needsRelay(n *node) bool {
 	switch {
 	case n.Container != "":
-		return !n.plan.handlesGuest && t.isUnknownGuest(n)
+		return t.needsGuestRelay(n)
 	case !t.lacksHost(n):
 		return false
 	case n.plan.fences: // a start of the connection waits for that
