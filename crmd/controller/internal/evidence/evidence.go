@@ -39,8 +39,8 @@ type Doubts struct {
 
 	from Sources
 	plan *plan
-	// unfenced are the nodes that can be neither asked nor fenced: lost nodes while there is no fence device, and
-	// disconnected remote nodes in maintenance or in an unmanaged container.
+	// unfenced are the nodes that can be neither asked nor fenced: lost nodes while there is no fence device,
+	// disconnected remote nodes in maintenance, and guests that run without a connection.
 	unfenced []string
 	// awaits says by component whether it depends on an awaited node.
 	awaits map[string]bool
@@ -139,7 +139,7 @@ func (d *Doubts) awaitsRemote(resource string) bool {
 // mayRunUnfenced reports whether such a node lacks a result for a resource. The scheduler accounts for any result, but
 // takes a missing or pending one for "stopped". A remote machine's results only count in maintenance, during which no
 // other DC can have started anything. The resource inside a bundle runs nowhere else, and one replica only conflicts
-// with the promotion of another. A guest's container and connection do not wait for the guest.
+// with the promotion of another. A guest's container does not wait for the guest.
 func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 	if a.Resource.Class == "stonith" || remote.IsConnectionAction(a) {
 		return false
@@ -150,11 +150,8 @@ func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 		if last != nil && (config.Maintenance || config.Address == "") {
 			return last.Status == lrm.Pending
 		}
-		if config.Container != "" && (a.Resource.ID == config.Container || d.plan.connecting[a.ID]) {
-			return false
-		}
-		return config.InBundle == remotes.ConfigOf(a.Node).InBundle && d.plan.reaches(a.Resource.ID, node) &&
-			(!config.InBundle || announcedTask(a) == "promote")
+		return a.Resource.ID != config.Container && config.InBundle == remotes.ConfigOf(a.Node).InBundle &&
+			(!config.InBundle || announcedTask(a) == "promote") && d.plan.reaches(a.Resource.ID, node)
 	})
 }
 

@@ -27,9 +27,10 @@ func (t *table) isUnknownGuest(n *node) bool {
 	return (!n.confirmed || t.isInUse(n)) && t.isDetached(n) && len(t.Cluster.StatusOf(n.Name).ListActive()) == 0
 }
 
-// needsGuestRelay reports whether the DC has to connect a guest, because the plan does not or stops the container first.
+// needsGuestRelay reports whether the DC has to connect a guest: the plan does not, or stops the container first.
 func (t *table) needsGuestRelay(n *node) bool {
-	if n.plan.fences || n.plan.connectsGuest && !n.plan.stopsContainer || !t.isUnknownGuest(n) {
+	if n.plan.fences || n.plan.connectsGuest && !n.plan.stopsContainer && !n.plan.hasStalled ||
+		!t.isUnknownGuest(n) {
 		return false
 	}
 	return !slices.ContainsFunc(t.Members.Names(), func(host string) bool {

@@ -124,7 +124,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Begin:
 		m.delay(now, in)
 	case Finished:
-		for _, n := range m.list(func(n *node) bool { return n.plan.connects && m.lacksHost(n) }) {
+		for _, n := range m.list(func(n *node) bool {
+			return n.plan.connects && m.lacksHost(n) || n.plan.connectsGuest && m.isUnknownGuest(n)
+		}) {
 			n.plan.hasStalled = true
 			m.schedule(now, n)
 		}
