@@ -60,12 +60,22 @@ func countHalf(nodes int) int { return (nodes + 1) / 2 }
 func stopOwner(r *rig) {
 	r.mustRun(r.owner, r.stack.stop)
 	r.down.add(r.owner)
-	r.awaitService()
+	r.awaitFailover()
 	r.atRepair(func() {
 		if !r.lost.has(r.owner) && r.owner.Boot() == 1 { // a reboot has started the daemons
 			r.disrupt(r.nodes...) // the services prefer the owner
 			r.tryRun(r.owner, r.stack.start)
 		}
+	})
+}
+
+// awaitFailover also waits for the client's next request. Otherwise the event may begin before it, and the judge would
+// take two outages for one.
+func (r *rig) awaitFailover() {
+	r.awaitService()
+	r.await("the client is served", func() bool {
+		up, _ := r.measureStreak(0)
+		return up
 	})
 }
 
@@ -134,7 +144,7 @@ func leaveSurvivor(r *rig) {
 	if len(r.nodes) > 2 {
 		r.await("one vote is enough", func() bool { return r.tryRun(r.dc, "corosync-quorumtool -e 1") })
 	}
-	r.awaitService()
+	r.awaitFailover()
 }
 
 // holdArrival holds a start or promotion on the owner, and then prefers the DC. A cluster that forgets the operation
