@@ -129,12 +129,14 @@ func (m *Machine) takePlan(now time.Time, in Planned) {
 		// A start may be ordered after an operation in flight on the node, which needs the connection to end.
 		n.plan = intent{isCurrent: !in.Outdated, fences: fenced[n.Name], strands: isCutOff && tasks[n] != "migrate_to",
 			connects: tasks[n] != "" && len(m.Flights.List(n.Name, "")) == 0}
-		if !n.plan.fences {
-			n.sparedSince = time.Time{}
-		}
 	}
 	for _, s := range in.Graph.Synapses {
 		m.readGuestAction(s.Action)
+	}
+	for _, n := range m.nodes {
+		if !n.plan.fences && !m.isAwaitedGuest(n) {
+			n.sparedSince = time.Time{}
+		}
 	}
 	for _, p := range m.Histories.Misjudged() {
 		if n := m.nodes[m.FindNodeOf(p.Resource)]; n != nil && !m.Has(p.Node) {

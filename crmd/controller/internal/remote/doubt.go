@@ -101,16 +101,22 @@ func (m *Machine) resolveLoss(now time.Time, n *node) {
 }
 
 // limitDeferral lets a fence go ahead that the plans keep although the node has joined, as with a reconnect_interval.
-// Every start waits for it.
+// Every start waits for it. The same limit applies to the stop of a container whose guest cannot be connected.
 func (m *Machine) limitDeferral(now time.Time, n *node) {
+	reason := "its connection has failed, and cannot be recovered without a fence"
 	switch {
+	case m.isAwaitedGuest(n):
+		reason = "it was not connected in time for the stop of its container"
 	case !n.plan.fences || n.plan.misjudges || n.Maintenance || !m.Cluster.MayRecover() || !m.DefersFence(n.Name):
 		n.sparedSince = time.Time{}
+		return
 	case !m.Members.Member(n.Name).IsReady():
-	case n.sparedSince.IsZero():
+		return
+	}
+	if n.sparedSince.IsZero() {
 		n.sparedSince = now
-	case now.Sub(n.sparedSince) >= m.grace:
-		n.failure.reason = "its connection has failed, and cannot be recovered without a fence"
+	} else if now.Sub(n.sparedSince) >= m.grace {
+		n.failure.reason = reason
 	}
 }
 

@@ -49,7 +49,7 @@ type node struct {
 	isShadowed bool
 	// badAddress is the configured address while Address is the recorded one, "" otherwise.
 	badAddress string
-	// sparedSince is when it first joined although every plan since has fenced it, zero otherwise.
+	// sparedSince is since when its fence, or the stop of its container, is deferred. See limitDeferral.
 	sparedSince time.Time
 	failure     failure
 	silence     silence

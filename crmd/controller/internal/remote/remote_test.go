@@ -327,3 +327,22 @@ func TestLostHost_DoesNotDelayLiftingTheBansOfOthers(t *testing.T) {
 		t.Errorf("%v are still banned", d.StatusOf("far").UnreachableFrom())
 	}
 }
+
+// No member's probe has a result here. A lost node that cannot be fenced prevents the connection in the same way.
+func TestGuest_DelaysTheStopOfItsContainerForTheGracePeriodAtMost(t *testing.T) {
+	d := newDC()
+	d.step(remote.Configured{Nodes: []remote.Config{{Name: "far", Container: "vm"}}})
+	d.EditStatus("n2").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id", "vm")).
+		WithOp(lrm.Op{ID: "vm_last_0", Key: "vm_start_0", Task: "start", CallID: 1, Status: lrm.Done}))
+	stop := &graph.Action{ID: 1, Kind: graph.Resource, Task: "stop", Node: "n2", Resource: &graph.Primitive{ID: "vm"}}
+	plan := remote.Planned{Graph: &graph.Graph{Synapses: []*graph.Synapse{{Action: stop}}}}
+	for waited := time.Duration(0); waited <= fixture.Grace; waited += time.Second {
+		if d.step(plan); d.DoubtOf("far") != remote.Awaited {
+			t.Fatalf("after %v, the stop no longer waits", waited)
+		}
+		d.wait(time.Second)
+	}
+	if d.step(plan); d.DoubtOf("far") != remote.Unfenced {
+		t.Errorf("after the grace period, the doubt is %v", d.DoubtOf("far"))
+	}
+}
