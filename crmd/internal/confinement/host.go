@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/clusterfile/option"
 )
 
 // FindReplicaHost returns the cluster node that runs the container of a bundle's replica, "" for any other remote node.
@@ -22,7 +23,7 @@ func FindReplicaHost(doc *cibxml.Element, node string) string {
 		if state.Get(lrm.AttrRemoteNode) == "true" {
 			continue
 		}
-		for _, runtime := range []string{"podman", "docker"} {
+		for _, runtime := range option.ContainerRuntimes {
 			id := node[:at] + "-" + runtime + node[at:]
 			last := state.Child("lrm").Child("lrm_resources").Find("lrm_resource", id).Find("lrm_rsc_op", id+"_last_0")
 			if op := lrm.ParseOp(last); last != nil && op.Task != "stop" && op.Status == lrm.Done && op.RC == lrm.RCOK {
