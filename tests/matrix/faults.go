@@ -33,9 +33,6 @@ func (r *rig) disrupt(nodes ...*lab.Node) {
 	})
 }
 
-// disruptAll also includes the remote node.
-func (r *rig) disruptAll() { r.disrupt(r.lab.Nodes()...) }
-
 // takeOut tells the judge that these nodes drop out of the membership without a clean shutdown.
 func (r *rig) takeOut(nodes ...*lab.Node) {
 	r.harm(nodes...)
@@ -47,7 +44,7 @@ func (r *rig) disruptByLeaving(nodes ...*lab.Node) {
 	r.disrupt(nodes...)
 	left := slices.DeleteFunc(r.listRunning(), func(n *lab.Node) bool { return slices.Contains(nodes, n) })
 	if len(left) == 0 || len(r.nodes) > 2 && len(left) <= len(r.nodes)/2 || slices.Contains(nodes, r.arbiter) {
-		r.disruptAll()
+		r.disrupt(r.lab.Nodes()...) // including the remote node
 	}
 }
 
