@@ -71,12 +71,16 @@ func Start(t testing.TB, o Options) *Cluster {
 	return c
 }
 
-// Describe writes information that helps to understand a failure: the last lines of each node's console, the power switch,
-// and the journal.
+// Describe writes information that helps to understand a failure: the last lines of each node's console and logs, the
+// power switch, and the journal.
 func (c *Cluster) Describe(w io.Writer) {
 	for _, n := range c.nodes {
 		fmt.Fprintf(w, "---- console of %s (powered: %v)\n%s\n", n.Name, n.Powered(), tail(n.console(), 8<<10))
 		fmt.Fprint(w, n.readJournal())
+		log := n.AtRest(stateDir + "/node.log") // of a stack that hcs cluster start runs without systemd
+		if _, err := os.Stat(log); err == nil {
+			fmt.Fprintln(w, tail(log, 8<<10))
+		}
 	}
 	for _, e := range c.Power.Events() {
 		fmt.Fprintf(w, "power: %s %s %s %s -> %s\n", e.Asked.Format("15:04:05.000"), e.Verb, e.Target, e.By, e.Answer)
