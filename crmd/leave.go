@@ -39,6 +39,7 @@ type departure struct {
 	mirrors  *mirror.Server
 	raft     *raft
 	corosync *ipc.Client
+	client   func(node string) *ipc.Client // of another node's crmd
 	agents   *notify.Agents
 	tasks    *tasks
 	// reset resets the machine at once.
@@ -64,8 +65,9 @@ func (d *departure) inOrder() {
 		_, _ = d.snaps.await(ctx, lastJoin, func(s *snapshot) bool { return !s.awaitsVote })
 		// The next DC does not know which notifications are owed for what has just been done.
 		_, _ = d.snaps.await(ctx, lastTransition, func(s *snapshot) bool { return !s.leads || s.status.State == "S_IDLE" })
-		// It has to know that this node leaves in order.
+		// It has to know that this node leaves in order. An older version cannot acknowledge that.
 		_, _ = d.snaps.await(ctx, time.Second, func(s *snapshot) bool { return !s.leads || d.isMirrored(s) })
+		d.snaps.awaitShutdownAcks(ctx, d.client)
 		d.raft.handOver(ctx)
 		d.goodbye(ctx)
 		ctx, cancel := context.WithTimeout(ctx, lastAlerts)
@@ -75,7 +77,7 @@ func (d *departure) inOrder() {
 	})
 }
 
-// isMirrored reports whether every other member has the DC's status. Right after an election, some have not subscribed.
+// isMirrored reports whether the status was sent to every other member. After an election, some have not subscribed.
 func (d *departure) isMirrored(s *snapshot) bool {
 	return !slices.ContainsFunc(s.status.View.Members, func(m api.Member) bool {
 		return m.Name != s.dc && !d.mirrors.HasSent(m.Name, s.doc.Child("status"))

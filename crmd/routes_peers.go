@@ -37,6 +37,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	d.remotes.handle(mux)
 	mux.Handle("GET "+mirror.Path, &d.mirrors)
 	mux.HandleFunc("GET "+pathTickets, d.snaps.serveTicketRevision)
+	mux.HandleFunc("GET "+pathShutdownAck, d.snaps.serveShutdownAck)
 	mux.HandleFunc("GET "+pathNodeFacts, d.readiness.serveFacts)
 	mux.HandleFunc("GET "+pathProtocol, d.abilities.serveProtocol)
 	mux.HandleFunc("POST "+pathProposedFacts, d.readiness.serveProposedFacts)

@@ -241,7 +241,7 @@ func (d *Daemon) wireHost(file *config) {
 		reports: &d.reports, host: &d.host, agents: d.agents, counts: &d.counts, incidents: &d.incidents, timeline: &d.timeline,
 		view: d.views.Load, leave: d.departure.inOrder, log: d.log}
 	d.arrivals = arrivals{node: d.node, inventory: d.cfg.Inventory, control: &d.control, worker: d.worker, reports: &d.reports, timeline: &d.timeline}
-	d.departure = departure{marker: d.cfg.Dirs.Left(), joined: d.cfg.Dirs.Joined(),
+	d.departure = departure{marker: d.cfg.Dirs.Left(), joined: d.cfg.Dirs.Joined(), client: d.peers.Client,
 		worker: d.worker, snaps: &d.snaps, mirrors: &d.mirrors, raft: &d.raft, corosync: d.corosync,
 		agents: d.agents, tasks: &d.tasks, reset: d.cfg.Reset, dropAddresses: d.operations.dropAddresses, log: d.log, left: make(chan struct{})}
 	d.supervisor = supervision.New(supervision.Config{Node: d.node, Settings: d.file.settings, Doc: d.snaps.doc,
