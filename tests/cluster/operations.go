@@ -128,7 +128,7 @@ func (d *runner) ended(r opqueue.Result) {
 
 // leave ends this node's part in the cluster, after its resources were stopped.
 func (d *crm) leave() {
-	d.n.c.stopByHand(d.n)
+	d.n.c.checkLeftRunning(d.n)
 	d.part(d.n.c.now().Add(time.Second))
 }
 

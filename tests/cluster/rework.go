@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -176,16 +175,12 @@ func (a *admin) putBack(saved *cibxml.Element) {
 	}
 }
 
-// stopByHand ends what the cluster has left alone on a node that leaves, except the containers of guests.
-func (c *Cluster) stopByHand(n *node) {
-	for _, s := range slices.Clone(c.agents.services) {
+// checkLeftRunning checks that a node that shuts down leaves only unmanaged resources running.
+func (c *Cluster) checkLeftRunning(n *node) {
+	for _, s := range c.agents.services {
 		if s.n == n && !s.dead && !c.site.device(s.rsc) {
 			if c.managed(s.rsc) && managedIn(n.disk.content().Doc.Child("configuration"), s.rsc) { // it may be cut off
 				c.fail("%s leaves while %s is active there", n.name, s.rsc)
-			}
-			if c.findGuest(s) == nil {
-				c.agents.remove(s)
-				c.agents.stopped = append(c.agents.stopped, stopped{rsc: s.rsc, n: n})
 			}
 		}
 	}
