@@ -165,6 +165,8 @@ func (j *judge) condition(p *model.Resource) Condition {
 			for _, n := range st.Running {
 				if j.Model.State.Node(n).Maintenance {
 					c.Cause, c.Source, c.OfNode, c.Why = Maintenance, n.Name, true, "node "+n.Name+" is in maintenance"
+				} else if j.Model.State.Node(n).JoinTimedOut {
+					c.Source, c.OfNode, c.Why = n.Name, true, "it is unmanaged until crmd on "+n.Name+" has joined"
 				}
 			}
 		}

@@ -150,6 +150,8 @@ func (r *reader) onlineFenced(n *model.Node, e *cibxml.Element) bool {
 	case !kill && s.expected == "down":
 		if s.member || s.peer {
 			st.Standby, st.Pending = true, true // it is joining
+			st.JoinTimedOut = s.join == lrm.JoinTimedOut
+			st.NoDiscovery = st.NoDiscovery || st.JoinTimedOut
 		}
 	case kill && s.join == "down" && !s.member && !s.peer:
 		// it has just been fenced

@@ -151,7 +151,7 @@ func (r *reader) addRunning(x *model.Resource, n *model.Node, failed bool) {
 		node := r.st.Node(n)
 		node.Running = append(node.Running, x)
 		r.nodePriority(x, n, failed)
-		if node.Maintenance && !x.Relayed {
+		if (node.Maintenance || node.JoinTimedOut) && !x.Relayed {
 			st.Managed = false
 		}
 	}

@@ -78,8 +78,10 @@ type NodeState struct {
 	StandbyOnFail bool
 	Maintenance   bool
 	// Pending: the node is a member, but has not finished joining.
-	Pending    bool
-	ExpectedUp bool
+	Pending bool
+	// JoinTimedOut: the node is pending, and nothing waits for it any more. See lrm.JoinTimedOut.
+	JoinTimedOut bool
+	ExpectedUp   bool
 	// NoDiscovery suppresses probes on the node.
 	NoDiscovery bool
 	// RequiresReset: a guest or remote node must be fenced, which recovers its container.

@@ -14,6 +14,7 @@ func (m *Model) Judge(s *State, r *Resource, task string, n *Node, recurring boo
 		v.Fence = recorded && rst.Managed && task == "stop" && !st.Unclean
 		return v
 	case !byController && st.Pending:
+		v.Runnable = st.JoinTimedOut && v.Forced && (task == "start" || task == "promote") // so its dependents stay
 		return v
 	case needs == NeedsNothing:
 		v.KeepReason = false

@@ -21,6 +21,8 @@ var states = map[string]map[string]string{
 	"pending": {"in_ccm": "true", "crmd": "online", "join": "down", "expected": "member"},
 	// returning nodes had left or been fenced, and are members again
 	"returning": {"in_ccm": "true", "crmd": "offline", "join": "down", "expected": "down"},
+	// timed-out nodes are returning, and the DC no longer waits for their controller
+	"timed-out": {"in_ccm": "true", "crmd": "offline", "join": "timeout", "expected": "down"},
 	// remote nodes have no state of their own but what their connection records
 	"remote": {"remote_node": "true", "in_ccm": "true"},
 	// unseen nodes have no state at all
