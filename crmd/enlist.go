@@ -49,7 +49,10 @@ func (e *enlistment) enlist(o controller.Enlist) {
 		if err == nil {
 			e.raft.store.Reached(o.Node)
 		}
-		e.control.report(answer.Result(o.Node, err))
+		result, refusal := answer.Result(o.Node, err), (*ipc.Error)(nil)
+		result.IsRefusal = errors.As(err, &refusal) &&
+			refusal.Code != api.CodeNotConnected && refusal.Code != api.CodeTimeout
+		e.control.report(result)
 		if err == nil {
 			e.mirrors.Expect(daemon, o.Node, answer.Session)
 		}

@@ -98,6 +98,8 @@ type EnlistResult struct {
 	// LacksRemoteNodes marks a version that does not know remote nodes.
 	LacksRemoteNodes bool
 	Err              error
+	// IsRefusal says that Err is the answer of the node's crmd, and no failure to reach it.
+	IsRefusal bool
 }
 
 // NodeReported contains updates from an enlisted node.

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
@@ -52,7 +54,8 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 		request := Enlist{Node: o.Node, Generation: m.role.Generation()}
 		if x := m.members.Member(o.Node); x.IsRemote {
 			tell[remote.Input](m, m.remotes, remote.Joining(o))
-			m.emit(EnlistRemote{request, x.Host, m.attributes.Store.Entry(attrs.Connected, o.Node), m.members.Names()})
+			m.emit(EnlistRemote{request, x.Host, m.attributes.Store.Entry(attrs.Connected, o.Node),
+				listRecordHolders(m.members)})
 		} else {
 			m.emit(request)
 		}
@@ -81,9 +84,20 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 	return true
 }
 
+// listRecordHolders returns the members that count for the record of a remote node: all but those that run nothing, and
+// whose crmd has not answered.
+func listRecordHolders(members *join.Machine) []string {
+	silent := members.ListSilent()
+	return slices.DeleteFunc(members.Names(), func(name string) bool {
+		x := members.Member(name)
+		return !x.HasJoined && x.Problem != "" && !slices.Contains(silent, name)
+	})
+}
+
 func (m *Machine) routeJoinResult(in EnlistResult) {
 	if in.Err != nil {
-		tell[join.Input](m, m.members, join.Refused{Node: in.Node, Err: in.Err})
+		tell[join.Input](m, m.members, join.Refused{Node: in.Node, Err: in.Err,
+			IsRunning: in.IsRefusal || in.Node == m.cluster.Node})
 		return
 	}
 	answered := join.Answered{Node: in.Node, Session: in.Answer.Session, Remembered: toKnown(in.Met),

@@ -144,8 +144,9 @@ func (w *world) verb(f []string) []Output {
 		return w.m.Step(w.now, Mirrored{DC: f[1], Status: w.m.cluster.Status.XML(), Committed: Progress{w.m.cluster.Raft.Epoch, w.m.cluster.Raft.Term, i}})
 	case "met": // met NODE: it was online before crmd restarted
 		return w.m.Step(w.now, Remembered{append(w.m.Met(), Met{Node: f[1], Incarnation: 1})})
-	case "refused": // refused NODE WHY...
-		return w.m.Step(w.now, EnlistResult{Node: f[1], Err: fmt.Errorf("%s", strings.Join(f[2:], " "))})
+	case "refused", "declined": // refused NODE WHY...: its crmd is not reached; declined NODE WHY...: that is its answer
+		return w.m.Step(w.now, EnlistResult{Node: f[1], Err: fmt.Errorf("%s", strings.Join(f[2:], " ")),
+			IsRefusal: f[0] == "declined"})
 	case "crm-gone":
 		return w.m.Step(w.now, CRMGone{Node: f[1], Session: "s1", Reason: strings.Join(f[2:], " ")})
 	case "planned": // planned [batch=N] [ACTION...], ACTION = TASK:RSC@NODE[:INTERVALMS][!ONFAIL][<INPUT+INPUT], for stonith ACTION as RSC and priority-fencing-delay in s as INTERVALMS; inputs by position from 1

@@ -35,6 +35,8 @@ type (
 	Refused struct {
 		Node string
 		Err  error
+		// IsRunning says that Err comes from the node's crmd.
+		IsRunning bool
 	}
 	// Answered is a successful Request. Accepted follows if the answer still counts.
 	Answered struct {

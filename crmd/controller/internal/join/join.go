@@ -70,6 +70,9 @@ func (x *Member) IsReady() bool { return x != nil && x.phase == ready }
 
 // Machine is the DC's list of members. It is empty on other nodes.
 type Machine struct {
+	// IsColdStart says that no node has told this DC of a member from before its election.
+	IsColdStart bool
+
 	c            *cluster.State
 	role         *election.Machine
 	incarnations *incarnation.Machine
@@ -105,12 +108,12 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Detach:
 		m.detach(in.Node)
 	case Elected:
-		m.members, m.settled = make(map[string]*Member), false
+		m.members, m.settled, m.IsColdStart = make(map[string]*Member), false, len(m.ListKnown()) == 0
 		clear(m.remotes)
 	case Resigned:
 		m.members = make(map[string]*Member)
 		clear(m.remotes)
-		m.forgetFormerRecords()
+		m.forgetFormerRecords(api.View{})
 	case Inherit:
 		for _, x := range m.c.View.Members {
 			m.add(now, x).inherited = x.Name != m.c.Node
@@ -186,7 +189,8 @@ func (m *Machine) add(now time.Time, node api.Member) *Member {
 	x := &Member{Member: node, since: now, nextTry: now, Mode: throttle.Low}
 	m.members[node.Name] = x
 	key := status.NodeOf(node.ID, node.Name)
-	if st := m.c.Status.Find(key).State(); st.Presence != livestatus.Present || st.Controller != livestatus.Online {
+	if st := m.c.Status.Find(key).State(); st.Presence != livestatus.Present ||
+		st.Controller != livestatus.Online && st.Join != livestatus.TimedOut {
 		m.c.Status.Ensure(key).Update(livestatus.State{Presence: livestatus.Present, Controller: livestatus.Offline,
 			Join: livestatus.Down, Origin: "member_seen"})
 	}
@@ -194,7 +198,7 @@ func (m *Machine) add(now time.Time, node api.Member) *Member {
 	return x
 }
 
-// supervise asks a member to join, and declares it failed if it is silent for too long.
+// supervise asks a member to join. One that is silent for too long has failed, unless it was expected to be down.
 func (m *Machine) supervise(now time.Time, x *Member) {
 	if m.incarnations.IsFenced(x.Member) {
 		m.expel(x)
@@ -207,7 +211,14 @@ func (m *Machine) supervise(now time.Time, x *Member) {
 		x.asked, x.generation = true, m.role.Generation()
 		m.out.Add(Request{x.Name})
 	}
-	if grace := m.grace(); m.isTimed(x) && !now.Before(x.since.Add(grace)) {
+	switch grace := m.grace(); {
+	case !m.isTimed(x) || now.Before(x.since.Add(grace)):
+	case !m.mayFail(x):
+		m.c.EditStatus(x.Name).Update(livestatus.State{Join: livestatus.TimedOut, Origin: "join_timeout"})
+		m.out.Warnf("join-timeout", x.Name, "crmd on %s has not joined within %s (%s): planning without the node",
+			x.Name, grace, x.Problem)
+		m.out.Replan("Join timeout: " + x.Name)
+	default:
 		x.phase = failed
 		m.out.Warnf("crm-lost", x.Name, "crmd on %s has not answered for %s (%s): treating the node as failed",
 			x.Name, grace, x.Problem)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
 
@@ -22,12 +23,24 @@ func (m *Machine) closeRequest(node string) *Member {
 }
 
 func (m *Machine) takeRefusal(now time.Time, in Refused) {
-	if x := m.closeRequest(in.Node); x != nil {
-		x.Problem, x.nextTry = in.Err.Error(), now.Add(m.timeouts.Retry)
-		if !x.IsRemote {
-			m.out.Add(Rejected{})
+	x := m.closeRequest(in.Node)
+	if x == nil {
+		return
+	}
+	if x.Problem, x.nextTry = in.Err.Error(), now.Add(m.timeouts.Retry); x.IsRemote {
+		if m.HasUnheard() { // its record may need that member, which is no fault of the node
+			x.since = now
+		}
+		return
+	}
+	// A crmd that answers may follow another DC, so only silence leads to a join timeout.
+	if in.IsRunning && !m.mayRunResources(x) && !m.isBack(x) {
+		if x.since = now; m.hasTimedOut(x.Name) {
+			m.c.EditStatus(x.Name).Update(livestatus.State{Join: livestatus.Down, Origin: "member_seen"})
+			m.out.Replan("Node join: " + x.Name)
 		}
 	}
+	m.out.Add(Rejected{})
 }
 
 func (m *Machine) takeAnswer(in Answered) {
@@ -35,6 +48,7 @@ func (m *Machine) takeAnswer(in Answered) {
 	if x == nil || x.generation != m.role.Generation() {
 		return // it is asked again, because actions must carry the present generation
 	}
+	m.IsColdStart = m.IsColdStart && (x.HasJoined || len(in.Remembered) == 0)
 	m.remembered = append(m.remembered, in.Remembered...)
 	m.remembered = m.ListKnown()
 	x.LacksRemoteNodes = in.LacksRemoteNodes

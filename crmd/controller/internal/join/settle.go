@@ -21,9 +21,12 @@ func (m *Machine) wasOnline(x *Member) bool {
 
 // mayRunResources also counts a member that was there before this DC, or of whose earlier life nothing is known.
 func (m *Machine) mayRunResources(x *Member) bool {
-	return m.wasOnline(x) || x.inherited && m.c.Options().StartupFencing ||
+	return m.wasOnline(x) || x.inherited && m.c.Options().StartupFencing && !m.hasTimedOut(x.Name) ||
 		m.c.StatusOf(x.Name).State().Expected == "" && m.c.IsUnclean(x.Name)
 }
+
+// hasTimedOut reports whether a DC has stopped waiting for the crmd of a member that was expected to be down.
+func (m *Machine) hasTimedOut(node string) bool { return m.c.StatusOf(node).State().Join == livestatus.TimedOut }
 
 // mayFail reports whether a member counts as failed when its crmd is silent. An acting DC that knows nothing of it may
 // have just booted behind a firewall, and would fence the healthy nodes.
@@ -31,9 +34,10 @@ func (m *Machine) mayFail(x *Member) bool {
 	return m.wasOnline(x) || m.mayRunResources(x) && !m.role.IsActing()
 }
 
-// isTimed reports whether a member fails when its crmd stays silent. While the whole node is, corosyncd decides.
+// isTimed reports whether the wait for a member's crmd has a timeout. While the whole node is silent, corosyncd decides.
 func (m *Machine) isTimed(x *Member) bool {
-	return x.phase == joining && m.mayFail(x) && !m.c.View.IsSuspect(x.ID)
+	return x.phase == joining && !m.c.View.IsSuspect(x.ID) &&
+		(m.mayFail(x) || !m.mayRunResources(x) && !m.isBack(x) && !m.hasTimedOut(x.Name))
 }
 
 // isBack reports whether a member was lost, and has not reported anything since.
@@ -76,8 +80,11 @@ func (m *Machine) StartsUntil(name string) time.Time {
 func (m *Machine) ListSilent() []string {
 	return slices.DeleteFunc(m.Names(), func(name string) bool {
 		x := m.members[name]
-		return x.phase != joining || x.HasJoined && !x.suspect || m.incarnations.IsFenced(x.Member) ||
-			!m.mayRunResources(x)
+		if x.phase != joining || x.HasJoined && !x.suspect || m.incarnations.IsFenced(x.Member) {
+			return true
+		}
+		// The scheduler would stop the dependents of what a shutdown has left running, and promote a second instance.
+		return !m.mayRunResources(x) && (m.hasTimedOut(name) || m.c.StatusOf(name).ListActive() == nil)
 	})
 }
 

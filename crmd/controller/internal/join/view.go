@@ -30,7 +30,7 @@ func (m *Machine) logView(old api.View) {
 
 func (m *Machine) takeView(now time.Time, old api.View) {
 	if !m.role.Leads() {
-		m.forgetFormerRecords()
+		m.forgetFormerRecords(old)
 		return
 	}
 	m.remembered = m.ListKnown() // the status may lose the record of a clean shutdown, as when the node is removed
@@ -50,12 +50,14 @@ func (m *Machine) takeView(now time.Time, old api.View) {
 }
 
 // forgetFormerRecords deletes what this node recorded about members while it was the DC. One that was fenced here, came
-// back under another DC and is lost again would otherwise pass for down, whatever it runs.
-func (m *Machine) forgetFormerRecords() {
+// back under another DC and is lost again would otherwise pass for down, whatever it runs. A join timeout
+// stays while its node does: without it, the next DC would wait for that node.
+func (m *Machine) forgetFormerRecords(old api.View) {
 	m.remembered = m.ListKnown() // a member may be about to leave, and then only its record says how
 	for _, x := range m.c.View.Members {
 		key := status.NodeOf(x.ID, x.Name)
-		if m.c.Status.Find(key).State().Expected != livestatus.Member {
+		isStillTimedOut := m.hasTimedOut(x.Name) && old.Has(x.ID)
+		if m.c.Status.Find(key).State().Expected != livestatus.Member && !isStillTimedOut {
 			m.c.Status.Remove(key)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/status"
 )
 
@@ -26,6 +27,8 @@ const (
 	Offline Controller = "offline"
 	Member  Phase      = "member"
 	Down    Phase      = "down"
+	// TimedOut is only a value of Join.
+	TimedOut Phase = lrm.JoinTimedOut
 )
 
 // State is what the section says of a node itself.

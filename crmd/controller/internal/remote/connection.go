@@ -225,11 +225,11 @@ func (m *Machine) markJoined(in Joined) {
 	}
 	wasNew, wasConfirmed := n.isNew, n.confirmed
 	n.isNew, n.confirmed, n.failure, n.silence, n.relay = false, true, failure{}, silence{}, relay{}
-	m.recordBoot(n, in.Boot)
+	lostAttributes := m.recordBoot(n, in.Boot) // probes let its agents set their promotion scores again
 	m.out.Add(attribute.Restore{Node: n.Name})
 	m.out.Record(incident.Joined{Node: n.Name, Same: in.SameSession})
 	switch {
-	case wasNew && len(m.Cluster.StatusOf(n.Name).Resources()) > 0:
+	case (wasNew || lostAttributes) && len(m.Cluster.StatusOf(n.Name).Resources()) > 0:
 		m.out.Add(Refresh{n.Name})
 	case wasNew:
 		m.out.Trigger(api.CauseNodeJoined, n.Name, n.Name+" has joined the cluster")

@@ -90,7 +90,7 @@ func (m *Machine) resolveLoss(now time.Time, n *node) {
 	case !m.lacksHost(n) || n.Maintenance || !m.isLost(n):
 		return
 	case n.failure.reason == "" && m.revertAddress(now, n):
-	case !m.Cluster.IsFencingEnabled():
+	case !m.Cluster.IsFencingEnabled(), n.unseen && n.isNew && !m.Cluster.Options().StartupFencing:
 		m.markDown(n, "unreachable")
 	case n.confirmed && !m.isSettled(n):
 		n.confirmed = false

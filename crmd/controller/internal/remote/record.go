@@ -101,11 +101,12 @@ func (m *Machine) revertAddress(now time.Time, n *node) bool {
 	return true
 }
 
-// recordBoot ends the attributes of a node that has rebooted without a fence, such as its fail counts.
-func (m *Machine) recordBoot(n *node, boot string) {
+// recordBoot ends the attributes of a node that has rebooted without a fence, such as its fail counts. It reports
+// whether the cluster had none of the node's attributes, as after a cold start.
+func (m *Machine) recordBoot(n *node, boot string) (hadNone bool) {
 	last, isKnown := m.Attributes.Get(attrs.Boot, n.Name)
 	if boot == "" || boot == last {
-		return
+		return false
 	}
 	if isKnown {
 		m.out.Notef("remote", n.Name, "%s has rebooted", n.Name)
@@ -114,6 +115,7 @@ func (m *Machine) recordBoot(n *node, boot string) {
 	}
 	m.out.Add(effect.SetAttribute{
 		Update: api.AttrUpdate{Op: "update", Name: attrs.Boot, Node: n.Name, Value: boot, Private: true}})
+	return !isKnown
 }
 
 // configure takes the scheduler's list of nodes, and adds those that only have a record.
@@ -186,7 +188,7 @@ func (m *Machine) configureNode(now time.Time, c Config) {
 
 // restoreStatus gives a machine that has no status the one that follows from its record.
 func (m *Machine) restoreStatus(n *node, isAdded bool) {
-	c, isColdStart := m.Cluster, !m.hasPlanned && !m.Members.RemembersAny()
+	c, isColdStart := m.Cluster, !m.hasPlanned && m.Members.IsColdStart
 	// Without a majority, the members that are absent may have connected it since.
 	isClean := m.Attributes.WasDisconnected(n.Name) && (!isColdStart || 2*len(c.View.Members) > len(c.View.Nodes))
 	status := c.EditStatus(n.Name)
@@ -201,7 +203,7 @@ func (m *Machine) restoreStatus(n *node, isAdded bool) {
 				m.out.Warnf("remote", n.Name, "cannot read the saved shutdown locks of %s: %v", n.Name, err)
 			}
 		}
-	case !isInUse && isAdded, !c.Options().StartupFencing && (!isInUse || isColdStart):
+	case !isInUse && (isAdded || !c.Options().StartupFencing):
 		// A wrong address must not get a new machine fenced, nor after a restart. A deletion needs an entry.
 		m.markInUse(n)
 		m.forget(n)
