@@ -54,15 +54,15 @@ func (c *Cluster) orders(dc *crm, o api.Order) {
 
 // fences checks that a DC may have a node fenced. Without quorum that is only a member.
 func (c *Cluster) fences(dc *crm, target *node) {
+	if c.harmless.active || c.routine {
+		c.fail("%s has %s fenced, which was not harmed", dc.n.name, target.name)
+	}
 	if target.remote != nil {
 		c.checkRemoteFence(dc, target.remote)
 		return
 	}
 	if !dc.received.Quorum.Quorate && !dc.received.Has(target.id) {
 		c.fail("%s has %s fenced without quorum", dc.n.name, target.name)
-	}
-	if c.harmless.active {
-		c.fail("%s has %s fenced, which was not harmed", dc.n.name, target.name)
 	}
 }
 

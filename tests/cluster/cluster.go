@@ -49,6 +49,7 @@ type Cluster struct {
 	meter   func(*crm, cost) (stop func())
 	history uint64 // digest of everything that was traced
 	calm    bool   // the faults are over
+	routine bool   // nothing happens that needs a stop or a fence
 }
 
 // cost is a kind of work that a benchmark measures.

@@ -22,7 +22,9 @@ func (d *crm) enlist(o controller.Enlist) {
 		return
 	}
 	callCRM(d, o.Node, func(o *crm, reply func(enlisted, error)) { o.join(in, reply) }, func(a enlisted, err error) {
-		d.step(a.Result(o.Node, err))
+		result := a.Result(o.Node, err)
+		result.IsRefusal = err != nil && !errors.Is(err, errTimeout) && !errors.Is(err, errRefused)
+		d.step(result)
 		if err == nil {
 			d.expect(o.Node, a.Session)
 		}

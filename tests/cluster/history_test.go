@@ -42,19 +42,26 @@ func TestHistories(t *testing.T) {
 		if keep := os.Getenv("SIMULATE_EVENTS"); keep != "" {
 			h.only(strings.Split(keep, ","))
 		}
-		if dir := os.Getenv("SIMULATE_INPUTS"); dir != "" {
-			h.inputs = func(name string, doc *cibxml.Element) {
-				if err := os.WriteFile(filepath.Join(dir, name), []byte(doc.Compact()), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
+		h.inputs = saveInputs(t)
 		for _, b := range h.run(t.Logf).broken {
 			t.Error(b)
 		}
 		return
 	}
 	checkSeeds(t, number(t, "SIMULATE_FIRST", 0), 100)
+}
+
+// saveInputs returns a function that writes the schedulers' inputs to the folder SIMULATE_INPUTS, nil without one.
+func saveInputs(t *testing.T) func(name string, doc *cibxml.Element) {
+	dir := os.Getenv("SIMULATE_INPUTS")
+	if dir == "" {
+		return nil
+	}
+	return func(name string, doc *cibxml.Element) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(doc.Compact()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // TestRemoteHistories checks clusters with remote nodes, guests and bundles.

@@ -153,8 +153,9 @@ func (c *Cluster) checkGuestFence(container *service) {
 // checkUntouched checks that the loss of a host or of a path does not stop or demote a service on a remote machine.
 func (c *Cluster) checkUntouched(s *service, task string) {
 	r, rsc := s.n.remote, c.site.resource(s.rsc)
-	if c.remotes.guarded && r != nil && r.container == "" && (rsc.clone || rsc.home == r.name) {
-		c.fail("%s of %s on %s, which was not harmed", task, s.rsc, r.name)
+	if c.routine && !c.site.device(s.rsc) ||
+		c.remotes.guarded && r != nil && r.container == "" && (rsc.clone || rsc.home == r.name) {
+		c.fail("%s of %s on %s, which was not harmed", task, s.rsc, s.n.name)
 	}
 }
 

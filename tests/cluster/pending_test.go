@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// startWithoutCRM starts only corosyncd on a node that has left.
+func (n *node) startWithoutCRM() {
+	n.c.note("--- start corosyncd on %s", n.name)
+	n.left = false
+	n.net.Start()
+}
+
+// secondFaults happen while a member's crmd does not start. Each reports whether it applies to the cluster.
+var secondFaults = map[string]func(c *Cluster, pending *node) bool{
+	"the DC loses power": func(c *Cluster, _ *node) bool {
+		c.findDC().staysOff = true
+		c.findDC().cut("an accident")
+		return c.size > 2
+	},
+	"resources are disabled and enabled": func(c *Cluster, _ *node) bool {
+		for _, role := range []string{"Stopped", "Started"} {
+			for _, r := range slices.DeleteFunc(slices.Clone(c.site.resources), func(r *resource) bool { return r.bundled }) {
+				c.admin.setRole(r, role)
+			}
+			c.net.Run(20 * time.Second)
+		}
+		return c.size > 2 // raft has no majority otherwise
+	},
+	"resources die": func(c *Cluster, _ *node) bool {
+		for _, r := range c.site.resources {
+			c.agents.die(r.id)
+		}
+		return true
+	},
+}
+
+func TestPendingMember_DelaysNoRecovery(t *testing.T) {
+	for name, happen := range secondFaults {
+		t.Run(name, func(t *testing.T) {
+			forEachSticky(t, 6, func(seed uint64, c *Cluster) {
+				pending := c.nodes[c.rng.IntN(c.size)]
+				c.shutDown(pending)
+				c.admin.refresh(&resource{}) // the scheduler wants to probe everything there
+				c.net.Run(20 * time.Second)
+				pending.startWithoutCRM()
+				c.net.Run(30 * time.Second)
+				if !happen(c, pending) {
+					c.broken = nil
+					return
+				}
+				c.net.Run(time.Minute)
+				for _, r := range c.site.resources {
+					if len(c.agents.where(r.id)) == 0 || r.promotable && c.agents.promoted(r.id) != 1 {
+						c.fail("%s is not back", r.id)
+					}
+				}
+				if !pending.cutAt.IsZero() {
+					c.fail("%s was fenced", pending.name)
+				}
+			})
+		})
+	}
+}
+
+func TestRemoteNodes_OutlastTheCRMOfOneNodeInTwo(t *testing.T) {
+	forEachSticky(t, 12, func(_ uint64, c *Cluster) {
+		if c.size != 2 {
+			return
+		}
+		c.findDC().killCRM(time.Hour)
+		c.net.Run(time.Minute)
+		c.awaitIdle() // checkRemoteFence fails a needless fence
+	})
+}
+
+func TestColdStart_AsksARemoteNodeButFencesNoneWithoutStartupFencing(t *testing.T) {
+	for _, isOff := range []bool{false, true} {
+		s, _ := (&history{seed: findFullSite()}).site()
+		c := newCluster(1, s, nil)
+		c.form()
+		c.admin.write("startup", "false", modify("crm_config", `<crm_config>
+<cluster_property_set id="cib-bootstrap-options"><nvpair id="startup" name="startup-fencing" value="false"/>
+</cluster_property_set></crm_config>`))
+		c.awaitIdle()
+		far := c.remotes.byName["far1"]
+		if isOff {
+			far.staysOff = true
+			far.cut("an accident")
+			c.agents.proven(far.node) // as the administrator promises
+		}
+		c.blackOut(time.Second)
+		for _, n := range c.present() {
+			c.agents.proven(n)
+		}
+		c.routine = true
+		c.net.Run(time.Minute)
+		if on := c.agents.where("r1"); len(on) != 1 || (on[0] == far.name) == isOff || len(c.broken) > 0 {
+			t.Errorf("far1 is off: %v; r1 runs on %v; %v", isOff, on, c.broken)
+		}
+	}
+}
