@@ -50,6 +50,7 @@ var causes = []struct{ prefix, names string }{
 	{"all-on-dc", "asked"},
 	{"stopped", "asked"},
 	{"shut-down", "asked"},
+	{"pending", "asked crmd-unreachable"},
 	{"slow", "asked"},
 	{"unclean-", "node-down heartbeat.stall"},
 	{"unclean", "corosyncd-down crmd-unreachable"},

@@ -18,6 +18,8 @@ type stack struct {
 	// supervisor and processes are process names as the kernel truncates them.
 	supervisor string
 	processes  map[daemon]string
+	// membership is the program that makes a node a member.
+	membership string
 	// start, stop and terminate are scripts. terminate ends the daemons without stopping the resources.
 	start, stop, terminate string
 	stateDir, logFile      string
@@ -30,6 +32,7 @@ var holdfastStack = stack{
 	cli:        "hcs",
 	supervisor: "hcs",
 	processes:  map[daemon]string{corosyncd: "corosyncd", fenced: "fenced", crmd: "crmd"},
+	membership: "corosyncd",
 	start:      "hcs cluster start",
 	stop:       "hcs cluster stop",
 	terminate: `for d in crmd fenced corosyncd; do
@@ -45,6 +48,7 @@ var pacemakerStack = stack{
 	cli:           "pcs",
 	supervisor:    "pacemakerd",
 	processes:     map[daemon]string{fenced: "pacemaker-fence", crmd: "pacemaker-contr"},
+	membership:    "corosync",
 	start:         "lab-stack start",
 	stop:          "lab-stack stop",
 	terminate:     "kill -9 $(pgrep ^pacemaker); kill $(pidof corosync)",

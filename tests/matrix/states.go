@@ -1,6 +1,7 @@
 package matrix
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"syscall"
@@ -36,6 +37,7 @@ var states = []state{
 	{name: "all-on-dc", enter: func(r *rig) { r.moveServices(r.dc) }},
 	{name: "stopped", enter: stopOwner, down: countOne},
 	{name: "shut-down", enter: shutDownOwner, down: countOne, dwell: longDwell},
+	{name: "pending", enter: leavePending, down: countOne, dwell: longDwell},
 	{name: "unclean", enter: failFence(terminateDaemons), down: countOne, dwell: longDwell},
 	{name: "unclean-hung", enter: failFence(hangOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-off", enter: failFence(destroyOwner), down: countOne},
@@ -63,7 +65,7 @@ func stopOwner(r *rig) {
 	r.awaitFailover()
 	r.atRepair(func() {
 		if !r.lost.has(r.owner) && r.owner.Boot() == 1 { // a reboot has started the daemons
-			r.disrupt(r.nodes...) // the services prefer the owner
+			r.disrupt(r.lab.Nodes()...) // the services prefer the owner, and may be on the remote node
 			r.tryRun(r.owner, r.stack.start)
 		}
 	})
@@ -83,6 +85,20 @@ func (r *rig) awaitFailover() {
 func shutDownOwner(r *rig) {
 	stopOwner(r)
 	destroyOwner(r)
+}
+
+// leavePending makes the owner a member whose controller never starts, as after a broken upgrade.
+func leavePending(r *rig) {
+	name := r.stack.membership
+	r.atRepair(func() {
+		if findProcess(r.owner, name) != 0 && findProcess(r.owner, r.stack.supervisor) == 0 {
+			r.tryRun(r.owner, fmt.Sprintf("kill $(pidof %s); while pidof -q %[1]s; do sleep 0.1; done", name))
+		}
+	})
+	stopOwner(r)
+	r.mustRun(r.owner, "setsid "+name+" </dev/null >/dev/null 2>&1 &")
+	r.await("the owner is pending", func() bool { return r.readView(r.dc).findNode(r.owner.Name).Pending })
+	r.sleep(longDwell)
 }
 
 // failFence makes the owner UNCLEAN. Its fence device works again at the repair, unless the machine is destroyed.
