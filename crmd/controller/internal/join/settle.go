@@ -26,7 +26,9 @@ func (m *Machine) mayRunResources(x *Member) bool {
 }
 
 // hasTimedOut reports whether a DC has stopped waiting for the crmd of a member that was expected to be down.
-func (m *Machine) hasTimedOut(node string) bool { return m.c.StatusOf(node).State().Join == livestatus.TimedOut }
+func (m *Machine) hasTimedOut(node string) bool {
+	return m.c.StatusOf(node).State().Join == livestatus.TimedOut
+}
 
 // mayFail reports whether a member counts as failed when its crmd is silent. An acting DC that knows nothing of it may
 // have just booted behind a firewall, and would fence the healthy nodes.
