@@ -73,6 +73,8 @@ type Met struct {
 	Incarnation api.Incarnation `json:"incarnation"`
 	// LeftActive has the histories of the resources that a clean shutdown has left running or locked, as XML.
 	LeftActive string `json:"left_active,omitempty"`
+	// TimedOut marks a member whose crmd has not joined in time. An older version takes it for one that was online.
+	TimedOut bool `json:"timed_out,omitempty"`
 }
 
 // Remembered are the members that this node knew to be online before its crmd restarted. A DC without the status must

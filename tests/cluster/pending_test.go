@@ -20,6 +20,16 @@ var secondFaults = map[string]func(c *Cluster, pending *node) bool{
 		c.findDC().cut("an accident")
 		return c.size > 2
 	},
+	"the DC reboots": func(c *Cluster, _ *node) bool {
+		dc := c.findDC()
+		dc.cut("an accident")
+		c.net.At(time.Second, dc.boot)
+		return c.size > 2
+	},
+	"every crmd restarts": func(c *Cluster, _ *node) bool {
+		c.restartCRMs(time.Second, c.present()...)
+		return true
+	},
 	"resources are disabled and enabled": func(c *Cluster, _ *node) bool {
 		for _, role := range []string{"Stopped", "Started"} {
 			for _, r := range slices.DeleteFunc(slices.Clone(c.site.resources), func(r *resource) bool { return r.bundled }) {

@@ -118,6 +118,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		for _, x := range m.c.View.Members {
 			m.add(now, x).inherited = x.Name != m.c.Node
 		}
+		m.adoptTimeouts(m.remembered)
 	case ViewChanged:
 		m.takeView(now, in.Old)
 	case LogView:

@@ -16,7 +16,12 @@ type Known struct {
 	// LeftActive has the histories of the resources that a clean shutdown has left running, as in maintenance, or
 	// has locked to the node.
 	LeftActive string
+	// TimedOut marks a member whose crmd has not joined in time.
+	TimedOut bool
 }
+
+// wasOnline reports whether the crmd of the incarnation has joined a DC.
+func (k Known) wasOnline() bool { return k.LeftActive == "" && !k.TimedOut }
 
 // hasOnlyLocks reports whether the node has shut down cleanly and left nothing running.
 func (k Known) hasOnlyLocks() bool {
@@ -35,12 +40,13 @@ func (m *Machine) ListKnown() (known []Known) {
 		n := m.c.Status.Find(status.NodeOf(x.ID, x.Name))
 		switch st := n.State(); {
 		case m.incarnations.IsFenced(x):
-		case st.Expected == livestatus.Down && n.RetainedXML() != "":
-			known = append(known, Known{x.Name, x.Incarnation, n.RetainedXML()})
+		case n.HasTimedOut(), st.Expected == livestatus.Down && n.RetainedXML() != "":
+			known = append(known, Known{x.Name, x.Incarnation, n.RetainedXML(), n.HasTimedOut()})
 		case st.Expected == livestatus.Member && (st.Controller == livestatus.Online || !m.c.View.Has(x.ID)):
 			known = append(known, Known{Node: x.Name, Incarnation: x.Incarnation})
 		case st.Expected != livestatus.Down || isUnaccountedFor(st):
 			if k := m.recall(x.Name, x.Incarnation); k != nil {
+				k.TimedOut = k.TimedOut && st.Expected == "" // or else its crmd has been heard of since
 				known = append(known, *k)
 			}
 		}
@@ -93,10 +99,27 @@ func (m *Machine) recall(node string, i api.Incarnation) *Known {
 // remembers reports whether a member's crmd was online in its present incarnation.
 func (m *Machine) remembers(x api.Member) bool {
 	k := m.recall(x.Name, x.Incarnation)
-	return k != nil && k.LeftActive == "" && !m.incarnations.IsFenced(x)
+	return k != nil && k.wasOnline() && !m.incarnations.IsFenced(x)
 }
 
-// restoreState gives an absent node without a record the state that it had before this crmd started. A clean shutdown
+// adoptTimeouts applies what a node knows of the members that have not joined. A crmd that was online has not timed out.
+func (m *Machine) adoptTimeouts(known []Known) {
+	for _, k := range known {
+		x, n := m.members[k.Node], m.c.StatusOf(k.Node)
+		switch {
+		case x == nil || x.HasJoined || x.Incarnation != k.Incarnation:
+		case k.wasOnline() && n.HasTimedOut():
+			n.Update(livestatus.State{Join: livestatus.Down, Origin: "member_seen"})
+			m.out.Replan("Node join: " + x.Name)
+		case k.TimedOut && n.State().Expected == "" && !m.remembers(x.Member):
+			m.restoreState(n.Key(), x.Incarnation)
+			n.Update(livestatus.State{Join: livestatus.TimedOut, Origin: "join_timeout"})
+			m.out.Replan("Join timeout: " + x.Name)
+		}
+	}
+}
+
+// restoreState gives a node without a record the state that it had before this crmd started. A clean shutdown
 // counts only if corosyncd knows that the node has not been back since.
 func (m *Machine) restoreState(key livestatus.Key, i api.Incarnation) {
 	k := m.recall(key.Name, i)
@@ -104,7 +127,7 @@ func (m *Machine) restoreState(key livestatus.Key, i api.Incarnation) {
 		return
 	}
 	n, expected := m.c.Status.Ensure(key), livestatus.Member
-	if k.LeftActive != "" && n.RestoreRetained(k.LeftActive) == nil && i != 0 {
+	if !k.wasOnline() && (k.LeftActive == "" || n.RestoreRetained(k.LeftActive) == nil) && i != 0 {
 		expected = livestatus.Down
 	}
 	n.Update(livestatus.State{Presence: livestatus.Present, Expected: expected})

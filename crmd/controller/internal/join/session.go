@@ -35,7 +35,7 @@ func (m *Machine) takeRefusal(now time.Time, in Refused) {
 	}
 	// A crmd that answers may follow another DC, so only silence leads to a join timeout.
 	if in.IsRunning && !m.mayRunResources(x) && !m.isBack(x) {
-		if x.since = now; m.hasTimedOut(x.Name) {
+		if x.since = now; m.c.StatusOf(x.Name).HasTimedOut() {
 			m.c.EditStatus(x.Name).Update(livestatus.State{Join: livestatus.Down, Origin: "member_seen"})
 			m.out.Replan("Node join: " + x.Name)
 		}
@@ -50,6 +50,7 @@ func (m *Machine) takeAnswer(in Answered) {
 	}
 	m.IsColdStart = m.IsColdStart && (x.HasJoined || len(in.Remembered) == 0)
 	m.remembered = append(m.remembered, in.Remembered...)
+	m.adoptTimeouts(in.Remembered)
 	m.remembered = m.ListKnown()
 	x.LacksRemoteNodes = in.LacksRemoteNodes
 	same := x.HasJoined && x.Session == in.Session

@@ -21,13 +21,8 @@ func (m *Machine) wasOnline(x *Member) bool {
 
 // mayRunResources also counts a member that was there before this DC, or of whose earlier life nothing is known.
 func (m *Machine) mayRunResources(x *Member) bool {
-	return m.wasOnline(x) || x.inherited && m.c.Options().StartupFencing && !m.hasTimedOut(x.Name) ||
+	return m.wasOnline(x) || x.inherited && m.c.Options().StartupFencing && !m.c.StatusOf(x.Name).HasTimedOut() ||
 		m.c.StatusOf(x.Name).State().Expected == "" && m.c.IsUnclean(x.Name)
-}
-
-// hasTimedOut reports whether a DC has stopped waiting for the crmd of a member that was expected to be down.
-func (m *Machine) hasTimedOut(node string) bool {
-	return m.c.StatusOf(node).State().Join == livestatus.TimedOut
 }
 
 // mayFail reports whether a member counts as failed when its crmd is silent. An acting DC that knows nothing of it may
@@ -39,7 +34,7 @@ func (m *Machine) mayFail(x *Member) bool {
 // isTimed reports whether the wait for a member's crmd has a timeout. While the whole node is silent, corosyncd decides.
 func (m *Machine) isTimed(x *Member) bool {
 	return x.phase == joining && !m.c.View.IsSuspect(x.ID) &&
-		(m.mayFail(x) || !m.mayRunResources(x) && !m.isBack(x) && !m.hasTimedOut(x.Name))
+		(m.mayFail(x) || !m.mayRunResources(x) && !m.isBack(x) && !m.c.StatusOf(x.Name).HasTimedOut())
 }
 
 // isBack reports whether a member was lost, and has not reported anything since.
@@ -86,7 +81,7 @@ func (m *Machine) ListSilent() []string {
 			return true
 		}
 		// The scheduler would stop the dependents of what a shutdown has left running, and promote a second instance.
-		return !m.mayRunResources(x) && (m.hasTimedOut(name) || m.c.StatusOf(name).ListActive() == nil)
+		return !m.mayRunResources(x) && (m.c.StatusOf(name).HasTimedOut() || m.c.StatusOf(name).ListActive() == nil)
 	})
 }
 

@@ -56,7 +56,7 @@ func (m *Machine) forgetFormerRecords(old api.View) {
 	m.remembered = m.ListKnown() // a member may be about to leave, and then only its record says how
 	for _, x := range m.c.View.Members {
 		key := status.NodeOf(x.ID, x.Name)
-		isStillTimedOut := m.hasTimedOut(x.Name) && old.Has(x.ID)
+		isStillTimedOut := m.c.StatusOf(x.Name).HasTimedOut() && old.Has(x.ID)
 		if m.c.Status.Find(key).State().Expected != livestatus.Member && !isStillTimedOut {
 			m.c.Status.Remove(key)
 		}

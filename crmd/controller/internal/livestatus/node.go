@@ -110,6 +110,9 @@ func (n *Node) State() State {
 	return n.state
 }
 
+// HasTimedOut reports whether a DC has stopped waiting for the crmd of a member that was expected to be down.
+func (n *Node) HasTimedOut() bool { return n.State().Join == TimedOut }
+
 // Update changes the fields of the state that are not empty in change.
 func (n *Node) Update(change State) {
 	old := n.state

@@ -84,7 +84,7 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 	for _, x := range m.Cluster.View.Nodes {
 		switch status := m.Cluster.StatusOf(x.Name); {
 		case x.Name != n.host && !status.Resource(n.Name).IsActive(): // a host stays one after its migrate_to
-		case m.Members.Member(x.Name) == nil, status.State().Join == livestatus.TimedOut:
+		case m.Members.Member(x.Name) == nil, status.HasTimedOut():
 			status.DeleteResource(n.Name) // a connection cannot be left running
 		default:
 			m.launch(now, n, "stop", x.Name)
