@@ -47,6 +47,7 @@ type rig struct {
 	unfenced  nodeSet // has a broken fence device
 
 	isInMaintenance bool
+	isOwnerPending  bool
 
 	gates      []string
 	repairs    []func()

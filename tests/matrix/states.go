@@ -98,6 +98,7 @@ func leavePending(r *rig) {
 	stopOwner(r)
 	r.mustRun(r.owner, "setsid "+name+" </dev/null >/dev/null 2>&1 &")
 	r.await("the owner is pending", func() bool { return r.readView(r.dc).findNode(r.owner.Name).Pending })
+	r.isOwnerPending = true
 	r.sleep(longDwell)
 }
 
