@@ -18,7 +18,8 @@ func (d *Daemon) fence(req api.FenceRequest) {
 		defer done()
 		defer d.planner.ExtendRecovery() // the starts follow
 		d.exchange.Settle(ctx)           // the neighbours know why, before the node is fenced
-		d.control.report(controller.FenceDone{ID: req.ID, Result: d.fencer.Fence(ctx, req)})
+		result, isAnswered := d.fencer.TryFence(ctx, req)
+		d.control.report(controller.FenceDone{ID: req.ID, Result: result, IsFencedDown: !isAnswered})
 	})
 }
 

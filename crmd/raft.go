@@ -130,6 +130,9 @@ func (r *raft) perform(o controller.Output) {
 			stand = r.store.Stand
 		}
 		r.task("start an election", campaignTimeout, stand)
+	case controller.Transfer:
+		r.task("transfer leadership to "+o.Node,
+			callTimeout, func(ctx context.Context) error { return r.store.Transfer(ctx, o.Node) })
 	case controller.Recover:
 		epoch := content.NextEpoch(r.store.Epoch(), uint16(r.id))
 		if o.Forced {

@@ -157,6 +157,8 @@ type Relations struct {
 type FenceDone struct {
 	ID     string
 	Result api.FenceResult
+	// IsFencedDown says that this node's fenced has not answered, although it had the time to restart.
+	IsFencedDown bool
 }
 
 // FenceHappened is a fencing that another client asked for.

@@ -159,7 +159,9 @@ func (m *Machine) routeInput(in Input) {
 			Changes: in.Changes, Duplicates: in.Duplicates, Load: in.Load, FenceReasons: in.FenceReasons,
 			Relations: evidence.Relations(in.Relations)})
 	case FenceDone:
-		tell[fence.Input](m, m.fences, fence.Result(in))
+		if tell[fence.Input](m, m.fences, fence.Result{ID: in.ID, Result: in.Result}); in.IsFencedDown {
+			tell[voters.Input](m, m.voters, voters.CannotFence{})
+		}
 	case FenceHappened:
 		m.routeFenceHistory(in.Event)
 		tell[fence.Input](m, m.fences, fence.Observed(in))

@@ -27,6 +27,9 @@ type Campaign struct {
 // campaign must be dropped then.
 func (c Campaign) IsOutdated(leader string, term uint64) bool { return leader != "" && term > c.Term }
 
+// Transfer makes another voter raft's leader, and so the DC.
+type Transfer struct{ Node string }
+
 // AskProgress asks the members how much of the log they have.
 type AskProgress struct{ Nodes []string }
 
@@ -165,6 +168,7 @@ type Note struct {
 type Happened struct{ Event incident.Event }
 
 func (Campaign) output()     {}
+func (Transfer) output()     {}
 func (AskProgress) output()  {}
 func (Enlist) output()       {}
 func (Send) output()         {}

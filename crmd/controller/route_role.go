@@ -45,6 +45,8 @@ func (m *Machine) routeRole(o effect.Output) bool {
 			tell[join.Input](m, m.members, join.VoteRemoved{Node: o.Node})
 		}
 		m.emit(RemoveVoter{o.Node})
+	case voters.Transfer:
+		m.emit(Transfer(o))
 	case voters.Rebootstrap:
 		m.emit(Recover(o))
 	default:

@@ -66,16 +66,24 @@ const (
 
 // Fence has a node fenced and returns the result. If fenced is not there, or dies before it answers, it is asked again
 // for a while. After that the node counts as not fenced.
-func (f *Fencer) Fence(ctx context.Context, req api.FenceRequest) (result api.FenceResult) {
+func (f *Fencer) Fence(ctx context.Context, req api.FenceRequest) api.FenceResult {
+	result, _ := f.TryFence(ctx, req)
+	return result
+}
+
+// TryFence is Fence, and also reports whether fenced has answered.
+func (f *Fencer) TryFence(ctx context.Context, req api.FenceRequest) (result api.FenceResult, isAnswered bool) {
 	give := time.Now().Add(restartTime)
 	for {
 		err := f.client.Call(ctx, http.MethodPost, api.PathFence, req, &result)
 		if err == nil {
-			return result
+			return result, true
 		}
 		refused := (*ipc.Error)(nil)
-		if ctx.Err() != nil || time.Now().After(give) || errors.As(err, &refused) && refused.Code != api.CodeNotConnected {
-			return api.FenceResult{Status: int(lrm.NotConnected), RC: int(lrm.RCError), Reason: err.Error(), Action: req.Action}
+		isRefused := errors.As(err, &refused) && refused.Code != api.CodeNotConnected
+		if ctx.Err() != nil || time.Now().After(give) || isRefused {
+			return api.FenceResult{Status: int(lrm.NotConnected), RC: int(lrm.RCError), Reason: err.Error(),
+				Action: req.Action}, isRefused
 		}
 		f.log.Warn("fenced does not answer; retrying", "target", req.Target, "err", err)
 		select {

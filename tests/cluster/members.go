@@ -26,6 +26,10 @@ func (r *raft) perform(o controller.Output) {
 		}
 		preVote := o.Ask && r.n.c.mistake != skippedPreVote
 		r.stand(preVote, !preVote)
+	case controller.Transfer:
+		if r.leads && r.has[o.Node] == len(r.disk.entries) {
+			callRaft(r, o.Node, func(o *raft, _ func(struct{}, error)) { o.acceptTransfer() }, func(struct{}, error) {})
+		}
 	case controller.AddLearner:
 		r.change(until, always, func(s servers) servers { return s.withLearner(o.Node) })
 	case controller.AddVoter:

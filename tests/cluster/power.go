@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/fenced/plan"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
 )
@@ -212,7 +213,8 @@ func (d *crm) fenceUntil(req api.FenceRequest, give time.Time) {
 			d.after(100*time.Millisecond, func() { d.fenceUntil(req, give) })
 			return
 		}
-		d.fenceDone(req, api.FenceResult{Status: int(lrm.NotConnected), RC: int(lrm.RCError), Reason: "fenced does not run", Action: req.Action})
+		d.step(controller.FenceDone{ID: req.ID, IsFencedDown: true, Result: api.FenceResult{
+			Status: int(lrm.NotConnected), RC: int(lrm.RCError), Reason: "fenced does not run", Action: req.Action}})
 		return
 	}
 	answered := false

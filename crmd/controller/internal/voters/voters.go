@@ -34,8 +34,12 @@ type Wake struct{}
 // Joined says that a node has joined the DC. It may have lost its raft log since its vote was last requested.
 type Joined struct{ Node string }
 
-func (Wake) input()   {}
-func (Joined) input() {}
+// CannotFence says that this node's fenced is down while a fence is needed.
+type CannotFence struct{}
+
+func (Wake) input()        {}
+func (Joined) input()      {}
+func (CannotFence) input() {}
 
 type (
 	// AddVoter gives a node a vote once it has the raft log.
@@ -49,6 +53,8 @@ type (
 		Node    string
 		LostLog bool
 	}
+	// Transfer makes another voter the leader.
+	Transfer struct{ Node string }
 	// Rebootstrap starts raft again with this node as the only voter. With Forced, it may lack writes of nodes that
 	// were given up.
 	Rebootstrap struct {
@@ -61,6 +67,7 @@ func (AddVoter) Effect()    {}
 func (AddLearner) Effect()  {}
 func (Demote) Effect()      {}
 func (Remove) Effect()      {}
+func (Transfer) Effect()    {}
 func (Rebootstrap) Effect() {}
 
 // Machine is the DC's view of raft's membership.
@@ -87,6 +94,8 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Joined:
 		delete(m.requested, in.Node)
+	case CannotFence:
+		m.transferLeadership()
 	case Wake:
 		if m.next = (time.Time{}); m.role.IsActing() {
 			if m.recover(now); m.IsRebootstrapping(now) {
@@ -111,6 +120,22 @@ func (m *Machine) IsVotePending() bool {
 		slices.ContainsFunc(m.c.View.Members, func(x api.Member) bool {
 			return !m.c.IsVoter(x.Name) && !m.c.IsVolatile(x.Name) && !m.incarnations.IsFenced(x)
 		})
+}
+
+// transferLeadership chooses the next voter by name, so that all get a turn if fenced is down on several nodes.
+func (m *Machine) transferLeadership() {
+	names := m.members.Names()
+	self := slices.Index(names, m.c.Node)
+	if self < 0 || m.c.Raft.Leader != m.c.Node {
+		return
+	}
+	for _, name := range slices.Concat(names[self+1:], names[:self]) {
+		if m.c.IsVoter(name) && !m.c.IsVolatile(name) && m.members.Member(name).IsReady() {
+			m.out.Warnf("dc", m.c.Node, "fenced is down on %s: transferring the DC role to %s", m.c.Node, name)
+			m.out.Add(Transfer{name})
+			return
+		}
+	}
 }
 
 func (m *Machine) reconcile(now time.Time) {

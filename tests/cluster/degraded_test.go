@@ -47,6 +47,28 @@ var secondFaults = map[string]func(c *Cluster, pending *node) bool{
 	},
 }
 
+// checkRecovered checks that every service is back within a minute.
+func (c *Cluster) checkRecovered() {
+	c.net.Run(time.Minute)
+	for _, r := range c.site.resources {
+		if len(c.agents.where(r.id)) == 0 || r.promotable && c.agents.promoted(r.id) != 1 {
+			c.fail("%s is not back", r.id)
+		}
+	}
+}
+
+func TestDCWithoutFenced_LetsAnotherNodeRecover(t *testing.T) {
+	forEachSticky(t, 6, func(_ uint64, c *Cluster) {
+		if dc := c.findDC(); c.size > 2 {
+			victim := c.nodes[(dc.index+1)%c.size]
+			dc.killFencer(time.Hour)
+			victim.staysOff = true
+			victim.cut("an accident")
+			c.checkRecovered()
+		}
+	})
+}
+
 func TestPendingMember_DelaysNoRecovery(t *testing.T) {
 	for name, happen := range secondFaults {
 		t.Run(name, func(t *testing.T) {
@@ -61,12 +83,7 @@ func TestPendingMember_DelaysNoRecovery(t *testing.T) {
 					c.broken = nil
 					return
 				}
-				c.net.Run(time.Minute)
-				for _, r := range c.site.resources {
-					if len(c.agents.where(r.id)) == 0 || r.promotable && c.agents.promoted(r.id) != 1 {
-						c.fail("%s is not back", r.id)
-					}
-				}
+				c.checkRecovered()
 				if !pending.cutAt.IsZero() {
 					c.fail("%s was fenced", pending.name)
 				}
