@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"testing"
 	"time"
 )
@@ -32,8 +31,10 @@ var secondFaults = map[string]func(c *Cluster, pending *node) bool{
 	},
 	"resources are disabled and enabled": func(c *Cluster, _ *node) bool {
 		for _, role := range []string{"Stopped", "Started"} {
-			for _, r := range slices.DeleteFunc(slices.Clone(c.site.resources), func(r *resource) bool { return r.bundled }) {
-				c.admin.setRole(r, role)
+			for _, r := range c.site.resources {
+				if !r.bundled {
+					c.admin.setRole(r, role)
+				}
 			}
 			c.net.Run(20 * time.Second)
 		}

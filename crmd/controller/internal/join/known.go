@@ -102,7 +102,7 @@ func (m *Machine) remembers(x api.Member) bool {
 	return k != nil && k.wasOnline() && !m.incarnations.IsFenced(x)
 }
 
-// adoptTimeouts applies what a node knows of the members that have not joined. A crmd that was online has not timed out.
+// adoptTimeouts applies what a node knows of the members that have not joined. Having been online outranks a timeout.
 func (m *Machine) adoptTimeouts(known []Known) {
 	for _, k := range known {
 		x, n := m.members[k.Node], m.c.StatusOf(k.Node)

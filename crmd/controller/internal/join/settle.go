@@ -31,7 +31,7 @@ func (m *Machine) mayFail(x *Member) bool {
 	return m.wasOnline(x) || m.mayRunResources(x) && !m.role.IsActing()
 }
 
-// isTimed reports whether the wait for a member's crmd has a timeout. While the whole node is silent, corosyncd decides.
+// isTimed reports whether the wait for a member's crmd can time out. While the whole node is silent, corosyncd decides.
 func (m *Machine) isTimed(x *Member) bool {
 	return x.phase == joining && !m.c.View.IsSuspect(x.ID) &&
 		(m.mayFail(x) || !m.mayRunResources(x) && !m.isBack(x) && !m.c.StatusOf(x.Name).HasTimedOut())
