@@ -118,9 +118,6 @@ func restartStack(r *rig, n *lab.Node) {
 	if !r.isInMaintenance {
 		r.disruptByLeaving(n)
 	}
-	if r.isOwnerPending && len(r.listRunning()) == 1 {
-		r.harm(r.owner) // no node will remember that it runs nothing
-	}
 	var isDone atomic.Bool
 	r.background.Go(func() {
 		out, err := r.runScript(n, r.stack.stop+"; "+r.stack.start, setupTimeout)

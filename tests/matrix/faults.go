@@ -43,6 +43,9 @@ func (r *rig) takeOut(nodes ...*lab.Node) {
 func (r *rig) disruptByLeaving(nodes ...*lab.Node) {
 	r.disrupt(nodes...)
 	left := slices.DeleteFunc(r.listRunning(), func(n *lab.Node) bool { return slices.Contains(nodes, n) })
+	if len(left) == 0 && r.isOwnerPending {
+		r.harm(r.owner) // no node can vouch that it runs nothing, so startup fencing applies
+	}
 	if len(left) == 0 || len(r.nodes) > 2 && len(left) <= len(r.nodes)/2 || slices.Contains(nodes, r.arbiter) {
 		r.disrupt(r.lab.Nodes()...) // including the remote node
 	}
