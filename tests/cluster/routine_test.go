@@ -145,3 +145,20 @@ func TestRoutine_StopsAndFencesNothing(t *testing.T) {
 		c.awaitIdle()
 	})
 }
+
+func TestShutdown_EndsAlthoughAWriteInterruptsItsLiveMigration(t *testing.T) {
+	for seed := range uint64(8) {
+		s := site{nodes: 3, size: 3, resources: []*resource{{id: "vm", agent: "Service", migrates: true}}}
+		c := newCluster(seed, s, nil)
+		c.form()
+		host := c.node(c.agents.where("vm")[0])
+		host.stop()
+		c.await("the migration has begun", func() bool {
+			return slices.ContainsFunc(c.agents.runs, func(r *agentRun) bool { return r.op.Task == "migrate_to" })
+		})
+		c.admin.mark()
+		if c.net.Run(time.Minute); !host.left || len(c.broken) > 0 {
+			t.Errorf("seed %d: %s has left: %v; %v", seed, host.name, host.left, c.broken)
+		}
+	}
+}

@@ -82,6 +82,7 @@ func (m *Machine) applyFilters() {
 			return defers
 		})
 		if len(keys) > 0 {
+			m.current.hasDeferred = true
 			c := m.parts.Cluster
 			m.out.Notef("deferred", c.Node, "transition %d defers %s: %s", c.Transition, configdiff.Shorten(keys),
 				row.reason)

@@ -23,6 +23,7 @@ type current struct {
 	abortedAt time.Time
 	// replanAfter is the reason for a new plan once it has ended.
 	replanAfter      string
+	hasDeferred      bool
 	doubts           *evidence.Doubts
 	hasSilentMembers bool
 	// awaited and unfenced are the remote nodes for which actions are deferred, and spared those whose fences are.
@@ -212,7 +213,9 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 	if t.replanAfter == reasonProbed && !progressed { // at once, the same plan would come again
 		t.replanAfter, m.recheck = "", deadline.Earliest(m.recheck, now.Add(probeRetry))
 	}
-	m.replan(t.replanAfter)
+	if m.replan(t.replanAfter); t.hasDeferred && progressed && m.wanted.reason == "" {
+		m.replan("Actions were deferred") // a result may have ended the doubt
+	}
 	t.engine, t.abortedAt = nil, time.Time{}
 	m.causes.idlePending = true
 }
