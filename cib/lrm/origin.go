@@ -24,3 +24,7 @@ func StopDisowned(provider string, rc RC) bool {
 // OriginInconclusive marks a probe that is recorded as failed because its answer is no evidence: an earlier operation
 // did not complete, or the agent cannot check what it has started. The resource is recovered, whatever on-fail says.
 const OriginInconclusive = "inconclusive"
+
+// AttrStoppedSince is true on the record of a failure after which the resource was stopped. The record of that stop is
+// overwritten, and after a later demotion nothing else would say that the failure is over. Pacemaker does not have it.
+const AttrStoppedSince = "stopped-since"

@@ -40,9 +40,11 @@ type entry struct {
 	Resource
 	lock        string
 	lastFailure *lrm.Op
-	last        *lrm.Op   // last operation that does not recur
-	recurring   []*lrm.Op // by record id
-	migrations  []*lrm.Op // migrate_to and migrate_from
+	// stoppedAfter is the last failure that a successful stop has followed.
+	stoppedAfter *lrm.Op
+	last         *lrm.Op   // last operation that does not recur
+	recurring    []*lrm.Op // by record id
+	migrations   []*lrm.Op // migrate_to and migrate_from
 }
 
 // History is the record. One goroutine owns it.
@@ -150,6 +152,9 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 		// A failure that no operation has caused may share its call ID with the recovery, and has to stay the older.
 		if f := e.lastFailure; f != nil && f.CallID == op.CallID && f.Key != op.Key && op.LastRCChange > 0 {
 			f.LastRCChange = min(f.LastRCChange, op.LastRCChange-1)
+		}
+		if op.Task == "stop" && op.Status == lrm.Done && !failure {
+			e.stoppedAfter = e.lastFailure
 		}
 		if op.Task != "monitor" && !lrm.Reloads(r.Op.Task) {
 			e.recurring = nil // they end with whatever changes the resource's state
@@ -298,7 +303,11 @@ func (h *History) Element(rsc string) *cibxml.Element {
 		x.Set("shutdown-lock", e.lock)
 	}
 	for _, op := range e.records() {
-		x.Append(op.XML())
+		record := op.XML()
+		if op == e.stoppedAfter {
+			record.Set(lrm.AttrStoppedSince, "true")
+		}
+		x.Append(record)
 	}
 	return x
 }

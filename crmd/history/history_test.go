@@ -191,3 +191,25 @@ func TestRecord_FailureIsOlderThanAStopWithItsCallID(t *testing.T) {
 		t.Errorf("the failure is at %s, and the stop at 100", at)
 	}
 }
+
+func TestRecord_MarksOnlyAFailureThatAStopHasFollowed(t *testing.T) {
+	h := New("n1")
+	for i, step := range []struct {
+		op       Result
+		isMarked bool
+	}{
+		{result("monitor", 10000, 7, 8), false},
+		{result("demote", 0, 0, 0), false},
+		{result("stop", 0, 0, 0), true},
+		{result("start", 0, 0, 0), true},
+		{result("demote", 0, 0, 0), true},
+		{result("monitor", 10000, 7, 0), false},
+		{result("stop", 0, 1, 0), false},
+	} {
+		h.Record(step.op)
+		failure := h.Element("d1").Find("lrm_rsc_op", "d1_last_failure_0")
+		if got := failure.Get(lrm.AttrStoppedSince) == "true"; got != step.isMarked {
+			t.Errorf("step %d: marked: %v", i, got)
+		}
+	}
+}

@@ -87,6 +87,9 @@ func (p *progress) operation(o *model.Op) {
 	default:
 		p.failed(&out)
 	}
+	if o.XML.Get(lrm.AttrStoppedSince) == "true" {
+		p.clearPastFailure()
+	}
 }
 
 // failed handles an operation that has failed, according to its configuration.

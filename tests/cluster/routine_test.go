@@ -162,3 +162,23 @@ func TestShutdown_EndsAlthoughAWriteInterruptsItsLiveMigration(t *testing.T) {
 		}
 	}
 }
+
+func TestSwitchover_DoesNotRestartAnInstanceThatHasRecovered(t *testing.T) {
+	db := &resource{id: "db", agent: "Service", clone: true, promotable: true}
+	c := newCluster(1, site{nodes: 2, size: 2, resources: []*resource{db}}, nil)
+	c.form()
+	old := c.agents.services[slices.IndexFunc(c.agents.services, func(s *service) bool { return s.promoted })]
+	old.failed = true
+	c.awaitIdle()
+	recovered := c.agents.find("db", old.n)
+	if recovered == old || !recovered.promoted {
+		t.Fatalf("db was not restarted and promoted on %s", old.n.name)
+	}
+	c.admin.write("ban", old.n.name, modify("constraints", `<constraints>
+<rsc_location id="ban" rsc="db-clone" role="Promoted" node="%s" score="-INFINITY"/></constraints>`, old.n.name))
+	c.awaitIdle()
+	c.admin.mark() // the next plan
+	if c.awaitIdle(); c.agents.find("db", old.n) != recovered || recovered.promoted || len(c.broken) > 0 {
+		t.Errorf("db was restarted or not demoted on %s; %v", old.n.name, c.broken)
+	}
+}
