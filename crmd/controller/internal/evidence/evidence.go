@@ -70,6 +70,8 @@ func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 		if a.IsProbe() || a.IsMigration() || from.Migrations.NeedsProbeAfter(a) {
 			d.add(lrm.Place{Node: a.Node, Resource: a.Order.Rsc}, d.plan.locating[a.Work])
 		}
+		// The plan does not wait for it if the resource is unmanaged by now.
+		d.nodes[a.Node] = d.nodes[a.Node] || a.ChangesState()
 	}
 	d.orderAfterProbes()
 	return d
