@@ -198,9 +198,11 @@ func (m *Machine) recover(now time.Time) {
 		len(m.role.ListAwaited()) > 0 || slices.ContainsFunc(missing, m.mayBeRunning) {
 		return
 	}
-	isUnreached := func(name string) bool { return c.IsVoter(name) && !m.members.Member(name).IsReady() }
-	if c.HasRaftMajority() && slices.ContainsFunc(m.members.Names(), isUnreached) {
-		return // it may follow a leader that this node does not hear
+	isUnreached := func(name string) bool {
+		return c.IsVoter(name) && !m.members.Member(name).IsReady() && !c.StatusOf(name).HasTimedOut()
+	}
+	if slices.ContainsFunc(m.members.Names(), isUnreached) {
+		return // it may follow a leader that this node does not hear, with other voters than this node knows of
 	}
 	m.rebootstrap = now.Add(retryInterval)
 	reason := fmt.Sprintf("every missing voter of %v was fenced or shut down cleanly", c.Raft.Voters)
