@@ -47,6 +47,9 @@ func (c *Cluster) starts(s *service, order string) {
 
 // orders checks that a DC may give an order.
 func (c *Cluster) orders(dc *crm, o api.Order) {
+	if o.Kind == api.OrderShutdown || o.Kind == api.OrderOp && o.Task != "monitor" {
+		c.lastAction = action{c.now(), o.Kind + " " + o.Task + " " + o.Rsc}
+	}
 	if o.Kind == api.OrderOp && (o.Task == "start" || o.Task == "promote") && !c.site.device(o.Rsc) && !dc.received.Quorum.Quorate {
 		c.fail("%s orders to %s %s without quorum", dc.n.name, o.Task, o.Rsc)
 	}
@@ -54,6 +57,7 @@ func (c *Cluster) orders(dc *crm, o api.Order) {
 
 // fences checks that a DC may have a node fenced. Without quorum that is only a member.
 func (c *Cluster) fences(dc *crm, target *node) {
+	c.lastAction = action{c.now(), "fence " + target.name}
 	if c.harmless.active || c.routine {
 		c.fail("%s has %s fenced, which was not harmed", dc.n.name, target.name)
 	}

@@ -46,10 +46,11 @@ type Cluster struct {
 	inputs   func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
 	happened func(d *crm, ev incident.Event)        // gets what the incident machines get, unless it is nil
 	// meter is called before work of a crmd, and its result afterwards.
-	meter   func(*crm, cost) (stop func())
-	history uint64 // digest of everything that was traced
-	calm    bool   // the faults are over
-	routine bool   // nothing happens that needs a stop or a fence
+	meter      func(*crm, cost) (stop func())
+	history    uint64 // digest of everything that was traced
+	lastAction action
+	calm       bool // the faults are over
+	routine    bool // nothing happens that needs a stop or a fence
 }
 
 // cost is a kind of work that a benchmark measures.

@@ -38,7 +38,7 @@ var secondFaults = map[string]func(c *Cluster, pending *node) bool{
 			}
 			c.net.Run(20 * time.Second)
 		}
-		return c.size > 2 // raft has no majority otherwise
+		return true
 	},
 	"resources die": func(c *Cluster, _ *node) bool {
 		for _, r := range c.site.resources {

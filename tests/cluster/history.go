@@ -16,6 +16,8 @@ type history struct {
 	mistake mistake
 	events  []event
 	inputs  func(name string, doc *cibxml.Element)
+	// checksIdle leaves the faults in place until the cluster is idle, for checkIdle.
+	checksIdle bool
 }
 
 // newHistory makes the history of a seed.
@@ -70,6 +72,9 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 	c.net.RunUntil(c.now().Add(end+time.Second), func() bool { return len(c.broken) > 0 })
 	if c.now().Before(c.until) {
 		c.net.RunUntil(c.until, func() bool { return len(c.broken) > 0 })
+	}
+	if len(c.broken) == 0 && h.checksIdle {
+		c.checkIdle()
 	}
 	if len(c.broken) == 0 {
 		c.settle()

@@ -42,7 +42,7 @@ func TestHistories(t *testing.T) {
 		if keep := os.Getenv("SIMULATE_EVENTS"); keep != "" {
 			h.only(strings.Split(keep, ","))
 		}
-		h.inputs = saveInputs(t)
+		h.inputs, h.checksIdle = saveInputs(t), checksIdle(h.seed)
 		for _, b := range h.run(t.Logf).broken {
 			t.Error(b)
 		}
@@ -67,6 +67,9 @@ func saveInputs(t *testing.T) func(name string, doc *cibxml.Element) {
 // TestRemoteHistories checks clusters with remote nodes, guests and bundles.
 func TestRemoteHistories(t *testing.T) { checkSeeds(t, firstRemoteSeed, 12) }
 
+// checksIdle picks half of the seeds. In the others, the repairs come while the cluster is still busy.
+func checksIdle(seed uint64) bool { return seed/2%2 == 1 }
+
 func checkSeeds(t *testing.T, first, count uint64) {
 	if testing.Short() {
 		count /= 4
@@ -79,7 +82,7 @@ func checkSeeds(t *testing.T, first, count uint64) {
 		all.Go(func() {
 			for seed := next.Add(1) - 1; seed < seeds && failed.Load() < maxFailed; seed = next.Add(1) - 1 {
 				h := newHistory(seed)
-				if len(h.run(nil).broken) == 0 {
+				if h.checksIdle = checksIdle(seed); len(h.run(nil).broken) == 0 {
 					continue
 				}
 				failed.Add(1)

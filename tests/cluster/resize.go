@@ -20,9 +20,10 @@ func (c *Cluster) add() {
 	n := c.nodes[c.size]
 	c.note("%s is added", n.name)
 	c.size++
+	n.staysOff = true // until it has the cluster file
 	c.net.Resize(c.size, reloadTime)
 	c.net.At(2*reloadTime, func() {
-		if slices.Contains(c.present(), n) { // it may have been removed again
+		if n.staysOff = false; slices.Contains(c.present(), n) { // it may have been removed again
 			n.boot()
 		}
 	})
