@@ -245,7 +245,7 @@ func cleanUpFailure(r *rig, n *lab.Node) {
 }
 
 func changeParameter(r *rig, n *lab.Node) {
-	r.disrupt(r.nodes...)
+	r.disrupt(r.lab.Nodes()...) // including the remote node
 	r.administer(n, "resource update app release=2")
 }
 
