@@ -46,8 +46,8 @@ func (m *Machine) ListKnown() (known []Known) {
 			known = append(known, Known{Node: x.Name, Incarnation: x.Incarnation})
 		case st.Expected != livestatus.Down || isUnaccountedFor(st):
 			if k := m.recall(x.Name, x.Incarnation); k != nil {
-				k.TimedOut = k.TimedOut && st.Expected == "" // or else its crmd has been heard of since
-				known = append(known, *k)
+				// A record without the timeout says that its crmd has been heard of since.
+				known = append(known, Known{k.Node, k.Incarnation, k.LeftActive, k.TimedOut && st.Expected == ""})
 			}
 		}
 	}
