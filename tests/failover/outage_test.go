@@ -29,8 +29,10 @@ func (w *world) sh(n *lab.Node, command string) string {
 // moveTo moves j1 to a node by a command on that node.
 func (w *world) moveTo(n *lab.Node) {
 	w.T.Helper()
-	w.sh(n, "crm_resource --clear -r j1; crm_resource --move -r j1 --node "+n.Name+" || true")
+	w.sh(n, "crm_resource --clear -r j1")
 	w.Until("j1 runs on "+n.Name, func(ctx context.Context) (bool, error) {
+		// The move is refused while the node's copy of the status shows j1 there, which may be outdated.
+		w.sh(n, "crm_resource --move -r j1 --node "+n.Name+" || true")
 		return w.Running(ctx)["j1"] == n.Name, nil
 	})
 }
