@@ -170,8 +170,11 @@ func TestReadOnlyFileSystems_FailNoOperation(t *testing.T) {
 		Before: "mkdir -p /run/lab-state; mount -t tmpfs tmpfs /run/lab-state"}, 1)
 	n := w.WaitRunning("j1")
 	// A file system with files open for writing cannot be remounted, so a read-only bind mount covers it.
-	w.sh(n, "for dir in /run /var/lib/holdfast /tmp; do mount --rbind $dir $dir; mount -o remount,bind,ro $dir; done; "+
-		"! touch /run/holdfast/probe")
+	for _, dir := range []string{"/run", "/var/lib/holdfast", "/tmp"} {
+		w.sh(n, "mount --rbind "+dir+" "+dir)
+		w.prints(n, "mount -o remount,bind,ro "+dir+" && echo remounted", "remounted") // it is busy during a write
+	}
+	w.sh(n, "! touch /run/holdfast/probe")
 	w.moveTo(trial.Others(w.Nodes(), n)[0])
 	w.moveTo(n)
 	w.prints(n, "hcs alarms", "agents.shortage")
