@@ -113,7 +113,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Resigned:
 		m.members = make(map[string]*Member)
 		clear(m.remotes)
-		m.forgetFormerRecords(api.View{})
+		m.forgetFormerRecords()
 	case Inherit:
 		for _, x := range m.c.View.Members {
 			m.add(now, x).inherited = x.Name != m.c.Node

@@ -30,7 +30,7 @@ func (m *Machine) logView(old api.View) {
 
 func (m *Machine) takeView(now time.Time, old api.View) {
 	if !m.role.Leads() {
-		m.forgetFormerRecords(old)
+		m.forgetFormerRecords()
 		return
 	}
 	m.remembered = m.ListKnown() // the status may lose the record of a clean shutdown, as when the node is removed
@@ -50,14 +50,12 @@ func (m *Machine) takeView(now time.Time, old api.View) {
 }
 
 // forgetFormerRecords deletes what this node recorded about members while it was the DC. One that was fenced here, came
-// back under another DC and is lost again would otherwise pass for down, whatever it runs. A join timeout
-// stays while its node does: without it, the next DC would wait for that node.
-func (m *Machine) forgetFormerRecords(old api.View) {
+// back under another DC and is lost again would otherwise pass for down, whatever it runs.
+func (m *Machine) forgetFormerRecords() {
 	m.remembered = m.ListKnown() // a member may be about to leave, and then only its record says how
 	for _, x := range m.c.View.Members {
 		key := status.NodeOf(x.ID, x.Name)
-		isStillTimedOut := m.c.StatusOf(x.Name).HasTimedOut() && old.Has(x.ID)
-		if m.c.Status.Find(key).State().Expected != livestatus.Member && !isStillTimedOut {
+		if m.c.Status.Find(key).State().Expected != livestatus.Member {
 			m.c.Status.Remove(key)
 		}
 	}
