@@ -94,14 +94,16 @@ func TestPendingMember_DelaysNoRecovery(t *testing.T) {
 }
 
 func TestRemoteNodes_OutlastTheCRMOfOneNodeInTwo(t *testing.T) {
-	forEachSticky(t, 12, func(_ uint64, c *Cluster) {
-		if c.size != 2 {
-			return
-		}
-		c.findDC().killCRM(time.Hour)
-		c.net.Run(time.Minute)
-		c.awaitIdle() // checkRemoteFence fails a needless fence
-	})
+	s, _ := (&history{seed: findFullSite()}).site()
+	s.nodes, s.size = 2, 2
+	c := newCluster(1, s, nil)
+	c.form()
+	c.supply.brokenUntil = c.now().Add(40 * time.Second) // the silent member outlasts the grace period
+	c.findDC().killCRM(time.Hour)
+	c.net.Run(2 * time.Minute)
+	if far := c.remotes.byName["far1"]; !far.cutAt.IsZero() || len(c.broken) > 0 {
+		t.Errorf("far1 was fenced: %v; %v", !far.cutAt.IsZero(), c.broken)
+	}
 }
 
 func TestColdStart_AsksARemoteNodeButFencesNoneWithoutStartupFencing(t *testing.T) {
