@@ -173,7 +173,7 @@ func (e *Engine) fillTable() {
 		// A node that is left out for a while looks to the others as if it were not heard, so that they leave
 		// it out too.
 		switch {
-		case i != e.self && (e.detector.Silent(n.ID) || e.member.Banned(i)):
+		case i != e.self && e.member.ReportsSilent(i, e.detector.Silent(n.ID)):
 			entry.Flags |= frame.Silent
 		case hears.Has(i):
 			entry.Flags |= frame.Hears

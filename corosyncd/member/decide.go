@@ -17,6 +17,7 @@ func (m *Machine) decide(now time.Time) {
 		return
 	}
 	m.update(now)
+	m.alignReports()
 	if best := m.best(now); best != m.candidate {
 		if !m.unsettled.IsZero() && !m.candidate.Contains(best) {
 			m.unsettled = now // whoever comes now has had no time to agree

@@ -112,7 +112,7 @@ func (m *Machine) beyond(now time.Time, nodes Set) Set {
 	elsewhere = elsewhere.Without(nodes)
 	for k := range elsewhere.All() {
 		p := &m.peers[k]
-		if k == m.self || p.said.Leaving && p.alive || !p.banned.IsZero() {
+		if k == m.self || p.alive && p.left == p.said.Incarnation || !p.banned.IsZero() {
 			continue
 		}
 		if until := p.quiet.since.Add(m.cfg.Timing.doubt()); !p.alive && until.After(now) {

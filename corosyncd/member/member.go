@@ -167,7 +167,9 @@ type Machine struct {
 	// banning tells that somebody is left out for now. Nobody is taken in meanwhile: the others would not
 	// agree to a view without those who are left out.
 	banning bool
-	told    map[[2]int]time.Time // when a pair that does not hear each other was noted
+	// withheld are silent members that are not reported yet, and seconded are suspects that already are.
+	withheld, seconded Set
+	told               map[[2]int]time.Time // when a pair that does not hear each other was noted
 
 	next time.Time
 	out  []Output

@@ -35,7 +35,7 @@ type silence struct {
 	why         string
 	code        api.EvidenceCode
 	heard       time.Time // last sign of life
-	since       time.Time // when it was found silent
+	since       time.Time // from when on the others could notice it too
 }
 
 // departure is how a node that was a member went; how is "" while there is none.
@@ -54,7 +54,11 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 	}
 	fresh := !p.alive || p.said.Incarnation != r.Incarnation
 	if p.suspect && p.hasGrace && m.view.Has(r.From) && !m.unsettled.IsZero() {
-		m.unsettled = now // a member that is back from a pause has had no time to agree
+		// A member that is back from a pause has had no time to agree, or to notice another one's silence.
+		m.unsettled = now
+		for i := range m.view.All() {
+			m.peers[i].quiet.since = now
+		}
 	}
 	p.alive, p.suspect = true, false
 	p.said.copy(r)

@@ -146,6 +146,13 @@ func (w *World) disturb(rng *rand.Rand) {
 	}
 }
 
+func countRuns() uint64 {
+	if runs, err := strconv.ParseUint(os.Getenv("SIMNET_RUNS"), 10, 64); err == nil {
+		return runs
+	}
+	return 50
+}
+
 // TestHistories checks many random histories. SIMNET_SEED replays one, SIMNET_RUNS sets how many there are.
 func TestHistories(t *testing.T) {
 	if text := os.Getenv("SIMNET_SEED"); text != "" {
@@ -158,15 +165,12 @@ func TestHistories(t *testing.T) {
 		}
 		return
 	}
-	runs := 50
-	if text := os.Getenv("SIMNET_RUNS"); text != "" {
-		runs, _ = strconv.Atoi(text)
-	}
+	runs := countRuns()
 	var next, failed atomic.Uint64
 	var all sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		all.Go(func() {
-			for seed := next.Add(1) - 1; seed < uint64(runs) && failed.Load() < 5; seed = next.Add(1) - 1 {
+			for seed := next.Add(1) - 1; seed < runs && failed.Load() < 5; seed = next.Add(1) - 1 {
 				if broken := history(seed, nil); len(broken) > 0 {
 					failed.Add(1)
 					t.Errorf("seed %d (replay with SIMNET_SEED=%d):\n%s", seed, seed, strings.Join(broken, "\n"))
