@@ -45,6 +45,9 @@ type CorosyncStatus struct {
 	Refused []RefusedNode `json:"refused,omitempty"`
 	// UnboundAddresses are the node's link addresses that no interface has. They are checked while it is alone.
 	UnboundAddresses []string `json:"unbound_addresses,omitempty"`
+	// QuorumAge is how many ms ago the view's quorum was last certain, usually 0. Since then, another partition may
+	// have gone on without this node.
+	QuorumAge int64 `json:"quorum_age,omitempty" older:"omit"`
 	// Versions are what the members run, by name, as far as gossip has told.
 	Versions map[string]string `json:"versions,omitempty"`
 	// WorstLateness is the largest delay of the daemon's own loop in ms since it started.

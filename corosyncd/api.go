@@ -79,8 +79,13 @@ func (d *Daemon) status(r *http.Request) (any, error) {
 		s.Refused = d.core.engine.Refused()
 		s.Missed, s.MissedCount = d.core.engine.Missed()
 		s.WorstLateness = d.core.engine.WorstLateness().Milliseconds()
+		s.QuorumAge = d.core.engine.QuorumAge(time.Now()).Milliseconds()
 	})
-	if s.View = *d.core.latest.Load(); len(s.View.Members) <= 1 && len(s.View.Nodes) > 1 {
+	if s.View = *d.core.latest.Load(); s.View.Quorum.Undecided {
+		device, _, _ := d.device.Status()
+		s.QuorumAge = max(s.QuorumAge, time.Since(device.Current).Milliseconds())
+	}
+	if len(s.View.Members) <= 1 && len(s.View.Nodes) > 1 {
 		s.UnboundAddresses = d.listUnboundAddresses()
 	}
 	return s, err

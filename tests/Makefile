@@ -51,7 +51,7 @@ stress: ## 0 lost members under load, beside real Corosync: STRESS_SECONDS, STRE
 	@$(GO) run ./tests/bench stress
 
 histories: ## 10,000 simulated membership histories, and loss for an hour at each rate
-	SIMNET_RUNS=$${SIMNET_RUNS:-10000} SIMNET_LOSS=$${SIMNET_LOSS:-1h} $(SUITE) -v histories -timeout 5h -run 'TestHistories|TestLoss' ./tests/simnet
+	SIMNET_RUNS=$${SIMNET_RUNS:-10000} SIMNET_LOSS=$${SIMNET_LOSS:-1h} $(SUITE) -v histories -timeout 5h -run 'TestHistories|TestLoss|TestGradual|TestQuorumAge' ./tests/simnet
 
 .PHONY: cpg-histories
 cpg-histories: ## 10,000 simulated histories of process groups, and the planted mistakes

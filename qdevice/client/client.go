@@ -171,6 +171,8 @@ type Machine struct {
 	echo    struct {
 		seq     uint32
 		waiting bool
+		sent    time.Time
+		ring    api.RingID // that the server knew by then
 	}
 	view View
 	told struct { // the information that the server has about this node
@@ -267,9 +269,20 @@ func (m *Machine) sendEcho(now time.Time) {
 		return
 	}
 	m.echo.seq++
-	m.echo.waiting = true
+	m.echo.waiting, m.echo.sent, m.echo.ring = true, now, m.told.ring
 	m.due.echo = now.Add(m.cfg.answerWithin())
 	m.out = append(m.out, Send{(&wire.Message{Type: wire.EchoRequest, Seq: m.echo.seq}).With(wire.OptSeq)})
+}
+
+// undecidedEcho is the time between two echo requests while the server has not decided. A watchdog is fed meanwhile
+// only as long as the server answers.
+const undecidedEcho = 500 * time.Millisecond
+
+// hastenEcho brings the next echo request forward while the server has not decided.
+func (m *Machine) hastenEcho(after time.Time) {
+	if m.phase == running && m.vote == wire.Undecided && !m.echo.waiting {
+		m.due.echo = deadline.Earliest(m.due.echo, after.Add(undecidedEcho))
+	}
 }
 
 // send numbers a message and sends it.

@@ -223,3 +223,30 @@ func FuzzStep(f *testing.F) {
 		}
 	})
 }
+
+func TestStatus_IsCurrentWhileTheUndecidedServerAnswers(t *testing.T) {
+	r := running1(t, func(*Config) {})
+	reply := func() Input {
+		return Received{(&wire.Message{Type: wire.EchoReply, Seq: r.m.echo.seq}).With(wire.OptSeq)}
+	}
+	r.now = r.m.Deadline()
+	r.want("regular", Wake{}, "echo request")
+	next := api.RingID{Rep: 1, Seq: 6}
+	r.want("new ring", View{Ring: next, Members: []api.NodeID{1}}, "membership1, quorum2")
+	if r.step(reply()); !r.m.Status().Current.IsZero() {
+		t.Error("a request from before the new ring has confirmed it")
+	}
+	r.now = r.now.Add(undecidedEcho)
+	r.want("undecided", Wake{}, "echo request")
+	sent := r.now
+	r.now = r.now.Add(100 * time.Millisecond)
+	if r.step(reply()); !r.m.Status().Current.Equal(sent) {
+		t.Errorf("current at %v, want %v", r.m.Status().Current, sent)
+	}
+	r.want("decided", r.vote(wire.VoteInfo, wire.ACK, next), "vote(1.6 true), vote info reply")
+	r.now = r.m.Deadline()
+	r.want("last early one", Wake{}, "echo request")
+	if r.step(reply()); r.m.Deadline().Sub(r.now) != r.m.cfg.echoEvery() {
+		t.Errorf("the next request is due in %v", r.m.Deadline().Sub(r.now))
+	}
+}

@@ -16,11 +16,14 @@ type Status struct {
 	TLS         bool
 	Since, Echo time.Time // Since: when the connection began. Echo: the last answer to an echo request.
 	Decided     time.Time // the last ACK or NACK, including decisions of this node itself
-	Vote        wire.Vote
-	Ring        api.RingID
-	Members     []api.NodeID
-	Quorate     bool
-	KeepActive  bool // the server supports it
+	// Current is when the last echo request was sent that the server answered while it knew this node's ring. The
+	// server had announced no decision on that ring by then, other than the one in Vote.
+	Current    time.Time
+	Vote       wire.Vote
+	Ring       api.RingID
+	Members    []api.NodeID
+	Quorate    bool
+	KeepActive bool // the server supports it
 	// Results of the checks: the last one, and one for each occasion.
 	Heuristics, Regular, Membership, Connect wire.Heuristics
 }

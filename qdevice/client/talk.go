@@ -27,11 +27,7 @@ func (m *Machine) received(now time.Time, msg *wire.Message) {
 			m.disconnect(now, "the server replied to an echo request that was not sent", soon)
 			return
 		}
-		if m.echo.waiting {
-			m.due.echo = m.due.echo.Add(m.cfg.echoEvery() - m.cfg.answerWithin())
-		}
-		m.echo.waiting = false
-		m.status.Echo = now
+		m.takeEcho(now)
 	case wire.NodeListReply, wire.HeuristicsChangeReply, wire.AskForVoteReply:
 		m.answered(now, msg)
 	case wire.VoteInfo:
@@ -42,6 +38,18 @@ func (m *Machine) received(now time.Time, msg *wire.Message) {
 	default:
 		m.disconnect(now, fmt.Sprintf("the server sent a %s, which only clients may send", msg.Type), later)
 	}
+}
+
+func (m *Machine) takeEcho(now time.Time) {
+	m.status.Echo = now
+	if !m.echo.waiting {
+		return
+	}
+	if m.echo.ring == m.view.Ring {
+		m.status.Current = m.echo.sent
+	}
+	m.echo.waiting, m.due.echo = false, m.echo.sent.Add(m.cfg.echoEvery())
+	m.hastenEcho(m.echo.sent)
 }
 
 // answered takes the server's vote. A vote for an earlier ring does not count.
@@ -83,6 +91,7 @@ func (m *Machine) changed(now time.Time, in View) {
 	if ring {
 		m.vote = wire.Undecided
 		m.due.doubt = time.Time{}
+		m.hastenEcho(now)
 	}
 	switch {
 	case m.phase == running && ring && m.cfg.Heuristics.Mode != HeuristicsOff:

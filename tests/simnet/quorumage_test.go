@@ -1,0 +1,56 @@
+package simnet
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// A watchdog resets an isolated node just in time if that doubts its quorum as soon as the others go on without it.
+func TestQuorumAge_ReachesBackToTheOthersTakeover(t *testing.T) {
+	const step, margin = 20 * ms, 600 * ms
+	late := 0
+	for seed := range countRuns() {
+		g := newGradualFailure(seed, 2800*ms)
+		for _, peer := range g.peers {
+			g.within(5*time.Second, func() { g.Cut(g.victim.Index, peer) })
+			g.within(5*time.Second, func() { g.Cut(peer, g.victim.Index) })
+		}
+		goesOn := func(n *Node) bool { return n.View.Quorum.Quorate && !n.View.Has(g.victim.ID) }
+		var takeover, quorate, certain time.Time
+		for range 15 * time.Second / step {
+			g.Run(step)
+			if takeover.IsZero() && slices.ContainsFunc(g.Nodes, goesOn) {
+				takeover = g.Now
+			}
+			if g.victim.View.Quorum.Quorate {
+				quorate = g.Now
+				if at := g.Now.Add(-g.victim.Engine.QuorumAge(g.Now)); at.After(certain) {
+					certain = at
+				}
+			}
+		}
+		if takeover.IsZero() || certain.Sub(takeover) > margin {
+			t.Errorf("seed %d: n%d was certain of its quorum %v after the others had gone on",
+				seed, g.victim.ID, certain.Sub(takeover))
+		}
+		if quorate.Sub(takeover) > time.Second {
+			late++
+		}
+	}
+	if late == 0 {
+		t.Error("no node kept its view for long after the takeover, so nothing was tested")
+	}
+}
+
+func TestQuorumAge_StaysShortWhileAMajorityAnswers(t *testing.T) {
+	w := formedWithGrace(t, 5)
+	w.Nodes[3].Crash()
+	w.At(grace, w.Nodes[4].Crash)
+	for range 400 {
+		w.Run(50 * ms)
+		if age := w.Nodes[0].Engine.QuorumAge(w.Now); age > 500*ms {
+			t.Fatalf("after %v, the quorum is %v old", w.Since(), age)
+		}
+	}
+}
