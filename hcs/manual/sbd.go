@@ -37,9 +37,11 @@ because two nodes alone cannot decide which of them survives.`)
 	r.text(`sbd feeds the watchdog as long as the node can read its slot: on one disk if there are one or two, on
 two disks if there are three. If the node cannot read its slot, sbd feeds the watchdog only while the cluster has
 quorum and is not fencing this node. Without disks, corosyncd and crmd must answer and the cluster must have quorum.
+A node that waits for the decision of a quorum device keeps running as long as that device answers.
 If sbd stops feeding the watchdog, the watchdog resets the node. This also happens when sbd hangs or is killed.
 
-A node that has shut down cleanly (hcs cluster stop) is not reset.`)
+A node that has shut down cleanly (hcs cluster stop) is not reset. If crmd has ended in any other way, sbd refuses
+to stop, because resources may still be running. Start crmd again, or let the node be fenced.`)
 	r.heading("TIMEOUTS")
 	r.text(`The timeouts are stored in the header of the disk (see sbd dump) and are the same for every node. A node counts as fenced when msgwait has passed after the
 message was written. So fencing takes that long, and msgwait must be at least twice the watchdog's timeout. hcs doctor timeouts checks these timeouts together

@@ -35,6 +35,8 @@ type Health interface {
 type Verdict struct {
 	State State
 	Why   string // what is wrong, "" when nothing is
+	// Age is how long ago a Healthy state was last certain.
+	Age time.Duration
 }
 
 // State is what a watcher finds.
@@ -89,6 +91,8 @@ type Config struct {
 	// Restarted tells that an earlier guard of this boot did not end in an orderly way: messages in the slots
 	// are meant for this incarnation of the node.
 	Restarted bool
+	// InUse tells that the node may already be running resources, so that the watcher does not wait for the cluster.
+	InUse bool
 	// Armed is called once, when others may rely on the guard.
 	Armed func(status string)
 	// Publish is called with the watcher's state whenever that changes. It may block.
@@ -259,7 +263,7 @@ func (g *guard) loop(ctx context.Context) error {
 		warn = petting.DefaultWarn(g.timeouts.Watchdog)
 	}
 	m := petting.New(time.Now(), petting.Config{Disks: len(g.Devices), Cluster: g.Health != nil, ClusterFirst: g.ClusterFirst,
-		Watchdog: g.timeouts.Watchdog, Loop: g.timeouts.Loop, IO: g.Disk.Timeout, Warn: warn})
+		Watchdog: g.timeouts.Watchdog, Loop: g.timeouts.Loop, IO: g.Disk.Timeout, Warn: warn, InUse: g.InUse})
 	timer := time.NewTimer(g.timeouts.Loop)
 	defer timer.Stop()
 	for {
@@ -361,7 +365,7 @@ func (g *guard) ask(ctx context.Context, w petting.Watcher, question func(contex
 		cancel()
 		switch v.State {
 		case Healthy:
-			g.give(ctx, petting.Alive{Watcher: w, Since: begin})
+			g.give(ctx, petting.Alive{Watcher: w, Since: begin.Add(-v.Age), Doubt: v.Why})
 		case Unhealthy:
 			g.give(ctx, petting.Unhealthy{Watcher: w, Why: v.Why})
 		case Gone:

@@ -25,6 +25,8 @@ type Stack struct {
 	members, manager, fencer *ipc.Client
 	// left is the file by which crmd tells that it has left the cluster in order.
 	left string
+	// joined is the file that exists from crmd's start until the node leaves the cluster.
+	joined string
 	// togetherOnce tells that both nodes of a two-node cluster have been members: from then on one alone
 	// proves nothing, because there the half of a cut cluster is quorate too. Members owns it.
 	togetherOnce bool
@@ -37,7 +39,7 @@ type Stack struct {
 // NewStack makes clients for the daemons; they connect when they are used.
 func NewStack(dirs paths.Dirs) *Stack {
 	return &Stack{members: ipc.NewClient(dirs.Socket("corosyncd")), manager: ipc.NewClient(dirs.Socket("crmd")),
-		fencer: ipc.NewClient(dirs.Socket("fenced")), left: dirs.Left()}
+		fencer: ipc.NewClient(dirs.Socket("fenced")), left: dirs.Left(), joined: dirs.Joined()}
 }
 
 // Close drops connections.
@@ -57,26 +59,43 @@ func (s *Stack) Manages(ctx context.Context) bool {
 	return s.manager.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, &api.CRMStatus{}) == nil
 }
 
+// mayRunResources reports whether crmd has started, and has not left the cluster cleanly.
+func (s *Stack) mayRunResources() bool { return exists(s.joined) && !exists(s.left) }
+
+// IsAbandoned reports whether resources may be running although crmd is not. The other nodes then fence this one.
+func (s *Stack) IsAbandoned(ctx context.Context) bool { return s.mayRunResources() && !s.Manages(ctx) }
+
+// Resume continues after a watcher that has crashed, and reports whether the node may be running resources. It then
+// needs quorum from the start.
+func (s *Stack) Resume() bool {
+	s.quorateOnce = s.mayRunResources()
+	return s.quorateOnce
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
 // Members asks corosyncd for its view.
 func (s *Stack) Members(ctx context.Context) Verdict {
 	var c api.CorosyncStatus
 	if err := s.members.Call(ctx, http.MethodGet, api.PathCorosyncStatus, nil, &c); err != nil {
-		return Verdict{Unknown, err.Error()}
+		return Verdict{State: Unknown, Why: err.Error()}
 	}
 	v := &c.View
 	switch {
 	case !v.Has(v.Local) || v.Local == 0:
-		return Verdict{Unhealthy, "corosyncd has no view with this node in it yet"}
-	case v.Stale:
-		return Verdict{Unhealthy,
-			"this node stalled for longer than the token timeout; the others may have declared it lost"}
+		return Verdict{State: Unhealthy, Why: "corosyncd has no view with this node in it yet"}
+	case v.Stale && !v.Quorum.Undecided:
+		return Verdict{State: Unhealthy, Why: "this node stalled for longer than the token timeout; the others may have declared it lost"}
 	}
 	s.togetherOnce = s.togetherOnce || len(v.Members) > 1
 	if v.TwoNode && s.togetherOnce && len(v.Members) == 1 && s.peerIsDown(ctx, v) {
 		s.togetherOnce = false
 	}
 	if v.TwoNode && s.togetherOnce && len(v.Members) == 1 {
-		return Verdict{Unhealthy, "the peer of this two-node cluster is gone, and this node is quorate without it"}
+		return Verdict{State: Unhealthy, Why: "the peer of this two-node cluster is gone, and this node is quorate without it"}
 	}
 	return Verdict{State: Healthy}
 }
@@ -105,30 +124,40 @@ func (s *Stack) peerIsDown(ctx context.Context, v *api.View) bool {
 func (s *Stack) Manager(ctx context.Context) Verdict {
 	var c api.CRMStatus
 	if err := s.manager.Call(ctx, http.MethodGet, api.PathCRMStatus, nil, &c); err != nil {
-		if _, missing := os.Stat(s.left); missing == nil {
-			return Verdict{Gone, "this node has left the cluster cleanly"}
+		if exists(s.left) {
+			return Verdict{State: Gone, Why: "this node has left the cluster cleanly"}
 		}
-		return Verdict{Unknown, err.Error()}
+		return Verdict{State: Unknown, Why: err.Error()}
 	}
 	if by := s.condemned(ctx, &c); by != "" {
-		return Verdict{Unhealthy, by}
+		return Verdict{State: Unhealthy, Why: by}
 	}
-	switch {
-	case c.DC == "":
-		return Verdict{Unknown, "the cluster has no DC"}
-	case c.View.Quorum.Quorate:
+	return s.judgeQuorum(ctx)
+}
+
+// judgeQuorum asks corosyncd. crmd's copy of the view is no evidence, because crmd still answers while its loop hangs.
+func (s *Stack) judgeQuorum(ctx context.Context) Verdict {
+	var c api.CorosyncStatus
+	if err := s.members.Call(ctx, http.MethodGet, api.PathCorosyncStatus, nil, &c); err != nil {
+		return Verdict{State: Unknown, Why: err.Error()}
+	}
+	switch q := c.View.Quorum; {
+	case q.Quorate:
 		s.quorateOnce = true
-		return Verdict{State: Healthy}
+		if c.QuorumAge == 0 {
+			return Verdict{State: Healthy}
+		}
+		return Verdict{State: Healthy, Age: time.Duration(c.QuorumAge) * time.Millisecond,
+			Why: "this node's quorum is not confirmed, and the other nodes may have gone on without it"}
 	case s.Disks:
-		return Verdict{Unhealthy, "no quorum: " + c.View.Quorum.Reason}
+		return Verdict{State: Unhealthy, Why: "no quorum: " + q.Reason}
 	case !s.quorateOnce:
 		return Verdict{State: Healthy}
+	case s.noQuorumPolicy(ctx) == effective.QuorumFence:
+		return Verdict{State: Unhealthy, Why: "no quorum (" + q.Reason + "), and no-quorum-policy is fence (suicide)"}
+	default:
+		return Verdict{State: Unknown, Why: "no quorum: " + q.Reason}
 	}
-	if s.noQuorumPolicy(ctx) == effective.QuorumFence {
-		return Verdict{Unhealthy, fmt.Sprintf("no quorum (%s), and no-quorum-policy is fence (suicide)",
-			c.View.Quorum.Reason)}
-	}
-	return Verdict{Unknown, "no quorum: " + c.View.Quorum.Reason}
 }
 
 // condemned tells who has this incarnation of the node fenced now, "" when nobody does. A member can be fenced too, because it

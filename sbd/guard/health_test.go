@@ -34,12 +34,12 @@ func TestDiskless_LivesWithItsCluster(t *testing.T) {
 		members, manager *Verdict
 		ends             bool
 	}{
-		"manager gone":            {nil, &Verdict{Unknown, "not running"}, true},
-		"membership gone":         {&Verdict{Unknown, "not running"}, nil, true},
-		"quorum lost, suicide":    {nil, &Verdict{Unhealthy, "no quorum"}, true},
-		"left in an orderly way":  {&Verdict{Unknown, "stopped"}, &Verdict{State: Gone}, false},
+		"manager gone":            {nil, &Verdict{State: Unknown, Why: "not running"}, true},
+		"membership gone":         {&Verdict{State: Unknown, Why: "not running"}, nil, true},
+		"quorum lost, suicide":    {nil, &Verdict{State: Unhealthy, Why: "no quorum"}, true},
+		"left in an orderly way":  {&Verdict{State: Unknown, Why: "stopped"}, &Verdict{State: Gone}, false},
 		"all as it should be":     {nil, nil, false},
-		"manager did not come up": {nil, &Verdict{Unknown, "starting"}, true},
+		"manager did not come up": {nil, &Verdict{State: Unknown, Why: "starting"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -72,8 +72,8 @@ func TestDiskless_WaitsForTheClusterUnarmed(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 0)
 	h := newHealth()
-	h.members.Store(&Verdict{Unknown, "not running"})
-	h.manager.Store(&Verdict{Unknown, "not running"})
+	h.members.Store(&Verdict{State: Unknown, Why: "not running"})
+	h.manager.Store(&Verdict{State: Unknown, Why: "not running"})
 	l.cfg.Health = h
 	l.run()
 	time.Sleep(4 * time.Second)
@@ -198,27 +198,55 @@ func TestStack_ManagerVerdicts(t *testing.T) {
 		name   string
 		disks  bool
 		before bool // was quorate once
-		crm    api.CRMStatus
+		view   api.View
 		config string
 		want   State
 		word   string
 	}{
-		{"no DC", false, true, api.CRMStatus{State: "S_PENDING"}, "", Unknown, "has no DC"},
-		{"quorate", false, false, api.CRMStatus{DC: "n1", State: "S_IDLE", View: good}, "", Healthy, ""},
-		{"no quorum with disks", true, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, "", Unhealthy, "1 of 3 votes"},
-		{"never had quorum", false, false, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, "", Healthy, ""},
-		{"quorum lost, stop", false, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, policy("stop"), Unknown, "no quorum"},
-		{"quorum lost, default", false, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, "<crm_config/>", Unknown, "no quorum"},
-		{"quorum lost, suicide", false, true, api.CRMStatus{DC: "n1", State: "S_IDLE", View: lost}, policy("suicide"), Unhealthy, "suicide"},
-		{"quorum lost, fence", false, true, api.CRMStatus{DC: "n1", View: lost}, policy("Fence"), Unhealthy, "fence"},
+		{"quorate", false, false, good, "", Healthy, ""},
+		{"no quorum with disks", true, true, lost, "", Unhealthy, "1 of 3 votes"},
+		{"never had quorum", false, false, lost, "", Healthy, ""},
+		{"quorum lost, stop", false, true, lost, policy("stop"), Unknown, "no quorum"},
+		{"quorum lost, default", false, true, lost, "<crm_config/>", Unknown, "no quorum"},
+		{"quorum lost, suicide", false, true, lost, policy("suicide"), Unhealthy, "suicide"},
+		{"quorum lost, fence", false, true, lost, policy("Fence"), Unhealthy, "fence"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			st := serve(t, &stack{crm: c.crm, config: c.config})
+			// This crmd names no DC, as during an election, and still has an old view, as when its loop hangs.
+			st := serve(t, &stack{corosync: api.CorosyncStatus{View: c.view}, crm: api.CRMStatus{View: good},
+				config: c.config})
 			st.Disks, st.quorateOnce, st.Watchdog = c.disks, c.before, 5*time.Second
 			if got := st.Manager(t.Context()); got.State != c.want || !strings.Contains(got.Why, c.word) {
 				t.Errorf("%+v, want %d %q", got, c.want, c.word)
 			}
 		})
+	}
+}
+
+func TestStack_WaitsForTheQuorumDeviceWhileThatAnswers(t *testing.T) {
+	t.Parallel()
+	v := view(1)
+	v.Stale, v.Quorum.Undecided = true, true
+	st := serve(t, &stack{corosync: api.CorosyncStatus{View: v, QuorumAge: 700}})
+	if got := st.Members(t.Context()); got.State != Healthy {
+		t.Errorf("membership: %+v", got)
+	}
+	if got := st.Manager(t.Context()); got.State != Healthy || got.Age != 700*time.Millisecond {
+		t.Errorf("quorum: %+v", got)
+	}
+}
+
+func TestStack_ResumesOnlyOnANodeThatHasJoined(t *testing.T) {
+	t.Parallel()
+	st := serve(t, &stack{})
+	if st.Resume() || st.Manager(t.Context()).State != Healthy {
+		t.Error("a node that crmd has not run on needs quorum")
+	}
+	if err := os.WriteFile(st.joined, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if !st.Resume() || st.Manager(t.Context()).State != Unknown {
+		t.Error("a node that may run resources does not need quorum")
 	}
 }
 
@@ -241,7 +269,8 @@ func TestStack_AMemberThatIsBeingFencedIsNotHealthy(t *testing.T) {
 	} {
 		e := pending
 		c.change(&e)
-		st := serve(t, &stack{crm: api.CRMStatus{Node: "n1", DC: "n2", View: v}, fences: []api.FenceEvent{e}})
+		st := serve(t, &stack{corosync: api.CorosyncStatus{View: v}, crm: api.CRMStatus{Node: "n1", View: v},
+			fences: []api.FenceEvent{e}})
 		if got := st.Manager(t.Context()); got.State != c.want {
 			t.Errorf("%s: %+v", name, got)
 		}

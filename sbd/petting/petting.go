@@ -6,6 +6,7 @@
 package petting
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -26,6 +27,8 @@ type Config struct {
 	IO time.Duration
 	// Warn is how long without petting is worth a warning; 0 never warns.
 	Warn time.Duration
+	// InUse tells that the node may already be running resources: it cannot be without its cluster from the start.
+	InUse bool
 }
 
 // DefaultWarn is the usual warning threshold for a watchdog timeout: three fifths of it, in whole seconds, at
@@ -53,6 +56,8 @@ type (
 	Alive struct {
 		Watcher Watcher
 		Since   time.Time
+		// Doubt tells why nothing is known of the time after Since, if that is not just the look's duration.
+		Doubt string
 	}
 	// Unhealthy tells that what is watched is certainly not as it should be.
 	Unhealthy struct {
@@ -121,7 +126,8 @@ type Machine struct {
 
 // New makes a machine that begins now.
 func New(now time.Time, c Config) *Machine {
-	return &Machine{config: c, petted: now, ticked: now, seen: map[Watcher]time.Time{}, why: map[Watcher]string{}, fresh: map[Watcher]bool{}}
+	return &Machine{config: c, petted: now, ticked: now, met: c.InUse,
+		seen: map[Watcher]time.Time{}, why: map[Watcher]string{}, fresh: map[Watcher]bool{}}
 }
 
 // Deadline is when the machine wants the next Tick.
@@ -134,12 +140,11 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 	}
 	switch in := in.(type) {
 	case Alive:
-		m.seen[in.Watcher] = now
-		if !in.Since.IsZero() {
-			m.seen[in.Watcher] = in.Since
+		if since := cmp.Or(in.Since, now); since.After(m.seen[in.Watcher]) {
+			m.seen[in.Watcher] = since
 		}
 		m.left = m.left && in.Watcher >= 0
-		delete(m.why, in.Watcher)
+		m.why[in.Watcher] = in.Doubt
 	case Unhealthy:
 		delete(m.seen, in.Watcher)
 		m.why[in.Watcher] = in.Why

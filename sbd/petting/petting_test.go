@@ -292,3 +292,22 @@ func TestSlowDisk_CountsFromTheBeginningOfTheRead(t *testing.T) {
 		t.Errorf("asked at 10 s, answered at 13 s and silent since: petted until %v, acted %v", w.last(), w.acted)
 	}
 }
+
+func TestInUse_NeedsTheClusterFromTheStart(t *testing.T) {
+	w := newWorld(t, Config{Cluster: true, InUse: true})
+	w.silent[Manager] = true
+	w.run(20*time.Second).dies("restarted without quorum", 0, time.Second)
+	newWorld(t, Config{Cluster: true, InUse: true}).run(20 * time.Second).lives("restarted with quorum")
+}
+
+func TestOldEvidence_NeitherExtendsNorShortensTheTime(t *testing.T) {
+	w := newWorld(t, Config{Cluster: true}).run(10 * time.Second)
+	w.silent[Manager] = true
+	for range 20 {
+		w.give(Alive{Watcher: Manager, Since: w.start, Doubt: "the quorum is not confirmed"})
+		w.run(time.Second)
+	}
+	if w.last() != 13*time.Second || !strings.Contains(w.why, "the quorum is not confirmed") {
+		t.Errorf("last fed at %v, reset because %q", w.last(), w.why)
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"sync"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
@@ -52,10 +54,12 @@ func (c *call) watch(ctx context.Context, _ []string) error {
 		ready()
 	}
 	stack, ok := cfg.Health.(*guard.Stack)
-	if ok {
-		defer stack.Close()
+	if !ok {
+		stack = guard.NewStack(c.env.Dirs)
 	}
-	err = guard.Run(ctx, cfg)
+	defer stack.Close()
+	cfg.InUse = pid.stale && stack.Resume()
+	err = runUntilReleased(ctx, cfg, stack)
 	if errors.Is(err, context.Canceled) {
 		err = nil
 	}
@@ -63,7 +67,7 @@ func (c *call) watch(ctx context.Context, _ []string) error {
 	// is meant for the present boot of the node, and not for an earlier one.
 	unguarded := pid.stale
 	if err == nil {
-		unguarded = ok && stack.Manages(context.WithoutCancel(ctx))
+		unguarded = stack.Manages(context.WithoutCancel(ctx))
 	}
 	if unguarded {
 		pid.publish(api.SBDWatcher{}, log) // the watchdog is disarmed
@@ -71,6 +75,33 @@ func (c *call) watch(ctx context.Context, _ []string) error {
 		pid.release()
 	}
 	return err
+}
+
+// releasePoll is how often a watcher that has refused to stop checks whether it may.
+const releasePoll = time.Second
+
+// runUntilReleased runs the watcher until ctx ends, and beyond that while resources may be running without crmd. The
+// other nodes could not learn that the watcher has stopped, and would count their fence as done.
+func runUntilReleased(ctx context.Context, cfg guard.Config, stack *guard.Stack) error {
+	running, release := context.WithCancel(context.WithoutCancel(ctx))
+	var waiter sync.WaitGroup
+	defer waiter.Wait()
+	defer release()
+	waiter.Go(func() {
+		defer release()
+		select {
+		case <-ctx.Done():
+		case <-running.Done():
+			return
+		}
+		if stack.IsAbandoned(running) {
+			cfg.Log.Warn("not stopping: crmd has ended without stopping this node's resources, so it must be fenced")
+		}
+		for running.Err() == nil && stack.IsAbandoned(running) {
+			time.Sleep(releasePoll)
+		}
+	})
+	return guard.Run(running, cfg)
 }
 
 func (c *call) logger(queue *realtime.LogQueue) (*slog.Logger, error) {

@@ -3,6 +3,7 @@ package sbd_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -17,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/testbuild"
 	"github.com/holdfast-ha/holdfast/internal/testtier"
 	"github.com/holdfast-ha/holdfast/tests/blockdev"
@@ -200,4 +202,40 @@ func TestWatch_AGuardThatDiedDoesNotLoseItsMessage(t *testing.T) {
 	if text, err := guard(t, sbd, loop.Path, pidFile, "-P"); err == nil || !strings.Contains(text, "received a fence message") {
 		t.Errorf("a message that came while the guard was restarted is lost: %v: %s", err, text)
 	}
+}
+
+func TestWatch_OutlastsAStopWhileResourcesRunWithoutCRMD(t *testing.T) {
+	t.Parallel()
+	sbd, loop := program(t), blockdev.New(t, 1<<20, 0)
+	run := func(args ...string) string {
+		t.Helper()
+		out, err := exec.Command(sbd, append([]string{"-d", loop.Path}, args...)...).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%q: %v: %s", args, err, out)
+		}
+		return string(out)
+	}
+	run("-1", "30", "-2", "0", "-4", "60", "create")
+	dirs := paths.Dirs{Run: t.TempDir()}
+	pidFile := filepath.Join(dirs.Run, "sbd.pid")
+	if text, err := guard(t, sbd, loop.Path, pidFile); err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	pid := pidOf(t, pidFile)
+	if err := errors.Join(os.WriteFile(dirs.Joined(), nil, 0o644), syscall.Kill(pid, syscall.SIGTERM)); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // the first message may be read before the signal is
+		run("message", "n1", "test")
+		for limit := time.Now().Add(time.Minute); run("list") != "0\tn1\tclear\t\n"; {
+			if time.Now().After(limit) {
+				t.Fatal("the watcher has stopped reading its messages")
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+	}
+	if err := os.WriteFile(dirs.Left(), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	gone(t, pid)
 }
