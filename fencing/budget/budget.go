@@ -66,6 +66,8 @@ type Cluster struct {
 	Fence, Presumed, Priority time.Duration
 	SBD                       SBD
 	// QdeviceSync is the quorum device's sync_timeout.
+	//
+	// Deprecated: No timeout depends on it.
 	QdeviceSync time.Duration
 	Devices     []Device
 	// Levels are the targets' topologies by target; a target without one uses any device.

@@ -113,10 +113,6 @@ func (c *checker) sbd() {
 		"a node that cannot read its message would count as fenced before its watchdog has reset it")
 	c.least(false, "msgwait", "", Term{"msgwait", s.Msgwait}, Term{"2 x watchdog", 2 * s.Watchdog},
 		"the watchdog may have been fed just before the disk was lost")
-	if c.QdeviceSync > 0 {
-		c.more(true, "the watchdog timeout of SBD", "", Term{"watchdog", s.Watchdog}, Term{"the quorum device's sync_timeout", c.QdeviceSync},
-			"a node that waits for the quorum device would be reset")
-	}
 }
 
 // presumed is about fencing by the target's own watchdog.
@@ -125,8 +121,13 @@ func (c *checker) presumed() {
 		return
 	}
 	name := "stonith-watchdog-timeout"
-	c.more(true, name, "", Term{name, c.Presumed}, Term{"watchdog + consensus + loop", c.SBD.Watchdog + c.Consensus + c.SBD.Loop},
-		"the lost node may notice later than the others that it has no quorum (by consensus), and its watchdog fires only after that")
+	lag := Term{"consensus", c.Consensus}
+	if c.SBD.IO > lag.Value {
+		lag = Term{"I/O timeout", c.SBD.IO} // for which the watcher's last healthy check counts
+	}
+	c.more(true, name, "", Term{name, c.Presumed},
+		Term{"watchdog + " + lag.Name + " + loop", c.SBD.Watchdog + lag.Value + c.SBD.Loop},
+		"the lost node stops feeding its watchdog that much later than the others notice its loss")
 	c.least(false, name, "", Term{name, c.Presumed}, Term{"2 x watchdog", 2 * c.SBD.Watchdog}, "hardware watchdogs are not exact")
 }
 
