@@ -115,8 +115,8 @@ func (m *Machine) Throttle(now time.Time) api.ThrottleStatus {
 
 // State is Pacemaker's name for what the controller is doing.
 func (m *Machine) State() string {
-	switch {
-	case m.DC() == "":
+	switch dc, _ := m.role.KnownDC(); {
+	case dc == "":
 		return "S_PENDING"
 	case !m.role.Leads():
 		return "S_NOT_DC"
@@ -137,7 +137,8 @@ func (m *Machine) State() string {
 // Status is the controller's part of the node's status.
 func (m *Machine) Status() api.CRMStatus {
 	c := m.cluster
-	s := api.CRMStatus{State: m.State(), DC: m.DC(), DCID: c.NodeID(m.DC()), Acting: m.Acting(), ReadOnly: m.ReadOnly(),
+	dc, isActing := m.role.KnownDC()
+	s := api.CRMStatus{State: m.State(), DC: dc, DCID: c.NodeID(dc), Acting: isActing, ReadOnly: m.ReadOnly(),
 		Transition: c.Transition, Voters: slices.Clone(c.Raft.Voters), ClusterEpoch: c.Raft.Epoch,
 		Unreachable: make(map[string]string), Unfenced: m.FenceFailures(), RemoteProblems: m.remotes.Problems()}
 	if e := m.plans.Engine(); e != nil {

@@ -36,8 +36,10 @@ func (m *Machine) ListAwaited() []string {
 func (m *Machine) noteDC(in DCHeard) {
 	m.everLed = true
 	m.noteLeader(!in.Acting)
-	if !in.Acting {
-		m.campaign.dc = in.DC
+	if in.Acting {
+		m.actingDC = in.DC
+	} else {
+		m.campaign.dc, m.actingDC = in.DC, ""
 	}
 	if cluster.ComparePositions(in.Committed, m.commits.announced) > 0 {
 		m.commits.announced = in.Committed

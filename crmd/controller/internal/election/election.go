@@ -110,7 +110,8 @@ type Machine struct {
 	outdated      bool // a member may follow a newer generation
 	undecided     bool // another member may be the one that leads
 	fenced        bool
-	everLed       bool // this crmd has been in a cluster with a DC
+	everLed       bool   // this crmd has been in a cluster with a DC
+	actingDC      string // another node that has sent its status as the acting DC, and may still be that
 	next          time.Time
 
 	campaign  campaign
@@ -129,6 +130,9 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case ViewChanged:
 		m.positions = positions{viewAt: now, known: make(map[string]Position)}
 		m.noteGivenUp(nil)
+		if m.c.Member(m.actingDC) == nil {
+			m.actingDC = ""
+		}
 		if m.c.HasRaftMajority() && 2*len(m.c.VotersOutside(&in.Old)) > len(m.c.Raft.Voters) {
 			m.commits.current = false // they may have written without this node
 		}
@@ -182,7 +186,7 @@ func (m *Machine) decide(now time.Time) {
 		m.lead(now, false)
 	case leader != "" && c.Member(leader) != nil:
 		m.campaign.end(leader, c.Raft.Term)
-		m.positions.askedAt, m.everLed = time.Time{}, true
+		m.positions.askedAt, m.everLed, m.actingDC = time.Time{}, true, ""
 		m.noteLeader(false)
 		m.resign(leader + " is the raft leader")
 	default:
@@ -210,7 +214,7 @@ func (m *Machine) lead(now time.Time, acting bool) {
 	switch {
 	case !m.leads:
 		m.leads, m.acting, m.since, m.everLed = true, acting, now, true
-		m.generation, m.outdated = m.nextGeneration(), false
+		m.generation, m.outdated, m.actingDC = m.nextGeneration(), false, ""
 		m.out.Add(Elected{})
 	case m.acting != acting || m.generation.Epoch != m.c.Raft.Epoch:
 		m.acting = acting

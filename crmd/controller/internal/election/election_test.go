@@ -58,6 +58,19 @@ func TestActingDC_IsTheMemberWithTheLongestLog(t *testing.T) {
 	}
 }
 
+func TestKnownDC_IsTheActingDCUntilThatIsGone(t *testing.T) {
+	c := fixture.New()
+	c.Role.Step(fixture.Now, election.DCHeard{DC: "n3", Acting: true})
+	if dc, isActing := c.Role.KnownDC(); dc != "n3" || !isActing || c.Role.DC() != "" {
+		t.Errorf("the known DC is %q, acting: %v; the elected one is %q", dc, isActing, c.Role.DC())
+	}
+	c.LoseLast()
+	c.Role.Step(fixture.Now, election.ViewChanged{})
+	if dc, isActing := c.Role.KnownDC(); dc != "" || isActing {
+		t.Errorf("after its loss, the known DC is %q, acting: %v", dc, isActing)
+	}
+}
+
 func TestFenced_NodeResignsAlthoughItLeadsRaft(t *testing.T) {
 	c := fixture.NewLed()
 	c.Role.Step(fixture.Now, election.Fenced{})

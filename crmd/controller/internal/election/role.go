@@ -43,6 +43,14 @@ func (m *Machine) DC() string {
 	return ""
 }
 
+// KnownDC is like DC, but also names an acting DC that this node follows.
+func (m *Machine) KnownDC() (name string, isActing bool) {
+	if dc := m.DC(); dc != "" {
+		return dc, m.acting
+	}
+	return m.actingDC, m.actingDC != ""
+}
+
 // Describe says how this node leads.
 func (m *Machine) Describe() string {
 	switch {
