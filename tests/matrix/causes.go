@@ -35,6 +35,7 @@ var causes = []struct{ prefix, names string }{
 	{"clock", "agent clock.jump"},
 	{"cleanup", "agent"},
 	{"restart-stack", "asked node-left"},
+	{"stop-units", "corosyncd-down crmd-unreachable"},
 	{"standby", "asked"},
 	{"refresh", "asked"},
 	{"configure", "asked"},

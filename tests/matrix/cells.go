@@ -49,12 +49,16 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(onRemote) && !c.cluster.remote:
 		return false
-	case c.cluster.unfencing && c.event.has(slowBMCs):
+	case (c.cluster.unfencing || c.cluster.sbd != noSBD) && c.event.has(slowBMCs):
+		return false
+	case c.event.has(needsSBD) && c.cluster.sbd == noSBD:
+		return false
+	case c.cluster.sbd != noSBD && strings.HasPrefix(c.state.name, "unclean"): // there is no power switch to break
 		return false
 	case c.cluster.remote && (c.event.has(slowBMCs) || c.state.name == "slow-promote"):
 		return false
 	}
-	return !peer || !c.cluster.qdevice && !c.cluster.remote && !c.event.has(holdfastOnly)
+	return !peer || !c.cluster.qdevice && !c.cluster.remote && c.cluster.sbd == noSBD && !c.event.has(holdfastOnly)
 }
 
 // listCells returns the applicable cells, ordered by the hash of their names. That order mixes the rows, and a new

@@ -10,6 +10,7 @@ type cluster struct {
 	remote bool
 	// unfencing gives the fence device provides=unfencing, as fence_scsi has.
 	unfencing bool
+	sbd       sbdMode
 	// large clusters get a smaller share of the standard selection.
 	large bool
 }
@@ -20,6 +21,9 @@ var clusters = []cluster{
 	{name: "three", nodes: 3},
 	{name: "remote", nodes: 3, remote: true},
 	{name: "unfencing", nodes: 3, unfencing: true},
+	{name: "watchdog", nodes: 3, sbd: disklessSBD},
+	{name: "watchdog-qdevice", nodes: 2, qdevice: true, sbd: disklessSBD},
+	{name: "sbd", nodes: 2, sbd: sharedDiskSBD},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -30,6 +30,7 @@ const (
 	slowBMCs                       // fencing goes through slow Redfish BMCs on the cluster network
 	onRemote                       // acts on the remote node
 	snapshots                      // needs a snapshot of each state disk
+	needsSBD                       // acts on the sbd watcher
 	losesPower                     // is the failure that hcs doctor forecasts
 )
 
@@ -57,13 +58,17 @@ var events = append(expandTargets([]event{
 	{"pause", "-0.5s", pauseNode(blip), 0},
 	{"pause", "-3s", pauseNode(short), 0},
 	{"pause", "-15s", pauseNode(long), 0},
-	{"partition", "-0.5s", isolateNode(blip), needsPair},
-	{"partition", "-3s", isolateNode(short), needsPair},
-	{"partition", "-15s", isolateNode(long), needsPair},
+	{"partition", "-0.5s", isolateNode(blip, inbound|outbound), needsPair},
+	{"partition", "-3s", isolateNode(short, inbound|outbound), needsPair},
+	{"partition", "-15s", isolateNode(long, inbound|outbound), needsPair},
+	{"partition", "-inbound", isolateNode(long, inbound), needsPair},
+	{"partition", "-outbound", isolateNode(long, outbound), needsPair},
+	{"partition", "-gradual", isolateGradually, needsPair},
 	{"clock", "-back", stepClock(-time.Hour), holdfastOnly},
 	{"clock", "-forward", stepClock(time.Hour), holdfastOnly},
 	{"restore", "", restoreNode, snapshots | needsPair},
 	{"restart-stack", "", restartStack, 0},
+	{"stop-units", "", stopUnits, needsSBD},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -80,8 +85,8 @@ var events = append(expandTargets([]event{
 	{"remote", "-power-cut", cyclePower(offFor), onRemote | losesPower},
 	{"remote", "-pause-3s", pauseNode(short), onRemote},
 	{"remote", "-pause-15s", pauseNode(long), onRemote},
-	{"remote", "-partition-3s", isolateNode(short), onRemote},
-	{"remote", "-partition-15s", isolateNode(long), onRemote},
+	{"remote", "-partition-3s", isolateNode(short, inbound|outbound), onRemote},
+	{"remote", "-partition-15s", isolateNode(long, inbound|outbound), onRemote},
 	{"remote", "-kill", killRemoteDaemon, onRemote},
 	{"connection", "-path", cutPathFromOwner, onRemote},
 	{"connection", "-disable", disableConnection, onRemote},
@@ -126,6 +131,15 @@ func restartStack(r *rig, n *lab.Node) {
 		isDone.Store(true)
 	})
 	r.poll(restartLimit, isDone.Load)
+}
+
+// stopUnits ends the daemons and then the sbd watcher, as systemd does when it cannot stop the resources.
+func stopUnits(r *rig, n *lab.Node) {
+	r.takeOut(n)
+	r.terminateDaemons(n)
+	r.mustRun(n, "kill $(cat /run/sbd.pid)")
+	r.sleep(longDwell)
+	cyclePower(0)(r, n)
 }
 
 // upgradePackages restarts the daemons as the package's postinstall script does, node by node.
@@ -177,7 +191,7 @@ func pauseNode(span time.Duration) action {
 }
 
 // isolateNode cuts a node off from its peers. The quorum device and the fence device stay reachable.
-func isolateNode(span time.Duration) action {
+func isolateNode(span time.Duration, dropped direction) action {
 	return func(r *rig, n *lab.Node) {
 		if span >= tolerance {
 			r.takeOut(n)
@@ -185,10 +199,20 @@ func isolateNode(span time.Duration) action {
 				r.takeOut(r.nodes...)
 			}
 		}
-		r.dropTraffic(n)
+		r.dropTraffic(n, dropped)
 		r.sleep(span)
 		r.must(r.lab.Net.Heal())
 	}
+}
+
+// isolateGradually cuts a node's last path just before the grace period of an sbd cluster ends for its first one. The
+// others then declare it lost long before it does the same with them.
+func isolateGradually(r *rig, n *lab.Node) {
+	first := r.nodes[slices.IndexFunc(r.nodes, func(peer *lab.Node) bool { return peer != n })]
+	r.takeOut(n, first)
+	r.dropTrafficBetween(n, first, inbound|outbound)
+	r.sleep(sbdTolerance - 300*time.Millisecond)
+	isolateNode(long, inbound|outbound)(r, n)
 }
 
 // failSwitch cuts all machines off from each other, including the BMCs and the quorum device.

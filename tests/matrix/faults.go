@@ -1,7 +1,6 @@
 package matrix
 
 import (
-	"errors"
 	"slices"
 	"syscall"
 	"time"
@@ -48,6 +47,7 @@ func (r *rig) disruptByLeaving(nodes ...*lab.Node) {
 	}
 	if len(left) == 0 || len(r.nodes) > 2 && len(left) <= len(r.nodes)/2 || slices.Contains(nodes, r.arbiter) {
 		r.disrupt(r.lab.Nodes()...) // including the remote node
+		r.expectSelfFencing()
 	}
 }
 
@@ -66,6 +66,12 @@ func (r *rig) signalProcess(n *lab.Node, name string, signal syscall.Signal) (pi
 		return pid != 0 && syscall.Kill(pid, signal) == nil
 	})
 	return pid
+}
+
+// terminateDaemons leaves a node's services running without a cluster stack.
+func (r *rig) terminateDaemons(n *lab.Node) {
+	r.signalProcess(n, r.stack.supervisor, syscall.SIGSTOP) // so that it restarts nothing
+	r.mustRun(n, r.stack.terminate)
 }
 
 // replaceDaemon ends a daemon and waits for its successor. If none comes, the judge sees the consequences.
@@ -89,21 +95,43 @@ func (r *rig) isListening(n *lab.Node, d daemon) bool {
 func (r *rig) freezeNode(n *lab.Node) {
 	r.must(n.Freeze())
 	r.logf("paused %s", n.Name)
+	r.paused.add(n)
+	if r.sbd != noSBD {
+		r.background.Go(func() { r.expireWatchdog(n) })
+	}
 }
 
 func (r *rig) thawNode(n *lab.Node) {
+	r.paused.remove(n)
 	r.await(n.Name+" is resumed", func() bool { return n.Thaw() == nil }) // fails while the node is being fenced
 }
 
-// dropTraffic drops all frames between a node and its peers.
-func (r *rig) dropTraffic(n *lab.Node) {
-	loss := fabric.Impairment{Loss: 1}
+// direction is a set of the directions of a node's traffic.
+type direction uint
+
+const (
+	inbound direction = 1 << iota
+	outbound
+)
+
+// dropTraffic drops frames between a node and its peers.
+func (r *rig) dropTraffic(n *lab.Node, dropped direction) {
 	for _, peer := range r.nodes {
 		if peer != n {
-			r.must(errors.Join(r.lab.Net.Impair(n.ID, peer.ID, 0, loss), r.lab.Net.Impair(peer.ID, n.ID, 0, loss)))
+			r.dropTrafficBetween(n, peer, dropped)
 		}
 	}
-	r.logf("isolated %s", n.Name)
+}
+
+func (r *rig) dropTrafficBetween(n, peer *lab.Node, dropped direction) {
+	loss := fabric.Impairment{Loss: 1}
+	if dropped&inbound != 0 {
+		r.must(r.lab.Net.Impair(peer.ID, n.ID, 0, loss))
+	}
+	if dropped&outbound != 0 {
+		r.must(r.lab.Net.Impair(n.ID, peer.ID, 0, loss))
+	}
+	r.logf("cut %s off from %s", n.Name, peer.Name)
 }
 
 // crashApplication crashes the application on the running nodes, if it is up there. The writer dies too: where no

@@ -90,7 +90,7 @@ func (r *rig) startBMCs() string {
 			listener, err = net.Listen("tcp", host.Addr(0).String()+":0")
 			return err
 		}))
-		card := bmc.MakeRedfish(r.t, bmc.NewPowered(func(on bool) { r.switchByBMC(n, on) }))
+		card := bmc.MakeRedfish(r.t, bmc.NewPowered(func(on bool) { r.switchPower(n, on, "its BMC") }))
 		card.Serve(r.t, listener)
 		r.bmcs[n] = card
 		r.configureFenceDevice(n)
@@ -100,7 +100,7 @@ func (r *rig) startBMCs() string {
 	return devices.String()
 }
 
-func (r *rig) switchByBMC(n *lab.Node, on bool) {
+func (r *rig) switchPower(n *lab.Node, on bool, by string) {
 	if r.ctx.Err() != nil || r.unplugged.has(n) {
 		return
 	}
@@ -108,7 +108,7 @@ func (r *rig) switchByBMC(n *lab.Node, on bool) {
 	if on {
 		verb = power.On
 	}
-	_, _ = r.lab.Power.Do(r.ctx, verb, n.Name, "its BMC") // the switch records the outcome
+	_, _ = r.lab.Power.Do(r.ctx, verb, n.Name, by) // the switch records the outcome
 }
 
 const bmcXML = `<primitive id="bmc-%[1]s" class="stonith" type="fence_redfish"><instance_attributes id="%[1]s-bmc">

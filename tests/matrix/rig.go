@@ -38,6 +38,7 @@ type rig struct {
 	arbiter *lab.Node // the quorum device's machine, or nil
 	remote  *lab.Node // or nil
 	bmcs    map[*lab.Node]*bmc.Redfish
+	sbd     sbdMode
 	// dc and owner are the DC and the services' node before the state is entered.
 	dc, owner *lab.Node
 
@@ -45,6 +46,7 @@ type rig struct {
 	unplugged nodeSet // stays off, even if a fence reboots it
 	lost      nodeSet // destroyed or removed, and never returns
 	unfenced  nodeSet // has a broken fence device
+	paused    nodeSet
 
 	isInMaintenance bool
 	isOwnerPending  bool

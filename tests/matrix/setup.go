@@ -50,7 +50,11 @@ func (r *rig) createMachines(c cell) {
 	}
 	// The empty sections replace the lab's settings with the defaults, and the shipped supervisor replaces its loop.
 	o := holdfast.Options{Options: machines, Totem: "# defaults", Sections: "[fencing]\n"}
-	o.Before = hideLoad + "; exec hcs node run"
+	o.Before = "exec hcs node run"
+	if r.sbd = c.cluster.sbd; r.sbd != noSBD {
+		o.Before = r.formatWatcherStart() + "; " + o.Before
+	}
+	o.Before = hideLoad + "; " + o.Before
 	var err error
 	o.Software, err = holdfast.Software()
 	r.must(err)
@@ -104,6 +108,9 @@ func (r *rig) formCluster(c cell) {
 	devices := power.XML(names...)
 	if c.event.has(slowBMCs) {
 		devices = r.startBMCs()
+	}
+	if r.sbd != noSBD {
+		devices = r.enableSBDFencing()
 	}
 	if c.cluster.unfencing {
 		devices = strings.Replace(devices, "<operations>", unfencingXML+"<operations>", 1)

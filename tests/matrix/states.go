@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
@@ -38,11 +37,12 @@ var states = []state{
 	{name: "stopped", enter: stopOwner, down: countOne},
 	{name: "shut-down", enter: shutDownOwner, down: countOne, dwell: longDwell},
 	{name: "pending", enter: leavePending, down: countOne, dwell: longDwell},
-	{name: "unclean", enter: failFence(terminateDaemons), down: countOne, dwell: longDwell},
+	{name: "unclean", enter: failFence(terminateOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-hung", enter: failFence(hangOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-off", enter: failFence(destroyOwner), down: countOne},
 	{name: "no-quorum", enter: loseQuorum, down: countHalf},
 	{name: "maintenance", enter: enterMaintenance},
+	{name: "freeze", enter: freezeWithoutQuorum},
 	{name: "slow-start", enter: holdArrival("start")},
 	{name: "slow-promote", enter: holdArrival("promote")},
 	{name: "slow-stop", enter: holdStop},
@@ -117,11 +117,7 @@ func failFence(fail func(*rig)) func(*rig) {
 	}
 }
 
-// terminateDaemons leaves the owner's services running without a cluster stack.
-func terminateDaemons(r *rig) {
-	r.signalProcess(r.owner, r.stack.supervisor, syscall.SIGSTOP) // so that it restarts nothing
-	r.mustRun(r.owner, r.stack.terminate)
-}
+func terminateOwner(r *rig) { r.terminateDaemons(r.owner) }
 
 func hangOwner(r *rig) {
 	r.freezeNode(r.owner)
@@ -140,12 +136,18 @@ func loseQuorum(r *rig) {
 		r.cutPower(r.dc)
 		r.restorePower(r.dc)
 	}
+	if r.sbd == disklessSBD {
+		r.await("the DC has reset itself", func() bool { return r.dc.Boot() > 1 })
+	}
 	r.await("quorum is lost", func() bool {
 		_, err := r.runScript(r.dc, "corosync-quorumtool -s | grep 'Quorate: *No'", commandTimeout)
 		return err == nil
 	})
 	r.atRepair(func() { r.restorePower(victims...) })
 }
+
+// freezeWithoutQuorum leaves it to fencing to end the services of a minority.
+func freezeWithoutQuorum(r *rig) { r.mustRun(r.dc, "crm_attribute -n no-quorum-policy -v freeze") }
 
 func enterMaintenance(r *rig) {
 	r.mustRun(r.dc, "crm_attribute -n maintenance-mode -v true")

@@ -118,7 +118,7 @@ func checkFencing(e Evidence) string {
 		}
 		spared = slices.DeleteFunc(spared, func(node string) bool { return node == f.Node })
 	}
-	if len(spared) == 0 {
+	if len(spared) == 0 && !e.MayFenceAll {
 		return "all nodes were fenced"
 	}
 	return ""

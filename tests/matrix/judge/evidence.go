@@ -20,6 +20,8 @@ type Evidence struct {
 	Disruptions []NodeEvent
 	// Fences are the power losses that the test did not cause.
 	Fences []NodeEvent
+	// MayFenceAll says that every node has lost quorum in a cluster that resets such nodes.
+	MayFenceAll bool
 	// Requests are the client's requests, in order.
 	Requests []Request
 	// HealthyReports are the calls of hcs status that said that every service runs.
