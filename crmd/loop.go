@@ -3,6 +3,7 @@ package crmd
 import (
 	"context"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -45,7 +46,7 @@ func (d *Daemon) publish() {
 	d.host.tune(m.Document())
 	s := &snapshot{doc: m.Document(), dc: m.DC(), leads: m.Leads(), acting: m.Acting(), obeys: d.worker.DC(), log: api.LogPosition(m.Committed()),
 		tickets: m.TicketRevision(), awaitsVote: m.AwaitsVote(), pendingFences: m.CountPendingFences(),
-		next: make(chan struct{})}
+		leftActive: d.attributes.leftActive, next: make(chan struct{})}
 	s.status = m.Status()
 	s.status.Version, s.status.Node, s.status.NodeID = version.Number, d.node, d.id
 	epoch := s.status.ClusterEpoch
@@ -67,7 +68,7 @@ func (d *Daemon) publish() {
 	d.updateContacts(time.Now(), s)
 	if old != nil && s.doc == old.doc && s.dc == old.dc && s.obeys == old.obeys && s.leads == old.leads && s.acting == old.acting && s.log == old.log &&
 		s.tickets == old.tickets && s.awaitsVote == old.awaitsVote && s.pendingFences == old.pendingFences &&
-		reflect.DeepEqual(s.status, old.status) {
+		slices.Equal(s.leftActive, old.leftActive) && reflect.DeepEqual(s.status, old.status) {
 		return // nobody needs to be woken
 	}
 	d.snaps.latest.Store(s)

@@ -26,6 +26,7 @@ type snapshot struct {
 	awaitsVote bool
 	// pendingFences counts the lost nodes that are about to be fenced.
 	pendingFences int
+	leftActive    []string // see api.FenceConfig.LeftActive
 	next          chan struct{}
 }
 

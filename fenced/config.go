@@ -79,7 +79,7 @@ func (d *Daemon) configure(now time.Time, c api.FenceConfig) {
 		Levels: slices.Concat(c.Levels, d.state.levels), NodeAttrs: c.NodeAttrs, Timeout: time.Duration(c.Timeout) * time.Millisecond,
 		Watchdog: d.watchdog(c.WatchdogTimeout), WatchdogHosts: hosts, Delays: device.Delays(found),
 		RateLimit: limit, RateWindow: window, IOFence: ioFence[d.file.Load().Fencing.IOFence],
-		Heartbeats: true,
+		Heartbeats: true, LeftActive: c.LeftActive, SBDDevices: listSBDDevices(found),
 	}})
 	d.configureMappings(now)
 }
@@ -94,6 +94,15 @@ func splitWatchdog(all []api.FenceDevice) (found []api.FenceDevice, hosts []stri
 		}
 	}
 	return found, hosts
+}
+
+func listSBDDevices(all []api.FenceDevice) (ids []string) {
+	for _, dev := range all {
+		if fencekind.Classify(dev.Agent) == fencekind.SBD || dev.Agent == "external/sbd" {
+			ids = append(ids, dev.ID)
+		}
+	}
+	return ids
 }
 
 // ioFence are the words of the cluster file.

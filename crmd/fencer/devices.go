@@ -73,13 +73,18 @@ func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element, ban
 	if next.view.DependsOnNode() {
 		next.node = next.view.Node(f.Node, doc)
 	}
-	isSame := last.view.IsViewOf(doc) && last.version.SameConfiguration(next.version)
+	var leftActive []string
+	if f.LeftActive != nil {
+		leftActive = f.LeftActive()
+	}
+	isSame := last.view.IsViewOf(doc) && last.version.SameConfiguration(next.version) &&
+		slices.Equal(leftActive, last.config.LeftActive)
 	if isSame && next.view == last.view && slices.Equal(next.node, last.node) {
 		return last, nil
 	}
 	config := devices.ReadForNode(doc, now, f.Node, nil)
 	next.config = config
-	next.config.Version = "" // it also counts changes of the status
+	next.config.Version, next.config.LeftActive = "", leftActive // the version also counts changes of the status
 	if isSame && reflect.DeepEqual(next.config, last.config) {
 		return next, nil
 	}
@@ -88,6 +93,7 @@ func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element, ban
 		config = devices.ReadForNode(doc, now, f.Node, func(device string) bool { return isBanned(device, f.Node) })
 		config.Bans = listBans(doc, config.Devices, isBanned)
 	}
+	config.LeftActive = leftActive
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := f.client.Call(ctx, http.MethodPut, api.PathFenceConfig, config, nil); err != nil {

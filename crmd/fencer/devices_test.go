@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -14,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
-func TestPush_ResendsWhenARuleChangesAParameter(t *testing.T) {
+func TestPush_ResendsWhatChangesWithoutANewConfiguration(t *testing.T) {
 	socket, received := filepath.Join(t.TempDir(), "s"), make(chan api.FenceConfig, 1)
 	listener, err := ipc.Listen(socket, 0o600)
 	if err != nil {
@@ -63,6 +64,16 @@ func TestPush_ResendsWhenARuleChangesAParameter(t *testing.T) {
 		}
 		if got != step.want {
 			t.Errorf("step %d sent %q, want %q", i, got, step.want)
+		}
+	}
+	doc := cibxml.New("cib").Append(conf)
+	for _, nodes := range [][]string{{"n1"}, nil} {
+		f.LeftActive = func() []string { return nodes }
+		if last, err = f.push(t.Context(), last, doc, nil); err != nil {
+			t.Fatal(err)
+		}
+		if len(received) == 0 || !slices.Equal((<-received).LeftActive, nodes) {
+			t.Errorf("fenced was not told that %q have left resources running", nodes)
 		}
 	}
 }

@@ -282,7 +282,9 @@ func (f *Fencer) exhausted(op *operation) {
 		f.execute(op, offer{peer: f.local, FenceOffer: api.FenceOffer{Device: watchdogDevice}}, op.req.Action)
 		return
 	}
-	if f.watchdogWanted(op) && !f.guarded(op) {
+	if f.watchdogWanted(op) && f.isReleased(op) {
+		op.problem(explainRelease(op.req.Target))
+	} else if f.watchdogWanted(op) && !f.guarded(op) {
 		op.problem("the watchdog of " + op.req.Target + " is not trusted: when last seen, the node ran no diskless " +
 			"sbd watcher with a watchdog timeout of at most " + f.config.Watchdog.String())
 	}

@@ -137,6 +137,8 @@ type Config struct {
 	// WatchdogHosts restricts that to some nodes; nil is all.
 	Watchdog      time.Duration
 	WatchdogHosts []string
+	// LeftActive is api.FenceConfig.LeftActive, and SBDDevices are the devices that cannot fence those nodes.
+	LeftActive, SBDDevices []string
 	// Delays are what devices wait before they fence a node, by its lower-case name; "" is every other node.
 	Delays     map[string]time.Duration
 	IOFence    IOFence

@@ -32,7 +32,16 @@ func (f *Fencer) Guards() []Guarded {
 // watchdogCovers reports whether the target's own watchdog is trusted to reset it: a lost node that is without quorum
 // does that, so this partition must have it, and a member that hears that it is being fenced.
 func (f *Fencer) watchdogCovers(op *operation) bool {
-	return f.watchdogWanted(op) && f.guarded(op)
+	return f.watchdogWanted(op) && f.guarded(op) && !f.isReleased(op)
+}
+
+// isReleased reports whether the target may be running resources although a clean shutdown has released its sbd watcher.
+func (f *Fencer) isReleased(op *operation) bool {
+	return op.req.Action != actionOn && contains(f.config.LeftActive, op.req.Target)
+}
+
+func explainRelease(target string) string {
+	return "sbd cannot fence " + target + ", which has shut down cleanly and left resources running; start it again"
 }
 
 // watchdogWanted reports whether it would be trusted if the target had one.

@@ -141,6 +141,8 @@ func (f *Fencer) offered(in Offered) {
 	for _, o := range in.Offers {
 		if f.hasMissed(op, o) {
 			op.problem("device " + o.Device + ": " + op.req.Target + " kept running when it was last fenced with it")
+		} else if f.isReleased(op) && slices.Contains(f.config.SBDDevices, o.Device) {
+			op.problem(explainRelease(op.req.Target))
 		} else if !op.isRejected(o.Device) {
 			op.offers = append(op.offers, offer{in.Peer, o})
 		}
@@ -166,7 +168,7 @@ func (f *Fencer) offered(in Offered) {
 const maxProblems = 5
 
 func (op *operation) problem(text string) {
-	if len(op.problems) < maxProblems {
+	if len(op.problems) < maxProblems && !slices.Contains(op.problems, text) {
 		op.problems = append(op.problems, text)
 	}
 }

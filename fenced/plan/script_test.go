@@ -328,29 +328,6 @@ func (s *sim) addDevice(args []string) {
 	s.run(0, false)
 }
 
-func (s *sim) setConfig(args []string) {
-	for _, w := range args {
-		name, value, _ := strings.Cut(w, "=")
-		switch name {
-		case "timeout":
-			s.config.Timeout = duration(value)
-		case "watchdog":
-			s.config.Watchdog = duration(value)
-		case "watchdog_hosts":
-			s.config.WatchdogHosts = strings.Split(value, ",")
-		case "rate":
-			n, window, _ := strings.Cut(value, "/")
-			s.config.RateLimit, _ = strconv.Atoi(n)
-			s.config.RateWindow = duration(window)
-		case "heartbeats":
-			s.config.Heartbeats = true
-		case "io":
-			s.config.IOFence = map[string]plan.IOFence{"first": plan.IOFirst, "sufficient": plan.IOSufficient}[value]
-		}
-	}
-	s.configure()
-}
-
 // addBehaviour reads: DEVICE ACTION [of=TARGET] [on=NODE] ANSWER [; ANSWER]...
 func (s *sim) addBehaviour(args []string) {
 	b := &behaviour{device: args[0], action: args[1], target: option(args, "of"), node: option(args, "on")}

@@ -40,8 +40,11 @@ quorum and is not fencing this node. Without disks, corosyncd and crmd must answ
 A node that waits for the decision of a quorum device keeps running as long as that device answers.
 If sbd stops feeding the watchdog, the watchdog resets the node. This also happens when sbd hangs or is killed.
 
-A node that has shut down cleanly (hcs cluster stop) is not reset. If crmd has ended in any other way, sbd refuses
-to stop, because resources may still be running. Start crmd again, or let the node be fenced.`)
+A node that has shut down cleanly (hcs cluster stop) is not reset. If it has left resources running, as in maintenance,
+sbd cannot fence it. They stay blocked until it is started again, or until you power it off and run hcs stonith confirm.
+
+If crmd has ended in any other way, sbd refuses to stop, because resources may still be running. Start crmd again,
+or let the node be fenced.`)
 	r.heading("TIMEOUTS")
 	r.text(`The timeouts are stored in the header of the disk (see sbd dump) and are the same for every node. A node counts as fenced when msgwait has passed after the
 message was written. So fencing takes that long, and msgwait must be at least twice the watchdog's timeout. hcs doctor timeouts checks these timeouts together

@@ -32,6 +32,7 @@ var sample = []string{
 	"three/unclean/configure",
 	"three/unclean-off/refresh",
 	"three/unclean-hung/remove",
+	"watchdog/healthy/maintenance-stop-other",
 }
 
 // peerSampleSize is the size of the standard selection on Pacemaker.

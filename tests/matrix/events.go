@@ -69,6 +69,7 @@ var events = append(expandTargets([]event{
 	{"restore", "", restoreNode, snapshots | needsPair},
 	{"restart-stack", "", restartStack, 0},
 	{"stop-units", "", stopUnits, needsSBD},
+	{"maintenance-stop", "", stopInMaintenance, needsPair | holdfastOnly},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -139,6 +140,18 @@ func stopUnits(r *rig, n *lab.Node) {
 	r.terminateDaemons(n)
 	r.mustRun(n, "kill $(cat /run/sbd.pid)")
 	r.sleep(longDwell)
+	cyclePower(0)(r, n)
+}
+
+// stopInMaintenance ends maintenance while a node that has left its services running is still stopped.
+func stopInMaintenance(r *rig, n *lab.Node) {
+	const setMaintenance = "crm_attribute -n maintenance-mode -v "
+	r.takeOut(n)
+	r.tryRun(n, setMaintenance+"true")
+	r.atRecovery(setMaintenance + "false")
+	r.tryRun(n, r.stack.stop+" && { [ ! -e /run/sbd.pid ] || kill $(cat /run/sbd.pid); }")
+	r.tryOnAnyNode(func(other *lab.Node) bool { return other != n && r.tryRun(other, setMaintenance+"false") })
+	r.sleep(long)
 	cyclePower(0)(r, n)
 }
 
