@@ -33,6 +33,15 @@ func (m *Machine) ListAwaited() []string {
 	})
 }
 
+// couldOthersCommit reports whether a majority may have written without this node while it had the old view: because
+// they were outside that view, or because this node was paused.
+func (m *Machine) couldOthersCommit(old *api.View) bool {
+	voters := len(m.c.Raft.Voters)
+	wasPaused := old.Stale && !old.Quorum.Undecided
+	return wasPaused && voters > 2 ||
+		m.c.HasRaftMajority() && 2*len(m.c.VotersOutside(old)) > voters
+}
+
 func (m *Machine) noteDC(in DCHeard) {
 	m.everLed = true
 	m.noteLeader(!in.Acting)

@@ -133,9 +133,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		if m.c.Member(m.actingDC) == nil {
 			m.actingDC = ""
 		}
-		if m.c.HasRaftMajority() && 2*len(m.c.VotersOutside(&in.Old)) > len(m.c.Raft.Voters) {
-			m.commits.current = false // they may have written without this node
-		}
+		m.commits.current = m.commits.current && !m.couldOthersCommit(&in.Old)
 	case Position:
 		if _, isKnown := m.positions.known[in.Node]; !isKnown {
 			m.positions.grownAt = now
