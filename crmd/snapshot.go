@@ -26,7 +26,7 @@ type snapshot struct {
 	awaitsVote bool
 	// pendingFences counts the lost nodes that are about to be fenced.
 	pendingFences int
-	leftActive    []string // see api.FenceConfig.LeftActive
+	leftActive    []string
 	next          chan struct{}
 }
 
@@ -37,6 +37,9 @@ type snapshots struct {
 }
 
 func (s *snapshots) load() *snapshot { return s.latest.Load() }
+
+// ListLeftActive returns the nodes that have shut down cleanly and left resources running.
+func (s *snapshots) ListLeftActive() []string { return s.load().leftActive }
 
 // doc is the CIB as this node has it now, nil before Run and until there is one.
 func (s *snapshots) doc() *cibxml.Element {

@@ -106,8 +106,7 @@ func (d *Daemon) wireLoop(file *config) {
 	d.snaps.ended = d.calls.Ended()
 	d.corosync = ipc.NewClient(dirs.Socket("corosyncd"))
 	d.fencer = fencer.New(dirs.Socket("fenced"), d.log)
-	d.fencer.Node = d.node
-	d.fencer.LeftActive = func() []string { return d.snaps.load().leftActive }
+	d.fencer.Node, d.fencer.Shutdowns = d.node, &d.snaps
 	d.views = views.New(views.Config{Corosync: d.corosync, Hold: true, Token: file.Totem.Effective(), Queue: d.calls, Adopt: d.adopt,
 		Links: &d.links, Pause: "nothing is started", Log: d.log})
 	schedule := d.cfg.Schedule

@@ -74,8 +74,8 @@ func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element, ban
 		next.node = next.view.Node(f.Node, doc)
 	}
 	var leftActive []string
-	if f.LeftActive != nil {
-		leftActive = f.LeftActive()
+	if f.Shutdowns != nil {
+		leftActive = f.Shutdowns.ListLeftActive()
 	}
 	isSame := last.view.IsViewOf(doc) && last.version.SameConfiguration(next.version) &&
 		slices.Equal(leftActive, last.config.LeftActive)

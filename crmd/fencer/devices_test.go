@@ -15,6 +15,10 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
 
+type leftActive []string
+
+func (l leftActive) ListLeftActive() []string { return l }
+
 func TestPush_ResendsWhatChangesWithoutANewConfiguration(t *testing.T) {
 	socket, received := filepath.Join(t.TempDir(), "s"), make(chan api.FenceConfig, 1)
 	listener, err := ipc.Listen(socket, 0o600)
@@ -68,7 +72,7 @@ func TestPush_ResendsWhatChangesWithoutANewConfiguration(t *testing.T) {
 	}
 	doc := cibxml.New("cib").Append(conf)
 	for _, nodes := range [][]string{{"n1"}, nil} {
-		f.LeftActive = func() []string { return nodes }
+		f.Shutdowns = leftActive(nodes)
 		if last, err = f.push(t.Context(), last, doc, nil); err != nil {
 			t.Fatal(err)
 		}

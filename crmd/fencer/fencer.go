@@ -20,8 +20,8 @@ import (
 type Fencer struct {
 	// Node is the node for which PushConfig evaluates rules. Set it before that call.
 	Node string
-	// LeftActive, if set, gives PushConfig the present api.FenceConfig.LeftActive.
-	LeftActive func() []string
+	// Shutdowns, if set, gives PushConfig the present api.FenceConfig.LeftActive.
+	Shutdowns interface{ ListLeftActive() []string }
 
 	client *ipc.Client
 	log    *slog.Logger
