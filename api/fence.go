@@ -139,8 +139,8 @@ type FenceConfig struct {
 	NodeAttrs map[string]map[string]string `json:"node_attrs,omitempty"`
 	// Bans has for each device the nodes that location constraints keep it off. Only large clusters need it.
 	Bans map[string][]string `json:"bans,omitempty" older:"omit"`
-	// LeftActive are the nodes that have shut down cleanly and left resources running, as in maintenance. Their sbd
-	// watchers may have stopped, so neither a watchdog nor an sbd message can fence them.
+	// LeftActive are the nodes that may have shut down cleanly and left resources running, as in maintenance. Their
+	// sbd watchers may have stopped, so neither a watchdog nor an sbd message can fence them.
 	LeftActive []string `json:"left_active,omitempty" older:"omit"`
 	// A target that was fenced RateLimit times within RateWindow ms is quarantined: a reboot becomes off, so
 	// that it stays down until somebody has looked, until its history is cleaned up or the window has passed.

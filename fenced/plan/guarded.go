@@ -41,7 +41,7 @@ func (f *Fencer) isReleased(op *operation) bool {
 }
 
 func explainRelease(target string) string {
-	return "sbd cannot fence " + target + ", which has shut down cleanly and left resources running; start it again"
+	return "sbd cannot fence " + target + ", which may have shut down and left resources running; start it again"
 }
 
 // watchdogWanted reports whether it would be trusted if the target had one.
