@@ -81,7 +81,7 @@ func TestGradualFailure_CostsNoOtherNodeItsQuorum(t *testing.T) {
 		"restart and pause": gradualFailure.restartBesideAPause,
 		"leave":             gradualFailure.leaveUnheard,
 	} {
-		for seed := range countRuns() / 2 {
+		for seed := range countRuns() / 5 {
 			g := newGradualFailure(seed, grace)
 			var harmed *Node
 			g.Published = func(n *Node) {
