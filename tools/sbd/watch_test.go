@@ -96,6 +96,20 @@ func gone(t *testing.T, pid int) {
 	}
 }
 
+// sendTestMessage returns when the watcher of n1 has read the message. run calls sbd for the disk.
+func sendTestMessage(t *testing.T, run func(args ...string) string) {
+	t.Helper()
+	run("message", "n1", "test")
+	poll, deadline := time.Tick(100*time.Millisecond), time.After(time.Minute)
+	for run("list") != "0\tn1\tclear\t\n" {
+		select {
+		case <-poll:
+		case <-deadline:
+			t.Fatalf("the watcher has not read the message: %s", run("list"))
+		}
+	}
+}
+
 func TestWatch_LauncherPidFileAndDebiansMessages(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
@@ -130,12 +144,7 @@ func TestWatch_LauncherPidFileAndDebiansMessages(t *testing.T) {
 		}
 	}
 	// Debian's test message is read by our guard.
-	run(debian, "message", "n1", "test")
-	for limit := time.Now().Add(time.Minute); run(debian, "list") != "0\tn1\tclear\t\n"; time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(limit) {
-			t.Fatalf("the message is not read: %s", run(debian, "list"))
-		}
-	}
+	sendTestMessage(t, func(args ...string) string { return run(debian, args...) })
 	run(debian, "message", "n1", "exit")
 	gone(t, pid)
 	if _, err := os.Stat(pidFile); !os.IsNotExist(err) {
@@ -226,13 +235,7 @@ func TestWatch_OutlastsAStopWhileResourcesRunWithoutCRMD(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the first message may be read before the signal is
-		run("message", "n1", "test")
-		for limit := time.Now().Add(time.Minute); run("list") != "0\tn1\tclear\t\n"; {
-			if time.Now().After(limit) {
-				t.Fatal("the watcher has stopped reading its messages")
-			}
-			time.Sleep(100 * time.Millisecond)
-		}
+		sendTestMessage(t, run)
 	}
 	if err := os.WriteFile(dirs.Left(), nil, 0o644); err != nil {
 		t.Fatal(err)
