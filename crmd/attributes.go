@@ -26,8 +26,6 @@ type attributes struct {
 	kept    uint64 // the revision that the file has
 	met     []controller.Met
 	tickets int64 // their revision
-	// leftActive are the nodes in met that have shut down cleanly and left resources running.
-	leftActive []string
 }
 
 // attributesVersion is that of the file's format.
@@ -70,14 +68,6 @@ func (a *attributes) keep() {
 	newTickets := a.tickets != a.machine.TicketRevision()
 	if revision == a.kept && slices.Equal(met, a.met) && !newTickets {
 		return
-	}
-	if !slices.Equal(met, a.met) {
-		a.leftActive = nil
-		for _, x := range met {
-			if x.HasLeftActive() {
-				a.leftActive = append(a.leftActive, x.Node)
-			}
-		}
 	}
 	a.kept, a.met, a.tickets = revision, met, a.machine.TicketRevision()
 	text, err := json.Marshal(attributesFile{attributesVersion, proc.BootID(), a.machine.OwnAttrs(), met, a.machine.Tickets()})

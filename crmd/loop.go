@@ -46,7 +46,7 @@ func (d *Daemon) publish() {
 	d.host.tune(m.Document())
 	s := &snapshot{doc: m.Document(), dc: m.DC(), leads: m.Leads(), acting: m.Acting(), obeys: d.worker.DC(), log: api.LogPosition(m.Committed()),
 		tickets: m.TicketRevision(), awaitsVote: m.AwaitsVote(), pendingFences: m.CountPendingFences(),
-		leftActive: d.attributes.leftActive, next: make(chan struct{})}
+		leftActive: controller.ListLeftActive(m), next: make(chan struct{})}
 	s.status = m.Status()
 	s.status.Version, s.status.Node, s.status.NodeID = version.Number, d.node, d.id
 	epoch := s.status.ClusterEpoch

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -39,19 +38,8 @@ type snapshots struct {
 
 func (s *snapshots) load() *snapshot { return s.latest.Load() }
 
-// ListLeftActive returns the nodes that have shut down cleanly and left resources running.
+// ListLeftActive returns the nodes that may have shut down cleanly and left resources running.
 func (s *snapshots) ListLeftActive() []string { return s.load().leftActive }
-
-// ListUnseen returns the nodes that have not been members since corosyncd started.
-func (s *snapshots) ListUnseen() (nodes []string) {
-	v := &s.load().status.View
-	for _, n := range v.Nodes {
-		if !v.Has(n.ID) && !slices.ContainsFunc(v.Departed, func(d api.Departed) bool { return d.ID == n.ID }) {
-			nodes = append(nodes, n.Name)
-		}
-	}
-	return nodes
-}
 
 // doc is the CIB as this node has it now, nil before Run and until there is one.
 func (s *snapshots) doc() *cibxml.Element {

@@ -137,6 +137,8 @@ type Planned struct {
 	// LeaseSteps say by ticket what a remote node has to do when that is lost.
 	LeaseSteps map[string][]api.LeaseStep
 	Relations  Relations
+	// Unmanaged are the cluster nodes on which unmanaged resources are active.
+	Unmanaged []string
 }
 
 // Relations say which of a plan's decisions depend on the state of which resources, so that only those wait for a probe.

@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
-	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
@@ -45,8 +44,8 @@ func (m *Machine) Met() (list []Met) {
 	return list
 }
 
-// HasLeftActive reports whether the node has shut down cleanly and left resources running.
-func (x Met) HasLeftActive() bool { return join.Known(x).HasLeftActive() }
+// ListLeftActive returns the nodes that may have shut down cleanly and left resources running.
+func ListLeftActive(m *Machine) []string { return m.attributes.ListLeftActive() }
 
 // Outsider reports whether no DC will hear of a request to shut this node down: it was removed, or has not joined yet.
 func (m *Machine) Outsider() bool { return !m.members.RemembersAny() && m.role.IsOutsider() }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
@@ -59,8 +60,9 @@ type world struct {
 	keys  map[string]string // "NODE OPKEY" or "fence TARGET" -> transition key or request id
 	runs  int
 	saved *cibxml.Element
-	// relations are those of the next plans.
+	// relations and unmanaged are those of the next plans.
 	relations Relations
+	unmanaged []string
 	// Settings of the next "cluster".
 	watchdog bool
 	maxGroup int
@@ -151,7 +153,16 @@ func (w *world) verb(f []string) []Output {
 		return w.m.Step(w.now, CRMGone{Node: f[1], Session: "s1", Reason: strings.Join(f[2:], " ")})
 	case "planned": // planned [batch=N] [ACTION...], ACTION = TASK:RSC@NODE[:INTERVALMS][!ONFAIL][<INPUT+INPUT], for stonith ACTION as RSC and priority-fencing-delay in s as INTERVALMS; inputs by position from 1
 		return w.m.Step(w.now, Planned{Run: w.run(), Graph: w.graph(f[1:]), Load: map[string]int{"n1": 5, "n2": 1},
-			Relations: w.relations})
+			Relations: w.relations, Unmanaged: w.unmanaged})
+	case "unmanaged": // unmanaged [NODE...]: the next plans find unmanaged resources active there
+		w.unmanaged = f[1:]
+		return nil
+	case "left-active":
+		return []Output{Note{Kind: "=", Text: fmt.Sprint(ListLeftActive(w.m))}}
+	case "boot": // this node boots, and knows only the cluster-wide attributes
+		saved := slices.DeleteFunc(w.m.OwnAttrs(), func(e attrs.Entry) bool { return e.Node != api.ClusterScope })
+		w.verb(append([]string{"cluster", w.m.cluster.Node}, w.nodes...))
+		return w.m.Step(w.now, AttrReceived{saved})
 	case "related": // related RSC...: constraints connect these, and no others
 		w.relations.Components = make(map[string]string)
 		for _, rsc := range f[1:] {

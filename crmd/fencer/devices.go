@@ -33,13 +33,12 @@ func (f *Fencer) PushDevices(ctx context.Context, now CIB, banned func(doc *cibx
 // result of a rule changes, and when fenced has restarted.
 func (f *Fencer) PushConfig(ctx context.Context, now CIB, bans Bans) {
 	var last pushed
-	var absent absences
 	for {
 		doc, next := now()
 		var again <-chan time.Time
 		if doc.Child("configuration") != nil {
 			var err error
-			if last, err = f.push(ctx, last, &absent, doc, bans); err != nil {
+			if last, err = f.push(ctx, last, doc, bans); err != nil {
 				again = time.After(retryPause)
 			} else if at := last.view.NextChange(); !at.IsZero() {
 				again = time.After(min(time.Until(at), clockCheckInterval))
@@ -68,14 +67,16 @@ type pushed struct {
 }
 
 // push sends the devices, unless fenced has them already.
-func (f *Fencer) push(ctx context.Context, last pushed, absent *absences, doc *cibxml.Element,
-	bans Bans) (pushed, error) {
+func (f *Fencer) push(ctx context.Context, last pushed, doc *cibxml.Element, bans Bans) (pushed, error) {
 	now := time.Now()
 	next := pushed{view: last.view.Refresh(doc, now), version: cib.VersionOf(doc)}
 	if next.view.DependsOnNode() {
 		next.node = next.view.Node(f.Node, doc)
 	}
-	leftActive := absent.update(f.Shutdowns, next.view)
+	var leftActive []string
+	if f.Shutdowns != nil {
+		leftActive = f.Shutdowns.ListLeftActive()
+	}
 	isSame := last.view.IsViewOf(doc) && last.version.SameConfiguration(next.version) &&
 		slices.Equal(leftActive, last.config.LeftActive)
 	if isSame && next.view == last.view && slices.Equal(next.node, last.node) {

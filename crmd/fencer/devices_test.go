@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 
@@ -15,6 +14,10 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
+
+type leftActive []string
+
+func (l leftActive) ListLeftActive() []string { return l }
 
 func TestPush_ResendsWhatChangesWithoutANewConfiguration(t *testing.T) {
 	socket, received := filepath.Join(t.TempDir(), "s"), make(chan api.FenceConfig, 1)
@@ -56,7 +59,7 @@ func TestPush_ResendsWhatChangesWithoutANewConfiguration(t *testing.T) {
 			t.Fatal(err)
 		}
 		doc := cibxml.New("cib", "num_updates", strconv.Itoa(i)).Append(conf, status)
-		if last, err = f.push(t.Context(), last, &absences{}, doc, nil); err != nil {
+		if last, err = f.push(t.Context(), last, doc, nil); err != nil {
 			t.Fatal(err)
 		}
 		got := ""
@@ -69,8 +72,8 @@ func TestPush_ResendsWhatChangesWithoutANewConfiguration(t *testing.T) {
 	}
 	doc := cibxml.New("cib").Append(conf)
 	for _, nodes := range [][]string{{"n1"}, nil} {
-		f.Shutdowns = shutdowns{leftActive: strings.Join(nodes, " ")}
-		if last, err = f.push(t.Context(), last, &absences{}, doc, nil); err != nil {
+		f.Shutdowns = leftActive(nodes)
+		if last, err = f.push(t.Context(), last, doc, nil); err != nil {
 			t.Fatal(err)
 		}
 		if len(received) == 0 || !slices.Equal((<-received).LeftActive, nodes) {

@@ -21,7 +21,7 @@ type Fencer struct {
 	// Node is the node for which PushConfig evaluates rules. Set it before that call.
 	Node string
 	// Shutdowns, if set, gives PushConfig the present api.FenceConfig.LeftActive.
-	Shutdowns Shutdowns
+	Shutdowns interface{ ListLeftActive() []string }
 
 	client *ipc.Client
 	log    *slog.Logger

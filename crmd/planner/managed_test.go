@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,6 +49,9 @@ func TestSchedule_SaysWhatIsManaged(t *testing.T) {
 		p := Schedule(managed(t, c.options, c.node, c.meta, c.devices), time.Unix(1000000, 0))
 		if got := p.Managed("db", "n1"); p.Err != nil || got != c.want {
 			t.Errorf("%s: %v, want %v (%v)", c.name, got, c.want, p.Err)
+		}
+		if slices.Equal(p.Unmanaged, []string{"n1"}) == c.want {
+			t.Errorf("%s: unmanaged resources are active on %q", c.name, p.Unmanaged)
 		}
 		if p.Managed("db", "n2") || p.Managed("other", "n1") {
 			t.Errorf("%s: what is not there is managed", c.name)

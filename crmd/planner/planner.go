@@ -35,6 +35,8 @@ type Plan struct {
 	Excluded func(resource, node string) bool
 	// Managed tells whether the cluster would act on a resource that is active on a node.
 	Managed func(resource, node string) bool
+	// Unmanaged are the cluster nodes on which unmanaged resources are active.
+	Unmanaged []string
 	// Instances counts the instances of a resource that will be active, and how many of them will be promoted.
 	Instances func(resource string) (active, promoted int)
 	// RemoteNodes are the remote and guest nodes.
@@ -50,7 +52,7 @@ type Plan struct {
 func (p *Plan) Answer(run int) controller.Planned {
 	return controller.Planned{Run: run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Duplicates: p.Duplicates,
 		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, LeaseSteps: p.LeaseSteps, Relations: p.Relations,
-		Err: p.Err}
+		Unmanaged: p.Unmanaged, Err: p.Err}
 }
 
 // Planner runs the scheduler and remembers its last run.

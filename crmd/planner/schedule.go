@@ -35,7 +35,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	d := whatif.Plan(sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}, sched.Options{})
 	m, r := d.Model, d.Result
 	p = Plan{Graph: executable(r), Notes: account.Changes(r), Changes: changesOf(r), Banned: bannedBy(r)}
-	p.Load, p.Managed = computeLoad(m, current, now), managedBy(r)
+	p.Load, p.Managed, p.Unmanaged = computeLoad(m, current, now), managedBy(r), listUnmanagedNodes(r)
 	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
 	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
 	p.RemoteNodes, p.LeaseSteps, p.Relations = listRemoteNodes(r), listLeaseSteps(d), findRelations(r, p.Graph)
@@ -123,6 +123,23 @@ func managedBy(r *sched.Result) func(resource, node string) bool {
 		}
 		return false
 	}
+}
+
+// listUnmanagedNodes returns the cluster nodes on which a shutdown would leave resources running. Fence devices and
+// connections to remote nodes end with the daemons.
+func listUnmanagedNodes(r *sched.Result) (nodes []string) {
+	for _, x := range r.Model.All {
+		st := r.Assignment.S.Rsc(x)
+		if x.Kind != model.Primitive || st.Managed || x.FenceDevice || x.Node != nil {
+			continue
+		}
+		for _, n := range st.Running {
+			if n.Connection == nil && !slices.Contains(nodes, n.Name) {
+				nodes = append(nodes, n.Name)
+			}
+		}
+	}
+	return nodes
 }
 
 // instancesIn counts the instances of a resource that a plan assigns to a node, and those that it promotes.

@@ -212,6 +212,8 @@ func (f *Fencer) executed(in Executed) {
 		f.failed(op, in.Result, true)
 	case !in.Result.Proven():
 		f.failed(op, in.Result, false)
+	case f.isReleasedFrom(op, op.cur.device): // crmd may have said so after the request
+		f.failed(op, failure(lrm.Error, explainRelease(op.req.Target)), false)
 	default:
 		op.done = append(op.done, used{op.cur.peer, op.cur.device})
 		if op.levels == nil {

@@ -40,6 +40,11 @@ func (f *Fencer) isReleased(op *operation) bool {
 	return op.req.Action != actionOn && contains(f.config.LeftActive, op.req.Target)
 }
 
+// isReleasedFrom reports whether a device depends on such a watcher.
+func (f *Fencer) isReleasedFrom(op *operation, device string) bool {
+	return f.isReleased(op) && slices.Contains(f.config.SBDDevices, device)
+}
+
 func explainRelease(target string) string {
 	return "sbd cannot fence " + target + ", which may have shut down and left resources running; start it again"
 }

@@ -141,7 +141,7 @@ func (f *Fencer) offered(in Offered) {
 	for _, o := range in.Offers {
 		if f.hasMissed(op, o) {
 			op.problem("device " + o.Device + ": " + op.req.Target + " kept running when it was last fenced with it")
-		} else if f.isReleased(op) && slices.Contains(f.config.SBDDevices, o.Device) {
+		} else if f.isReleasedFrom(op, o.Device) {
 			op.problem(explainRelease(op.req.Target))
 		} else if !op.isRejected(o.Device) {
 			op.offers = append(op.offers, offer{in.Peer, o})

@@ -42,8 +42,8 @@ If sbd stops feeding the watchdog, the watchdog resets the node. This also happe
 
 A node that has shut down cleanly (hcs cluster stop) is not reset. If it has left resources running, as in maintenance,
 sbd cannot fence it. They stay blocked until it is started again, or until you power it off and run hcs stonith confirm.
-The same applies to a node that is missing when the cluster starts in maintenance. If you stop the whole cluster while
-only single resources are unmanaged, start every node before you manage them again. Otherwise they may run twice.
+The same applies to a node that is missing when the whole cluster starts, if it last ran unmanaged resources: the
+other nodes cannot know whether it has lost power or has shut down.
 
 If crmd has ended in any other way, sbd refuses to stop, because resources may still be running. Start crmd again,
 or let the node be fenced.`)

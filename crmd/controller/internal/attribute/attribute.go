@@ -156,6 +156,8 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 				m.write(e)
 			}
 		}
+	case Planned:
+		m.updateMarks(now, in.Unmanaged)
 	case Failed:
 		m.countFailure(now, in)
 	case ClearFailures:

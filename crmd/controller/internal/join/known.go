@@ -29,9 +29,6 @@ func (k Known) hasOnlyLocks() bool {
 	return k.LeftActive != "" && n.RestoreRetained(k.LeftActive) == nil && n.ListActive() == nil
 }
 
-// HasLeftActive reports whether the node has shut down cleanly and left resources running.
-func (k Known) HasLeftActive() bool { return k.LeftActive != "" && !k.hasOnlyLocks() }
-
 // ListKnown returns those incarnations, for the next session of this crmd and the next DC.
 func (m *Machine) ListKnown() (known []Known) {
 	if m.c.View.Ring.Seq == 0 {

@@ -42,6 +42,8 @@ type (
 		Load         map[string]int
 		FenceReasons map[string]string
 		Relations    evidence.Relations
+		// Unmanaged are the nodes on which unmanaged resources are active.
+		Unmanaged []string
 	}
 	// Load follows Accepted, and makes the transition. Loaded follows.
 	Load struct{ Scheduled }
