@@ -37,6 +37,7 @@ var causes = []struct{ prefix, names string }{
 	{"restart-stack", "asked node-left"},
 	{"stop-units", "corosyncd-down crmd-unreachable"},
 	{"maintenance-stop", "asked node-left fence-required unclean-boot"},
+	{"unmanaged-stop", "asked node-left fence-required unclean-boot"},
 	{"standby", "asked"},
 	{"refresh", "asked"},
 	{"configure", "asked"},

@@ -70,6 +70,7 @@ var events = append(expandTargets([]event{
 	{"restart-stack", "", restartStack, 0},
 	{"stop-units", "", stopUnits, needsSBD},
 	{"maintenance-stop", "", stopInMaintenance, needsPair | holdfastOnly},
+	{"unmanaged-stop", "", stopAllUnmanaged, needsSBD | needsAll},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -149,10 +150,33 @@ func stopInMaintenance(r *rig, n *lab.Node) {
 	r.takeOut(n)
 	r.tryRun(n, setMaintenance+"true")
 	r.atRecovery(setMaintenance + "false")
-	r.tryRun(n, r.stack.stop+" && { [ ! -e /run/sbd.pid ] || kill $(cat /run/sbd.pid); }")
+	r.stopStack(n)
 	r.tryOnAnyNode(func(other *lab.Node) bool { return other != n && r.tryRun(other, setMaintenance+"false") })
 	r.sleep(long)
 	cyclePower(0)(r, n)
+}
+
+// stopAllUnmanaged stops the cluster while its resources are unmanaged, n last. The other nodes reboot, and manage the
+// resources again without n.
+func stopAllUnmanaged(r *rig, n *lab.Node) {
+	const setManaged = "crm_attribute -t rsc_defaults -n is-managed -v "
+	others := slices.DeleteFunc(r.listRunning(), func(other *lab.Node) bool { return other == n })
+	r.takeOut(r.nodes...)
+	r.tryRun(n, setManaged+"false")
+	r.atRecovery(setManaged + "true")
+	for _, node := range append(others, n) {
+		r.stopStack(node)
+	}
+	r.cutPower(others...)
+	r.restorePower(others...)
+	r.poll(long, func() bool { return r.tryRun(others[0], setManaged+"true") })
+	r.sleep(4 * long) // dc-deadtime, and the startup fence
+	cyclePower(0)(r, n)
+}
+
+// stopStack shuts a node down cleanly, and then ends its sbd watcher, as systemd does.
+func (r *rig) stopStack(n *lab.Node) {
+	r.tryRun(n, r.stack.stop+" && { [ ! -e /run/sbd.pid ] || kill $(cat /run/sbd.pid); }")
 }
 
 // upgradePackages restarts the daemons as the package's postinstall script does, node by node.
