@@ -25,7 +25,7 @@ func (d *Daemon) adopt(now time.Time, old, v *api.View) {
 			d.withdraw(now, id)
 		}
 	}
-	d.give(now, plan.ViewChanged{View: v}, device.Nodes{IDs: device.NodeIDs(v.Nodes)})
+	d.give(now, plan.ViewChanged{View: v}, device.Nodes{IDs: device.NodeIDs(v.Nodes), Members: v.Members})
 	d.state.mappings.book.See(v)
 	// A suspect or the loss of a node changes no mapping, and is urgent.
 	if old == nil || len(v.Members) >= len(old.Members) && (len(v.Suspects) == 0 || v.Ring != old.Ring) {

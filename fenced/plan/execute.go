@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -214,6 +215,9 @@ func (f *Fencer) executed(in Executed) {
 		f.failed(op, in.Result, false)
 	case f.isReleasedFrom(op, op.cur.device): // crmd may have said so after the request
 		f.failed(op, failure(lrm.Error, explainRelease(op.req.Target)), false)
+	case op.hasRejoined && slices.Contains(f.config.SBDDevices, op.cur.device):
+		// With quorum, a node that cannot read the message may have fed its watchdog again.
+		f.failed(op, failure(lrm.Cancelled, op.req.Target+" has rejoined before msgwait had passed"), false)
 	default:
 		op.done = append(op.done, used{op.cur.peer, op.cur.device})
 		if op.levels == nil {

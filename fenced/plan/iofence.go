@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
 // IOFence says what reservations are for where a target has other devices too.
@@ -96,14 +95,4 @@ func (f *Fencer) accessGone(op *operation, l *level) {
 	f.succeed(op, l)
 	f.ops = append(f.ops, x)
 	f.announce(x)
-}
-
-// pointless ends an operation that follows another when its target is back: it was allowed in again.
-func (f *Fencer) pointless(op *operation) bool {
-	if op.follows == "" || op.cur != nil || len(op.done) > 0 || !f.isMember(op.req.Target) {
-		return false
-	}
-	f.finish(op, failure(lrm.Cancelled,
-		"Node '"+op.req.Target+"' is a member of the cluster again; its power is not cut"))
-	return true
 }

@@ -63,6 +63,9 @@ type operation struct {
 	listening *listening
 	rejected  []api.FenceDeviceRef // reported a success that did not stop the target
 	effect    api.FenceEffect
+
+	// wasLost and hasRejoined record that the target's incarnation has been missing from the view, and back in it since.
+	wasLost, hasRejoined bool
 }
 
 // offer is a device that a node has.
@@ -179,6 +182,7 @@ func (f *Fencer) advance(op *operation) {
 		return
 	}
 	op.wake = time.Time{}
+	f.trackTarget(op)
 	late := func(t time.Time) bool { return !t.IsZero() && !t.After(f.now) }
 	switch {
 	case op.forwardedTo != "":
@@ -204,7 +208,7 @@ func (f *Fencer) advance(op *operation) {
 			return
 		}
 	}
-	if f.pointless(op) {
+	if f.cancelIfRejoined(op) {
 		return
 	}
 	f.next(op)

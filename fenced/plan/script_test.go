@@ -282,8 +282,9 @@ func (s *sim) view(members []string) {
 	}
 	for _, n := range s.nodes {
 		if n.member {
-			s.plan(n, plan.ViewChanged{View: s.currentView()})
-			s.device(n, device.Nodes{IDs: device.NodeIDs(s.currentView().Nodes)})
+			v := s.currentView()
+			s.plan(n, plan.ViewChanged{View: v})
+			s.device(n, device.Nodes{IDs: device.NodeIDs(v.Nodes), Members: v.Members})
 		}
 	}
 }

@@ -22,8 +22,11 @@ type (
 	Register struct{ Device api.FenceDevice }
 	// Unregister removes a registered device; a device of the CIB stays.
 	Unregister struct{ ID string }
-	// Nodes tells the node ids, for agents that want them.
-	Nodes struct{ IDs map[string]api.NodeID }
+	// Nodes tells the node ids, for agents that want them, and the members.
+	Nodes struct {
+		IDs     map[string]api.NodeID
+		Members []api.Member
+	}
 	// Learned answers Learn: Caps is nil when Err says why the metadata could not be read.
 	Learned struct {
 		Agent, Driver string
@@ -173,6 +176,7 @@ type Executor struct {
 	out     []Output
 
 	verifications map[Route]Verification
+	members       []api.Member
 }
 
 // New makes a machine for the node. seed feeds the random part of delays.
@@ -191,7 +195,7 @@ func (e *Executor) Step(now time.Time, in Input) []Output {
 	case Unregister:
 		e.unregister(in.ID)
 	case Nodes:
-		e.nodes = in.IDs
+		e.nodes, e.members = in.IDs, in.Members
 	case Learned:
 		e.learned(now, in)
 	case Query:

@@ -81,6 +81,7 @@ type job struct {
 	called    time.Time
 	killed    bool // to make room for an order; it is not over
 	withdrawn bool // nobody waits for it
+	wasLost   bool // its target has been missing from the view
 	answered  bool
 }
 
@@ -217,6 +218,7 @@ func (e *Executor) schedule(now time.Time) {
 				j.after = now.Add(firstPollPause) // the timer keeps running, so that a stall shows
 			}
 		}
+		e.cancelIfRejoined(now, j)
 		e.abandonOutdated(now, j)
 		e.drop(now, j)
 	}
@@ -227,6 +229,20 @@ func (e *Executor) schedule(now time.Time) {
 				e.tryStart(now, j)
 			}
 		}
+	}
+}
+
+// cancelIfRejoined ends an order whose lost target is a member again, unless the device is acting or has acted.
+func (e *Executor) cancelIfRejoined(now time.Time, j *job) {
+	if j.kind != orderJob || j.incarnation == 0 || j.answered || len(e.members) == 0 {
+		return
+	}
+	isTarget := func(m api.Member) bool { return m.Incarnation == j.incarnation && strings.EqualFold(m.Name, j.target) }
+	if !slices.ContainsFunc(e.members, isTarget) {
+		j.wasLost = true
+	} else if j.wasLost && !j.running() && j.at == 0 {
+		e.finish(now, j, Result{Status: lrm.Cancelled, Reason: j.target + " has rejoined the cluster"})
+		j.release()
 	}
 }
 
