@@ -122,7 +122,7 @@ func (w *watch) decide(now time.Time, v *api.View, history []api.FenceEvent) (de
 	switch {
 	case isBlocked:
 		return wait, 0
-	case member != nil: // only its dlm_controld or cpgd has failed, which crmd does not fence for
+	case member != nil: // it has rejoined, or only its dlm_controld or cpgd has failed: crmd does not fence it
 		return request, member.Incarnation
 	case gone.How == api.DepartureLeft, now.Sub(w.idleSince) >= crmdTimeout:
 		return request, gone.Incarnation
@@ -130,9 +130,10 @@ func (w *watch) decide(now time.Time, v *api.View, history []api.FenceEvent) (de
 	return wait, 0
 }
 
-// raceDelayMs makes the higher id wait where both sides of a partition keep quorum and fence each other.
+// raceDelayMs makes the higher id wait where both sides of a partition keep quorum and fence each other. They
+// also do after it has healed, because DLM cannot merge.
 func raceDelayMs(v *api.View, local, target api.NodeID) int64 {
-	if !v.TwoNode || v.Has(target) || local < target {
+	if !v.TwoNode || local < target {
 		return 0
 	}
 	return v.TokenInterval + raceMargin.Milliseconds()
