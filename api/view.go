@@ -49,7 +49,7 @@ type Departed struct {
 	LastHeard int64 `json:"last_heard"`
 	// BrokenPath is set if gossip showed that the node was alive when it was lost.
 	BrokenPath BrokenPath `json:"broken_path,omitzero" older:"omit"`
-	// KeptOut is set if the lost incarnation has been heard again, and cannot return before it is fenced.
+	// KeptOut is set if the lost incarnation has been heard again, and may not return yet.
 	KeptOut bool `json:"kept_out,omitempty" older:"omit"`
 }
 

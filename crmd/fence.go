@@ -23,13 +23,12 @@ func (d *Daemon) fence(req api.FenceRequest) {
 	})
 }
 
-// tellProven tells corosyncd that a node is dead, so that corosyncd admits the node when it has started anew.
+// tellProven tells corosyncd that a node is dead, so that corosyncd stops keeping it out.
 func (d *Daemon) tellProven(ctx context.Context, n api.FencedNode) {
 	one, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := d.corosync.Call(one, http.MethodPost, api.PathFencedNode, n, nil); err != nil && ctx.Err() == nil {
-		d.log.Warn("cannot tell corosyncd that a node was fenced; that node cannot rejoin until corosyncd restarts "+
-			"here", "node", n.ID, "err", err)
+		d.log.Warn("cannot tell corosyncd that a node was fenced", "node", n.ID, "err", err)
 	}
 }
 

@@ -98,7 +98,7 @@ func (e *Engine) hold(now time.Time) {
 	why := ""
 	switch {
 	case e.member.Expelled():
-		why = "another node has declared this node lost; it must be fenced, or its corosyncd restarted"
+		why = "another node has declared this node lost; it is fenced, or rejoins when all members hear it"
 	case e.duplicate != "":
 		why, e.blocked.until = e.duplicate, time.Time{}
 	case !e.shared && e.blocked.until.After(now):

@@ -43,9 +43,9 @@ type Mark uint8
 
 const (
 	NoMark Mark = iota
-	// MarkLost was lost from a partition that may not act.
+	// MarkLost was lost, and may return.
 	MarkLost
-	// MarkOut was lost from a partition that may act: it stays out until it is fenced or starts anew.
+	// MarkOut was lost from a partition that may act: it stays out for now.
 	MarkOut
 	// MarkLeft said goodbye.
 	MarkLeft

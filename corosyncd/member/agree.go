@@ -48,6 +48,8 @@ func (m *Machine) adopt(now time.Time, ring api.RingID) {
 	for i := range m.view.Without(m.proposal).All() {
 		p := &m.peers[i]
 		p.gone = m.departed(p, m.incarnations[i])
+		p.gone.outUntil = now.Add(outTime)
+		m.wakeAt(p.gone.outUntil)
 		m.note(p.gone.how == api.DepartureLost, fmt.Sprintf("%s is %s: %s", m.name(i), p.gone.how, p.gone.why))
 	}
 	for i := range m.proposal.All() {
@@ -61,9 +63,10 @@ func (m *Machine) adopt(now time.Time, ring api.RingID) {
 	m.out = append(m.out, Adopted{})
 	for i := range m.view.All() {
 		if i != m.self { // who has adopted it earlier says only once whom he has lost
-			m.learn(&m.peers[i].said)
+			m.learn(now, &m.peers[i].said)
 		}
 	}
+	m.noteExpelled()
 	m.changed()
 }
 
@@ -179,12 +182,15 @@ func (m *Machine) farewell(now time.Time) {
 }
 
 // noteExpelled notices that another node has declared this one lost. Two nodes that found each other silent
-// have expelled nobody: their fencing decides.
+// have expelled nobody: their fencing decides. A node that may rejoin stays expelled until it has, or with two_node it
+// would be quorate alone, and fence the other one.
 func (m *Machine) noteExpelled() {
 	by := -1
 	for i := range m.peers {
 		p := &m.peers[i]
-		if p.alive && p.said.mark(m.self, m.cfg.Incarnation) == frame.MarkOut && !(p.gone.how == api.DepartureLost && p.gone.own) {
+		mark := p.said.mark(m.self, m.cfg.Incarnation)
+		isRejoining := m.expelled && mark == frame.MarkLost && p.said.Quorate && !m.view.Has(i)
+		if p.alive && (mark == frame.MarkOut || isRejoining) && !(p.gone.how == api.DepartureLost && p.gone.own) {
 			by = i
 			break
 		}
@@ -194,7 +200,7 @@ func (m *Machine) noteExpelled() {
 	}
 	m.expelled = by >= 0
 	if m.expelled {
-		m.note(true, m.name(by)+" has declared this node lost: this node may not act until it is fenced or its corosyncd is restarted")
+		m.note(true, m.name(by)+" has declared this node lost: this node may not act until it has rejoined")
 	} else {
 		m.note(false, "no node considers this node lost any more")
 	}

@@ -50,13 +50,14 @@ func (m *Machine) decide(now time.Time) {
 	m.insist(now)
 }
 
-// update refreshes who accuses whom of the nodes that are heard here, and ends bans.
+// update refreshes who accuses whom of the nodes that are heard here, and ends bans and exclusions.
 func (m *Machine) update(now time.Time) {
 	heard := m.Hears()
 	heard.Add(m.self)
 	m.banning = false
 	for i := range m.peers {
 		p := &m.peers[i]
+		m.expireOut(now, p)
 		if p.banned.After(now) {
 			m.banning = true
 			m.wakeAt(p.banned)

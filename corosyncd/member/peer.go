@@ -44,7 +44,12 @@ type departure struct {
 	how api.Departure
 	// own tells that this node itself found the other silent.
 	own bool
+	// outUntil ends the time that the partition has to fence the node undisturbed. It is zero afterwards.
+	outUntil time.Time
 }
+
+// outTime is how long a lost node stays out although it is heard again. A working fence takes effect by then.
+const outTime = 10 * time.Second
 
 // report takes in what a node says and is false when that is nothing new.
 func (m *Machine) report(now time.Time, r *Report) bool {
@@ -72,12 +77,12 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 		p.accusing, p.accused = time.Time{}, Set{}
 		m.changed() // others wait to see that it is heard here
 	}
-	m.learn(r)
+	m.learn(now, r)
 	if r.Incarnation == p.gone.incarnation && m.shutOut(p) && p.backNoted != r.Incarnation && !r.Leaving {
 		p.backNoted = r.Incarnation
 		m.out = append(m.out, Amended{})
-		m.note(true, m.name(r.From)+" is reachable again but was not fenced: it stays out of the cluster until it "+
-			"is fenced or its corosyncd is restarted")
+		m.note(true, m.name(r.From)+" is reachable again: it rejoins "+outTime.String()+
+			" after its loss, unless it is fenced by then")
 	}
 	return true
 }
@@ -131,14 +136,28 @@ func (m *Machine) fenced(in Fenced) {
 }
 
 // shutOut reports whether the incarnation in which the node departed must stay out: it was lost by a partition that
-// may act, and is not proven dead.
+// may act, is not confirmed down, and is either silent or about to be fenced.
 func (m *Machine) shutOut(p *peer) bool {
-	return m.quorate && p.gone.how == api.DepartureLost && p.fenced < p.gone.incarnation
+	return m.quorate && p.gone.how == api.DepartureLost && p.fenced < p.gone.incarnation &&
+		(!p.alive || !p.gone.outUntil.IsZero())
+}
+
+// expireOut lets a lost node return once its time is over.
+func (m *Machine) expireOut(now time.Time, p *peer) {
+	if p.gone.outUntil.After(now) {
+		m.wakeAt(p.gone.outUntil)
+		return
+	}
+	wasOut := m.shutOut(p)
+	if p.gone.outUntil = (time.Time{}); wasOut != m.shutOut(p) {
+		m.out = append(m.out, Amended{})
+		m.changed()
+	}
 }
 
 // learn takes over what a member of the present view knows about the end of other nodes, so that all members
 // have the same records although one of them may have skipped a view or started later.
-func (m *Machine) learn(r *Report) {
+func (m *Machine) learn(now time.Time, r *Report) {
 	comrade := m.view.Has(r.From) && r.Ring == m.ring
 	for _, k := range r.Marks {
 		p := &m.peers[k.Node]
@@ -152,7 +171,7 @@ func (m *Machine) learn(r *Report) {
 		case m.view.Has(k.Node):
 		case p.gone.incarnation < k.Incarnation && p.fenced < k.Incarnation && p.left < k.Incarnation:
 			p.gone = departure{silence{incarnation: k.Incarnation, why: m.name(r.From) + " has declared it " +
-				"lost"}, api.DepartureLost, false}
+				"lost"}, api.DepartureLost, false, now.Add(outTime)}
 			m.out = append(m.out, Amended{})
 		}
 	}
@@ -199,7 +218,7 @@ func (m *Machine) RestoreDown(i int, d api.Departed) {
 	}
 }
 
-// IsKeptOut reports whether a lost node has been heard again, and has to be fenced before it can return.
+// IsKeptOut reports whether a lost node has been heard again, and may not return yet.
 func (m *Machine) IsKeptOut(i int) bool {
 	p := &m.peers[i]
 	return m.shutOut(p) && p.backNoted == p.gone.incarnation
@@ -220,7 +239,7 @@ func (m *Machine) Mark(i int) (frame.Mark, api.Incarnation) {
 		return frame.MarkFenced, p.fenced
 	case p.gone.how != api.DepartureLost:
 		return frame.NoMark, 0
-	case m.quorate:
+	case m.shutOut(p):
 		return frame.MarkOut, p.gone.incarnation
 	}
 	return frame.MarkLost, p.gone.incarnation

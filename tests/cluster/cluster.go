@@ -29,22 +29,24 @@ type Cluster struct {
 	names   int     // unique names that were given
 	groups  int     // of writes that were committed together
 
-	agents   agents
-	supply   supply
-	admin    admin
-	harmless harmlessState
-	leaders  map[office]string    // of the log
-	ordered  map[string]time.Time // by order: when a DC has given it
-	wires    []*wire              // faults of the network
-	traps    []trap
-	until    time.Time               // there are faults until then, also after the last event
-	delays   []time.Duration         // of the next orders to start something
-	ambushes []func(controller.Send) // what happens when the next such orders are given
-	differs  map[string]int          // how many times in a row a node showed another status than its DC
-	broken   []string
-	trace    func(format string, args ...any)
-	inputs   func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
-	happened func(d *crm, ev incident.Event)        // gets what the incident machines get, unless it is nil
+	agents agents
+	supply supply
+	// isSwitchDead outlasts the faults.
+	isSwitchDead bool
+	admin        admin
+	harmless     harmlessState
+	leaders      map[office]string    // of the log
+	ordered      map[string]time.Time // by order: when a DC has given it
+	wires        []*wire              // faults of the network
+	traps        []trap
+	until        time.Time               // there are faults until then, also after the last event
+	delays       []time.Duration         // of the next orders to start something
+	ambushes     []func(controller.Send) // what happens when the next such orders are given
+	differs      map[string]int          // how many times in a row a node showed another status than its DC
+	broken       []string
+	trace        func(format string, args ...any)
+	inputs       func(name string, doc *cibxml.Element) // gets what the schedulers get, unless it is nil
+	happened     func(d *crm, ev incident.Event)        // gets what the incident machines get, unless it is nil
 	// meter is called before work of a crmd, and its result afterwards.
 	meter      func(*crm, cost) (stop func())
 	history    uint64 // digest of everything that was traced

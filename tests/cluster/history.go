@@ -18,7 +18,15 @@ type history struct {
 	inputs  func(name string, doc *cibxml.Element)
 	// checksIdle leaves the faults in place until the cluster is idle, for checkIdle.
 	checksIdle bool
+	// neverFences breaks the power switch for good, once the cluster has formed.
+	neverFences bool
 }
+
+// firstUnfencedSeed begins the histories in which no fence succeeds, as an offset in each range of seeds.
+const firstUnfencedSeed = 400_000_000
+
+// needsFencing are the faults that can end in a failed stop, or in the entry of a node that does not exist.
+var needsFencing = []kind{"an agent goes wrong", "standby for a while"}
 
 // newHistory makes the history of a seed.
 func newHistory(seed uint64) history {
@@ -31,6 +39,9 @@ func newHistory(seed uint64) history {
 		mixInSilences(rng, h.events)
 	}
 	h.events = appendRareFault(h.events, seed, &s)
+	if h.neverFences = seed%firstGraceSeed >= firstUnfencedSeed; h.neverFences {
+		h.events = slices.DeleteFunc(h.events, func(e event) bool { return slices.Contains(needsFencing, e.kind) })
+	}
 	return h
 }
 
@@ -61,6 +72,7 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 	c := newCluster(h.seed, s, trace)
 	c.mistake, c.inputs = h.mistake, h.inputs
 	c.form()
+	c.isSwitchDead = h.neverFences
 	c.harmless = harmlessState{active: s.harmless,
 		tickets: map[string]*ticketWrites{"site": {granted: []string{""}}, "other": {granted: []string{""}}}}
 	c.remotes.guarded = s.gentle
@@ -122,8 +134,6 @@ func (c *Cluster) settle() {
 				n.startStack() // it was to leave before the faults were over
 			case !n.power && c.now().Sub(n.cutAt) > 2*bootTime:
 				n.boot() // who has fenced it was fenced as well
-			case n.stranded():
-				n.killCorosync(0) // as its view says
 			}
 		}
 		c.reviveRemoteNodes()

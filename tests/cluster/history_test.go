@@ -67,6 +67,11 @@ func saveInputs(t *testing.T) func(name string, doc *cibxml.Element) {
 // TestRemoteHistories checks clusters with remote nodes, guests and bundles.
 func TestRemoteHistories(t *testing.T) { checkSeeds(t, firstRemoteSeed, 12) }
 
+// TestUnfencedHistories checks that a cluster whose fencing never works recovers when all nodes are back.
+func TestUnfencedHistories(t *testing.T) {
+	checkSeeds(t, number(t, "SIMULATE_FIRST", firstGraceSeed)+firstUnfencedSeed, 12)
+}
+
 // checksIdle picks half of the seeds. In the others, the repairs come while the cluster is still busy.
 func checksIdle(seed uint64) bool { return seed/2%2 == 1 }
 

@@ -35,7 +35,7 @@ func (f *fencer) adopt(v api.View) {
 			defer f.withdraw(id)
 		}
 	}
-	f.give(plan.ViewChanged{View: &v}, device.Nodes{IDs: device.NodeIDs(v.Nodes)})
+	f.give(plan.ViewChanged{View: &v}, device.Nodes{IDs: device.NodeIDs(v.Nodes), Members: v.Members})
 	f.watchSuspects()
 }
 
@@ -142,7 +142,7 @@ func (c *Cluster) power(f *fencer, call device.Call) {
 	}
 	answer := func(r device.Result) { f.give(device.Returned{Call: call.ID, Result: r}) }
 	switch {
-	case c.now().Before(c.supply.brokenUntil):
+	case c.now().Before(c.supply.brokenUntil) || c.isSwitchDead:
 		f.after(took, func() { answer(device.Result{Status: lrm.Error, RC: 1, Reason: "the power switch does not answer"}) })
 		return
 	case took > call.Timeout:

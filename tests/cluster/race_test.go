@@ -8,7 +8,7 @@ import (
 // seedOfShiftingLoad has the winner of the fence race stop resources while its fence fails.
 const seedOfShiftingLoad = 202
 
-// A partition of two nodes ends with one fence, also when it includes the power switch.
+// A partition of two nodes ends with one fence. If it includes the power switch, the nodes may rejoin without any.
 func TestTwoNodes_OneSurvivesAPartition(t *testing.T) {
 	checkPartitionOfTwo(t, seedOfShiftingLoad)
 	left := number(t, "SIMULATE_RACES", 20)
@@ -38,7 +38,8 @@ func checkPartitionOfTwo(t *testing.T, seed uint64) {
 			fenced++
 		}
 	}
-	if fenced != 1 || len(c.broken) > 0 {
+	hasRejoined := fenced == 0 && !c.supply.brokenUntil.IsZero() && c.unsettled() == ""
+	if fenced != 1 && !hasRejoined || len(c.broken) > 0 {
 		t.Errorf("seed %d: %d nodes were fenced after a partition of %v: %v", seed, fenced, length, c.broken)
 	}
 }

@@ -1,9 +1,7 @@
 package cluster
 
 import (
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -132,12 +130,6 @@ func (n *node) killCorosync(pause time.Duration) {
 			n.silent()
 		}
 	})
-}
-
-// stranded reports whether a node was declared lost by others that have no configuration, and so cannot fence it.
-func (n *node) stranded() bool {
-	return n.net.Up && n.net.View != nil && strings.Contains(n.net.View.Quorum.Reason, "has declared this node lost") &&
-		!slices.ContainsFunc(n.c.present(), func(o *node) bool { return o != n && len(o.disk.entries) > 0 })
 }
 
 // loseDisk replaces a broken disk, unless too few others have all that was committed: without a majority of the logs somebody has to help.

@@ -249,7 +249,7 @@ func TestProcess_TermSaysGoodbye(t *testing.T) {
 	}
 }
 
-// A process that was stopped for longer than the token must not act, and stays out until it is started anew.
+// A process that was stopped for longer than the token must not act, and may return as a new incarnation.
 func TestProcess_AStoppedNodeStaysOut(t *testing.T) {
 	nodes := setup(t, 2, "[quorum]\ntwo_node = true\n[totem]\ntoken = 500\nstall_grace = 500\n")
 	formed(nodes)

@@ -53,7 +53,7 @@ func checkPartition(t *testing.T, c *holdfast.Cluster) {
 	if err := c.Net.Heal(); err != nil {
 		t.Fatal(err)
 	}
-	// A lost node stays out until it is fenced or its corosyncd restarts. Its cpgd and its client go on.
+	// A restart of its corosyncd lets the lost node rejoin at once. Its cpgd and its client go on.
 	if _, err := nodes[0].Signal("corosyncd", syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

@@ -100,9 +100,8 @@ func (c *checks) together(n *Node) {
 	}
 }
 
-// Settled checks that the running nodes agree with each other. Members of one view must have the same view. Nodes in
-// different views must have a reason: a partition that may act has lost one of them. It returns false when a node was
-// started or resumed so recently that the nodes may still need time to agree.
+// Settled checks that the running nodes all have the same view. It returns false when a node was started or resumed
+// so recently that the nodes may still need time to agree.
 func (w *World) Settled() bool {
 	for _, n := range w.Nodes {
 		if n.Up && w.Now.Sub(n.touched) < w.agreement() {
@@ -114,12 +113,8 @@ func (w *World) Settled() bool {
 			if a.Index >= b.Index || !a.Up || !b.Up || a.paused || b.paused {
 				continue
 			}
-			switch {
-			case a.View.Ring == b.View.Ring && a.View.Ring.Seq > 0:
-			case a.View.Has(b.ID) || b.View.Has(a.ID):
+			if a.View.Ring != b.View.Ring || a.View.Ring.Seq == 0 {
 				w.check.fail(a, "view %s %v, n%d has %s %v", a.View.Ring, ids(a.View), b.Index+1, b.View.Ring, ids(b.View))
-			case !shutOut(a.View, b.View) && !shutOut(b.View, a.View):
-				w.check.fail(a, "view %s %v and n%d's %s %v are apart without a reason", a.View.Ring, ids(a.View), b.Index+1, b.View.Ring, ids(b.View))
 			}
 		}
 	}
@@ -129,12 +124,6 @@ func (w *World) Settled() bool {
 // agreement is the time in which nodes must agree if nothing changes any more.
 func (w *World) agreement() time.Duration {
 	t := w.Nodes[0].config().Timing
-	return t.Token + t.Grace + 2*t.Consensus
-}
-
-// shutOut reports whether a view that may act has lost a member of the other view.
-func shutOut(v, other *api.View) bool {
-	return v.Quorum.Quorate && slices.ContainsFunc(v.Departed, func(d api.Departed) bool {
-		return d.How == api.DepartureLost && other.Has(d.ID)
-	})
+	const outTime = 10 * time.Second // for which a lost node is kept out
+	return t.Token + t.Grace + outTime + 2*t.Consensus
 }

@@ -196,7 +196,7 @@ func TestLeave_IsBelievedAlthoughOneMissesIt(t *testing.T) {
 	}
 }
 
-// A node that was paused for longer than the token must not act on its old view, and stays out.
+// A node that was paused for longer than the token must not act on its old view, nor alone.
 func TestPause_LeadsToOneLossAndNoDoubleOwner(t *testing.T) {
 	w := formed(t, Options{Nodes: 2, Seed: 1, Quorum: twoNode})
 	w.Nodes[0].Pause()
@@ -207,15 +207,19 @@ func TestPause_LeadsToOneLossAndNoDoubleOwner(t *testing.T) {
 	if v := w.Nodes[0].View; v.Quorum.Quorate && !v.Stale {
 		t.Errorf("n1 may act: %+v", v)
 	}
-	w.Run(10 * time.Second)
+	w.Run(7 * time.Second)
 	if v := w.Nodes[0].View; v.Quorum.Quorate || len(v.Members) != 1 {
 		t.Errorf("n1 may act: %+v", v)
 	}
 	if v := w.Nodes[1].View; !v.Quorum.Quorate || v.Has(1) {
 		t.Errorf("n2: %+v", v)
 	}
-	w.Nodes[0].Start() // a new incarnation may join
-	within(t, w, 300*ms, "n1 is back", func() bool { return w.Agreed(0, 1) && w.Nodes[0].View.Quorum.Quorate })
+	within(t, w, 1500*ms, "n1 is back", func() bool {
+		if v := w.Nodes[0].View; v.Quorum.Quorate && !v.Has(2) {
+			t.Fatalf("n1 may fence n2: %+v", v)
+		}
+		return w.Agreed(0, 1) && w.Nodes[0].View.Quorum.Quorate
+	})
 	expectSound(t, w)
 }
 
@@ -247,7 +251,7 @@ func TestStall_GraceForWhoAdmitsIt(t *testing.T) {
 	within(t, w, 4300*ms, "the grace is used up", func() bool { return w.Agreed(1, 2) })
 }
 
-func TestLost_ComesBackOnlyAfterAFenceOrANewLife(t *testing.T) {
+func TestLost_ComesBackEarlyOnlyAfterAFence(t *testing.T) {
 	w := formed(t, Options{Nodes: 3, Seed: 1})
 	w.Partition(2)
 	within(t, w, 1300*ms, "n3 is lost", func() bool { return w.Agreed(0, 1) && w.Agreed(2) })

@@ -21,10 +21,9 @@ func (m *Machine) markDeparted(d api.Departed) {
 	if clean {
 		m.out.Add(Ended{d.Name, d.Incarnation})
 	}
-	// It counts as down, but has come back since or never left. The others keep it out until it is fenced.
-	isKeptOut := d.KeptOut && !m.incarnations.IsDown(d) && m.incarnations.FenceOf(d.Name, d.Incarnation) == nil
+	// It counts as down, but has come back since.
 	returned := d.How == api.DepartureLost && was.Presence == livestatus.Absent && was.Expected == livestatus.Down &&
-		(isKeptOut || m.incarnations.HasReturned(d))
+		m.incarnations.HasReturned(d)
 	if was.Presence == livestatus.Absent && !returned {
 		return
 	}
