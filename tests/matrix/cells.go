@@ -54,8 +54,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(needsSBD) && c.cluster.sbd == noSBD:
 		return false
-	case c.cluster.sbd != noSBD && strings.HasPrefix(c.state.name, "unclean"): // there is no power switch to break
-		return false
+	case c.cluster.sbd != noSBD && (strings.HasPrefix(c.state.name, "unclean") || c.state.name == "fence-broken"):
+		return false // there is no power switch to break
 	case c.cluster.remote && (c.event.has(slowBMCs) || c.state.name == "slow-promote"):
 		return false
 	}

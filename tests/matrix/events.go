@@ -216,9 +216,14 @@ func cycleAllPower(returnsFirst func(n, dc *lab.Node) bool) action {
 	}
 }
 
+// justifiesFence reports whether an interruption may end in a fence. In maintenance, only a watchdog ends a node.
+func (r *rig) justifiesFence(span time.Duration) bool {
+	return span >= tolerance && (!r.isInMaintenance || r.sbd != noSBD)
+}
+
 func pauseNode(span time.Duration) action {
 	return func(r *rig, n *lab.Node) {
-		if span >= tolerance {
+		if r.justifiesFence(span) {
 			r.takeOut(n)
 		}
 		r.freezeNode(n)
@@ -230,7 +235,7 @@ func pauseNode(span time.Duration) action {
 // isolateNode cuts a node off from its peers. The quorum device and the fence device stay reachable.
 func isolateNode(span time.Duration, dropped direction) action {
 	return func(r *rig, n *lab.Node) {
-		if span >= tolerance {
+		if r.justifiesFence(span) {
 			r.takeOut(n)
 			if len(r.nodes) == 2 { // the partition is symmetric
 				r.takeOut(r.nodes...)
@@ -255,7 +260,7 @@ func isolateGradually(r *rig, n *lab.Node) {
 // failSwitch cuts all machines off from each other, including the BMCs and the quorum device.
 func failSwitch(span time.Duration) action {
 	return func(r *rig, _ *lab.Node) {
-		if span >= tolerance {
+		if r.justifiesFence(span) {
 			r.takeOut(r.nodes...)
 		}
 		r.must(r.lab.Net.Partition(len(r.lab.Nodes())))

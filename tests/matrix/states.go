@@ -40,8 +40,9 @@ var states = []state{
 	{name: "unclean", enter: failFence(terminateOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-hung", enter: failFence(hangOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-off", enter: failFence(destroyOwner), down: countOne},
+	{name: "fence-broken", enter: breakFencing},
 	{name: "no-quorum", enter: loseQuorum, down: countHalf},
-	{name: "maintenance", enter: enterMaintenance},
+	{name: "maintenance", enter: enterMaintenance, dwell: 2 * defaultDwell},
 	{name: "freeze", enter: freezeWithoutQuorum},
 	{name: "slow-start", enter: holdArrival("start")},
 	{name: "slow-promote", enter: holdArrival("promote")},
@@ -114,6 +115,13 @@ func failFence(fail func(*rig)) func(*rig) {
 		if !r.lost.has(r.owner) {
 			r.atRepair(func() { r.setFenceBroken(r.owner, false) })
 		}
+	}
+}
+
+// breakFencing makes every fence fail, and is never repaired.
+func breakFencing(r *rig) {
+	for _, n := range r.nodes {
+		r.setFenceBroken(n, true)
 	}
 }
 
