@@ -61,7 +61,7 @@ func (i *incidents) happened(now time.Time, ev incident.Event) {
 			ev = x
 		}
 	case incident.Idle:
-		i.settle(now)
+		i.settle(now, x)
 		return
 	case incident.Planned:
 		if len(x.Changes) > 0 {

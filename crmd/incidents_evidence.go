@@ -17,8 +17,9 @@ import (
 
 // settle ends the recoveries once the services are judged. That reads the whole CIB, so it is a task. Only the loop
 // calls it.
-func (i *incidents) settle(now time.Time) {
-	if i.step(now, incident.Idle{AwaitsVerdict: true}); !i.machine.AwaitsVerdict() {
+func (i *incidents) settle(now time.Time, idle incident.Idle) {
+	idle.AwaitsVerdict = true
+	if i.step(now, idle); !i.machine.AwaitsVerdict() {
 		return
 	}
 	in := verdict.Input{Doc: i.control.machine.Document(), Now: now, Explain: true}

@@ -173,7 +173,9 @@ func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
 		m.action(now, r, api.IncidentAction{At: began.UnixMilli(), Kind: "fence", Subject: ev.Target, Node: ev.By, Text: text, Key: key})
 	}
 	text := fmt.Sprintf("confirmed by %s after %d ms", ev.By, ev.Took.Milliseconds())
-	if !ev.OK {
+	if ev.HasRejoined {
+		text = "no longer needed: " + ev.Reason
+	} else if !ev.OK {
 		text = fmt.Sprintf("failed (attempt %d): %s; retrying in %s. The resources of %s are not recovered until "+
 			"fencing succeeds", ev.Attempt, ev.Reason, ev.Next, ev.Target)
 		r.State = api.IncidentBlocked

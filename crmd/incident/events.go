@@ -64,6 +64,8 @@ type FenceEnded struct {
 	OK                                bool
 	Took, Next                        time.Duration
 	Attempt                           int
+	// HasRejoined says that the lost target of a failed fence is a member again, so that it is not retried.
+	HasRejoined bool
 }
 
 // Planned is a plan with something to do. Changes are what becomes of resources; it is empty when there are only
@@ -128,7 +130,11 @@ type Unrecovered struct{ Node, Why string }
 
 // Idle tells that the cluster has done what it could. With AwaitsVerdict, its recoveries end at the following Judged.
 // Otherwise the caller knows of no service that is down.
-type Idle struct{ AwaitsVerdict bool }
+type Idle struct {
+	AwaitsVerdict bool
+	// IsFencingDone says that no failed fence is left to retry, as after its target has rejoined.
+	IsFencingDone bool
+}
 
 // Judged is the verdict on the CIB as it was At an Idle.
 type Judged struct {

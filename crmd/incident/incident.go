@@ -156,7 +156,7 @@ func (m *Machine) cluster(now time.Time, ev Event) {
 	case Unrecovered:
 		m.keepOpen(now, ev)
 	case Idle:
-		if m.settle(now); !ev.AwaitsVerdict {
+		if m.settle(now, ev.IsFencingDone); !ev.AwaitsVerdict {
 			m.judge(now, Judged{At: now})
 		}
 	}

@@ -262,6 +262,15 @@ func TestFence_FailedOneBlocksTheRecordUntilItWorks(t *testing.T) {
 	}
 }
 
+func TestFence_FailedOneEndsWithTheRejoinOfItsTarget(t *testing.T) {
+	s := newScript(t, "n2", true)
+	s.step(loss()[:2]...)
+	s.step(FenceEnded{Target: "n1", Action: "off", Reason: "no device", Attempt: 1}, Idle{IsFencingDone: true})
+	if in := s.only(api.IncidentLoss); in.State != api.IncidentRecovered {
+		t.Errorf("state %s although no fence is retried", in.State)
+	}
+}
+
 func TestOutcome_WhatDoesNotStopIsNotRecovered(t *testing.T) {
 	stop := Ended{Key: "k", Op: "db_stop_0", Task: "stop", Resource: "db", Node: "n1", Text: "error"}
 	s := newScript(t, "n2", true)

@@ -10,9 +10,9 @@ import (
 )
 
 // settle sets aside the recoveries for which the cluster has done what it could.
-func (m *Machine) settle(now time.Time) {
+func (m *Machine) settle(now time.Time, isFencingDone bool) {
 	m.open = slices.DeleteFunc(m.open, func(r *record) bool {
-		if !r.recovers() || r.State == api.IncidentBlocked || r.isUnrecovered {
+		if !r.recovers() || r.State == api.IncidentBlocked && !isFencingDone || r.isUnrecovered {
 			r.isUnrecovered = false
 			return false
 		}

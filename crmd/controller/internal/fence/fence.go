@@ -88,6 +88,7 @@ type request struct {
 	key            string // of its action
 	target, action string
 	incarnation    api.Incarnation // that is to end or, for unfencing, to get access
+	wasAbsent      bool            // the target was no member at the time
 	// The digests of the devices with which the node is unfenced.
 	digestsAll, digestsSecure string
 }

@@ -32,7 +32,7 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 	}
 	m.serial++
 	r := &request{key: m.c.TransitionKey(a).String(), target: a.Node, action: action,
-		digestsAll: a.Meta("digests_all"), digestsSecure: a.Meta("digests_secure")}
+		wasAbsent: m.c.Member(a.Node) == nil, digestsAll: a.Meta("digests_all"), digestsSecure: a.Meta("digests_secure")}
 	if why := m.explainNoUnfencing(a.Node); action == "on" && why != "" {
 		m.backOff(now, r, api.FenceResult{Status: int(lrm.Error), Reason: why})
 		m.out.Add(effect.Done{Action: a.ID})

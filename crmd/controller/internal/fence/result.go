@@ -28,7 +28,8 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	delete(m.requests, in.ID)
 	action, ok := m.flights.Get(r.key), hasSucceeded(result)
 	m.out.Add(inflight.Untrack{Key: r.key})
-	if ok {
+	switch {
+	case ok:
 		m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, By: result.Delegate, OK: true,
 			Took: durationOf(result)})
 		m.out.Add(Succeeded{api.FenceEvent{Target: r.target, Action: r.action, State: api.FenceDone,
@@ -36,7 +37,10 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		m.out.Notef("fence-done", r.target, "%s of %s was confirmed by %s after %d ms",
 			r.action, r.target, result.Delegate, result.Done-result.Started)
 		m.confirm(r.target, r.action, r.incarnation)
-	} else {
+	case r.wasAbsent && m.c.Member(r.target) != nil && !m.hasRestarted(r):
+		m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, Reason: result.Reason, HasRejoined: true})
+		m.out.Notef("fence-obsolete", r.target, "%s of %s is no longer needed: it has rejoined", r.action, r.target)
+	default:
 		m.backOff(now, r, result)
 	}
 	if action.BelongsTo(m.c.Transition) {

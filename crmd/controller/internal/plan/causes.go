@@ -60,7 +60,7 @@ func (m *Machine) reportIdle() {
 		!(m.current.leavesStopped && m.parts.Members.HasNewMember()) {
 		c.idlePending, c.triggers, c.scheduled = false, nil, 0
 		m.reportUnrecovered()
-		m.out.Record(incident.Idle{})
+		m.out.Record(incident.Idle{IsFencingDone: m.parts.Cluster.MayRecover() && m.parts.Fences.RetryAt().IsZero()})
 	}
 }
 
