@@ -33,6 +33,7 @@ var sample = []string{
 	"three/unclean-off/refresh",
 	"three/unclean-hung/remove",
 	"watchdog/healthy/maintenance-stop-other",
+	"two/fence-broken/partition-15s-other",
 }
 
 // peerSampleSize is the size of the standard selection on Pacemaker.
@@ -56,6 +57,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.cluster.sbd != noSBD && (strings.HasPrefix(c.state.name, "unclean") || c.state.name == "fence-broken"):
 		return false // there is no power switch to break
+	case c.cluster.unfencing && c.state.name == "fence-broken": // a node that boots may run nothing
+		return false
 	case c.cluster.remote && (c.event.has(slowBMCs) || c.state.name == "slow-promote"):
 		return false
 	}

@@ -42,6 +42,9 @@ func (r *rig) takeOut(nodes ...*lab.Node) {
 func (r *rig) disruptByLeaving(nodes ...*lab.Node) {
 	r.disrupt(nodes...)
 	left := slices.DeleteFunc(r.listRunning(), func(n *lab.Node) bool { return slices.Contains(nodes, n) })
+	if r.isFencingBroken && r.remote != nil && slices.Contains(nodes, r.owner) {
+		r.disrupt(r.remote) // its connection cannot be taken over, so its host applies no-quorum-policy
+	}
 	if len(left) == 0 && r.isOwnerPending {
 		r.harm(r.owner) // no node can vouch that it runs nothing, so startup fencing applies
 	}

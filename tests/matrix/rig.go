@@ -50,6 +50,7 @@ type rig struct {
 
 	isInMaintenance bool
 	isOwnerPending  bool
+	isFencingBroken bool
 
 	gates      []string
 	repairs    []func()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/power"
 )
 
 // state is a row of the second table. It starts from an idle cluster whose services run on the owner, which is not
@@ -118,8 +119,10 @@ func failFence(fail func(*rig)) func(*rig) {
 	}
 }
 
-// breakFencing makes every fence fail, and is never repaired.
+// breakFencing makes every fence and the power switch's monitor fail, and is never repaired.
 func breakFencing(r *rig) {
+	r.lab.Power.Behave("", power.Behaviour{Fail: "the switch does not answer", Verbs: []string{"ping", "list"}})
+	r.isFencingBroken = true
 	for _, n := range r.nodes {
 		r.setFenceBroken(n, true)
 	}
