@@ -26,7 +26,7 @@ type history struct {
 const firstUnfencedSeed = 400_000_000
 
 // needsFencing are the faults that can end in a failed stop, or in the entry of a node that does not exist.
-var needsFencing = []kind{"an agent goes wrong", "standby for a while"}
+var needsFencing = []kind{"an agent goes wrong", "a stop fails on a remote node", "standby for a while"}
 
 // newHistory makes the history of a seed.
 func newHistory(seed uint64) history {
@@ -75,7 +75,7 @@ func (h *history) run(trace func(string, ...any)) *Cluster {
 	c.isSwitchDead = h.neverFences
 	c.harmless = harmlessState{active: s.harmless,
 		tickets: map[string]*ticketWrites{"site": {granted: []string{""}}, "other": {granted: []string{""}}}}
-	c.remotes.guarded = s.gentle
+	c.remotes.guarded = s.gentle && !h.neverFences
 	end := time.Duration(0)
 	for _, e := range h.events {
 		c.net.At(e.at, func() { c.happen(e) })
