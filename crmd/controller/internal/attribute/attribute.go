@@ -105,7 +105,8 @@ type Machine struct {
 
 // New returns a machine without attributes.
 func New(c *cluster.State, incarnations *incarnation.Machine, members *join.Machine) *Machine {
-	return &Machine{Store: attrs.New(c.Node), c: c, incarnations: incarnations, members: members,
+	c.AttrStore = attrs.New(c.Node)
+	return &Machine{Store: c.AttrStore, c: c, incarnations: incarnations, members: members,
 		inherited: make(map[string]inherited), departures: make(map[string]departure)}
 }
 

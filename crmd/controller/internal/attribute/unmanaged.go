@@ -5,12 +5,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 )
-
-// unmanagedPrefix and a node's name make the cluster-wide attribute that marks the node: a clean shutdown leaves
-// resources running there. The mark is set in advance, because the node may be the last one to stop.
-const unmanagedPrefix = "#unmanaged-"
 
 // Planned names the nodes on which the scheduler has found unmanaged resources active.
 type Planned struct{ Unmanaged []string }
@@ -24,7 +21,7 @@ func (m *Machine) updateMarks(now time.Time, unmanaged []string) {
 		n := m.c.StatusOf(node.Name)
 		isDown := n.State().Expected == livestatus.Down
 		isKnown := m.members.Member(node.Name).IsReady() || isDown && !m.c.View.Has(node.ID)
-		u := api.AttrUpdate{Op: "update", Node: api.ClusterScope, Name: unmanagedPrefix + node.Name, Private: true}
+		u := api.AttrUpdate{Op: "update", Node: api.ClusterScope, Name: cluster.MarkPrefix + node.Name, Private: true}
 		switch {
 		case slices.Contains(unmanaged, node.Name) || isDown && len(n.ListActive()) > 0:
 			u.Value = "true"
@@ -40,7 +37,7 @@ func (m *Machine) updateMarks(now time.Time, unmanaged []string) {
 // while they were.
 func (m *Machine) ListLeftActive() (nodes []string) {
 	for _, node := range m.c.View.Nodes {
-		if _, isMarked := m.Store.Get(unmanagedPrefix+node.Name, api.ClusterScope); !isMarked {
+		if !m.c.IsMarked(node.Name) {
 			continue
 		}
 		d := m.c.Departure(node.Name)

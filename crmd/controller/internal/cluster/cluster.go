@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/status"
 	"github.com/holdfast-ha/holdfast/internal/effective"
@@ -37,6 +38,8 @@ type State struct {
 	Config *cibxml.Element
 	// Status is changed by every part on the DC, and mirrored by the other nodes.
 	Status *livestatus.Section
+	// AttrStore is this node's copy of the transient attributes. Package attribute sets it.
+	AttrStore *attrs.Attrs
 	// Transition is the number of the last transition. Package plan counts it.
 	Transition int
 
@@ -143,8 +146,18 @@ func (s *State) EditStatus(name string) *livestatus.Node { return s.Status.Ensur
 // message says so, but an older corosyncd sends it whenever it is stopped, so a record of the node counts more.
 func (s *State) LeftCleanly(d api.Departed) bool {
 	st := s.Status.Find(status.NodeOf(d.ID, d.Name)).State()
-	return d.How == api.DepartureLeft &&
-		(st.Expected == livestatus.Down || st.Controller != livestatus.Online && st.Expected != livestatus.Member)
+	ranNothing := st.Controller != livestatus.Online && st.Expected != livestatus.Member && !s.IsMarked(d.Name)
+	return d.How == api.DepartureLeft && (st.Expected == livestatus.Down || ranNothing)
+}
+
+// MarkPrefix and a node's name make the cluster-wide attribute that marks the node: a clean shutdown leaves resources
+// running there. The mark is set in advance, because the node may be the last one to stop.
+const MarkPrefix = "#unmanaged-"
+
+// IsMarked reports whether a node ran unmanaged resources when its state was last known.
+func (s *State) IsMarked(name string) bool {
+	_, isSet := s.AttrStore.Get(MarkPrefix+name, api.ClusterScope)
+	return isSet
 }
 
 // IsUnclean reports whether a cluster node that is not online may still be running resources, so that it has to be

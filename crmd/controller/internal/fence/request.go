@@ -32,7 +32,8 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 	}
 	m.serial++
 	r := &request{key: m.c.TransitionKey(a).String(), target: a.Node, action: action,
-		wasAbsent: m.c.Member(a.Node) == nil, digestsAll: a.Meta("digests_all"), digestsSecure: a.Meta("digests_secure")}
+		digestsAll: a.Meta("digests_all"), digestsSecure: a.Meta("digests_secure")}
+	r.wasAbsent = m.c.Member(a.Node) == nil
 	if why := m.explainNoUnfencing(a.Node); action == "on" && why != "" {
 		m.backOff(now, r, api.FenceResult{Status: int(lrm.Error), Reason: why})
 		m.out.Add(effect.Done{Action: a.ID})
