@@ -48,7 +48,7 @@ type departure struct {
 	outUntil time.Time
 }
 
-// outTime is how long a lost node stays out although it is heard again. A working fence takes effect by then.
+// outTime is how long a lost node stays out although it is heard again. Most fences take effect by then.
 const outTime = 10 * time.Second
 
 // report takes in what a node says and is false when that is nothing new.
