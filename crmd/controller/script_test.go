@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
@@ -144,6 +145,9 @@ func (w *world) verb(f []string) []Output {
 	case "mirrored": // mirrored DC [index=N]: it sends its status, and how far the log is committed
 		i, _ := strconv.ParseUint(arg(f, "index", "0"), 10, 64)
 		return w.m.Step(w.now, Mirrored{DC: f[1], Status: w.m.cluster.Status.XML(), Committed: Progress{w.m.cluster.Raft.Epoch, w.m.cluster.Raft.Term, i}})
+	case "fenced-elsewhere": // fenced-elsewhere NODE: the mirrored status shows it as down
+		w.m.cluster.EditStatus(f[1]).Update(livestatus.Stopped("fenced"))
+		return nil
 	case "met": // met NODE: it was online before crmd restarted
 		return w.m.Step(w.now, Remembered{append(w.m.Met(), Met{Node: f[1], Incarnation: 1})})
 	case "refused", "declined": // refused NODE WHY...: its crmd is not reached; declined NODE WHY...: that is its answer

@@ -124,9 +124,10 @@ func (m *Machine) FenceOf(node string, i api.Incarnation) *api.FenceEvent {
 // IsFenced reports whether a member's present incarnation was fenced.
 func (m *Machine) IsFenced(x api.Member) bool { return m.FenceOf(x.Name, x.Incarnation) != nil }
 
-// IsDown reports whether a departed node is known to be down. The end of an earlier incarnation does not count.
+// IsDown reports whether a departed node is known to be down, whichever DC has fenced it. The end of an earlier
+// incarnation does not count.
 func (m *Machine) IsDown(d api.Departed) bool {
-	return d.Incarnation != 0 && m.ended[d.Name] == d.Incarnation
+	return d.Incarnation != 0 && (m.ended[d.Name] == d.Incarnation || m.FenceOf(d.Name, d.Incarnation) != nil)
 }
 
 // HasReturned reports whether an earlier incarnation of a departed node has ended, and its last one has not.
