@@ -45,7 +45,7 @@ const (
 	NoMark Mark = iota
 	// MarkLost was lost, and may return.
 	MarkLost
-	// MarkOut was lost from a partition that may act: it stays out for now.
+	// MarkOut was lost from a partition that may act, and is either still silent or kept out for its fence.
 	MarkOut
 	// MarkLeft said goodbye.
 	MarkLeft
