@@ -25,7 +25,7 @@ func (f *Fencer) next(op *operation) {
 		}
 		return
 	}
-	if !op.planned && !f.ioFirst(op) {
+	if f.yieldToTarget(op) || !op.planned && !f.ioFirst(op) {
 		return
 	}
 	if !op.planned {
@@ -104,13 +104,17 @@ func (f *Fencer) reachOfTheLost(target string, assumed time.Duration) time.Durat
 func (f *Fencer) delayAgainstUs() time.Duration {
 	longest := time.Duration(0)
 	for _, name := range append(f.peers(), f.local) {
-		d, named := f.config.Delays[strings.ToLower(name)]
-		if !named {
-			d = f.config.Delays[""]
-		}
-		longest = max(longest, d)
+		longest = max(longest, f.delayAgainst(name))
 	}
 	return longest
+}
+
+// delayAgainst is the longest that a device waits before it fences a node.
+func (f *Fencer) delayAgainst(node string) time.Duration {
+	if d, named := f.config.Delays[strings.ToLower(node)]; named {
+		return d
+	}
+	return f.config.Delays[""]
 }
 
 // delay is how long the devices' delays can last: the request's for the first device, and the device's own.

@@ -31,6 +31,7 @@ type operation struct {
 
 	original    string // id of the operation whose result is ours too, "" for none
 	forwardedTo string // peer that conducts the operation, "" for this node
+	rival       string // id of the target's operation against this node, for which this one has waited
 
 	asked   []string // nodes that were queried
 	waiting []string // those that have not answered completely

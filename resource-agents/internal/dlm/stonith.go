@@ -130,10 +130,9 @@ func (w *watch) decide(now time.Time, v *api.View, history []api.FenceEvent) (de
 	return wait, 0
 }
 
-// raceDelayMs makes the higher id wait where both sides of a partition keep quorum and fence each other. They
-// also do after it has healed, because DLM cannot merge.
+// raceDelayMs makes the higher id wait where both sides of a partition keep quorum and fence each other.
 func raceDelayMs(v *api.View, local, target api.NodeID) int64 {
-	if !v.TwoNode || local < target {
+	if !v.TwoNode || v.Has(target) || local < target {
 		return 0
 	}
 	return v.TokenInterval + raceMargin.Milliseconds()

@@ -83,16 +83,13 @@ func TestDecide_RequestsTheFenceThatCrmdDoesNot(t *testing.T) {
 	}
 }
 
-func TestRaceDelay_OnlyTheHigherOfTwoNodesWaits(t *testing.T) {
+func TestRaceDelay_OnlyTheHigherOfTwoPartitionedNodesWaits(t *testing.T) {
 	pair := &api.View{TwoNode: true, TokenInterval: 250}
 	if low, high := raceDelayMs(pair, 1, 2), raceDelayMs(pair, 2, 1); low != 0 || high != 1250 {
 		t.Errorf("node 1 waits %d ms and node 2 %d ms, want 0 and 1250", low, high)
 	}
 	pair.Members = []api.Member{{ID: 1}, {ID: 2}}
-	if low, high := raceDelayMs(pair, 1, 2), raceDelayMs(pair, 2, 1); low != 0 || high != 1250 {
-		t.Errorf("after a merge, node 1 waits %d ms and node 2 %d ms, want 0 and 1250", low, high)
-	}
-	if got := raceDelayMs(&api.View{}, 2, 1); got != 0 {
+	if got := raceDelayMs(pair, 2, 1) + raceDelayMs(&api.View{}, 2, 1); got != 0 {
 		t.Errorf("a delay of %d ms without a fence race", got)
 	}
 }
