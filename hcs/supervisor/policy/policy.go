@@ -137,6 +137,7 @@ type child struct {
 	ready bool
 	since time.Time // of the state
 	heard time.Time // last sign of life
+	late  time.Time // when its sign of life was found to be missing; it counts if it is after heard
 	again time.Time // when to start it
 	kill  time.Time // when to kill it
 	fails int

@@ -144,6 +144,15 @@ func TestWatchdog_AHangingDaemonIsAbortedThenKilled(t *testing.T) {
 	n.want(t, "start fenced")
 }
 
+func TestWatchdog_APauseOfTheMachineIsNoHang(t *testing.T) {
+	n := newNode().up()
+	n.now = n.now.Add(time.Minute)
+	n.do(Wake{})
+	n.want(t)
+	n.pass(2500*time.Millisecond, "fenced")
+	n.want(t, "SIGABRT to fenced")
+}
+
 func TestWatchdog_ADaemonThatDoesNotGetReadyIsRestarted(t *testing.T) {
 	n := newNode()
 	n.pass(StartLimit + 500*time.Millisecond)

@@ -47,7 +47,11 @@ func (m *Machine) watch(now time.Time, c *child) []Output {
 			c.kill = now.Add(StopLimit)
 			return []Output{Send{c.Name, Kill}}
 		}
-	case c.ready && c.Watchdog > 0 && silent >= c.Watchdog:
+	case c.ready && c.Watchdog > 0 && !now.Before(c.watchdogDue()):
+		if !c.late.After(c.heard) {
+			c.late = now
+			return nil
+		}
 		c.hung, c.kill = true, now.Add(AbortLimit)
 		return []Output{say(true, "%s hangs: no sign of life for %s; restarting it", c.Name, silent.Round(time.Millisecond)), Send{c.Name, Abort}}
 	case !c.ready && now.Sub(c.since) >= StartLimit:
@@ -55,6 +59,15 @@ func (m *Machine) watch(now time.Time, c *child) []Output {
 		return []Output{say(true, "%s is not ready after %s; restarting it", c.Name, StartLimit), Send{c.Name, Abort}}
 	}
 	return nil
+}
+
+// watchdogDue is when a silent daemon is checked next. The last fifth of its timeout begins only when the supervisor has
+// noticed the silence, so that a pause of the whole machine is not mistaken for a hang.
+func (c *child) watchdogDue() time.Time {
+	if c.late.After(c.heard) {
+		return c.late.Add(c.Watchdog / 5)
+	}
+	return c.heard.Add(c.Watchdog - c.Watchdog/5)
 }
 
 // startAt is when a waiting daemon may be started; zero while it waits for its predecessor.
@@ -107,7 +120,7 @@ func (m *Machine) Deadline() time.Time {
 			case !c.ready:
 				earlier(c.since.Add(StartLimit))
 			case c.Watchdog > 0:
-				earlier(c.heard.Add(c.Watchdog))
+				earlier(c.watchdogDue())
 			}
 		}
 	}
