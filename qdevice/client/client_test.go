@@ -224,6 +224,18 @@ func FuzzStep(f *testing.F) {
 	})
 }
 
+func TestStatus_IsCurrentSoonAfterANewConnection(t *testing.T) {
+	r := newRig(t, func(*Config) {})
+	r.connect()
+	r.step(r.accept())
+	r.now = r.now.Add(undecidedEcho)
+	r.want("undecided", Wake{}, "echo request")
+	r.step(Received{(&wire.Message{Type: wire.EchoReply, Seq: r.m.echo.seq}).With(wire.OptSeq)})
+	if got := r.m.Status().Current; !got.Equal(r.now) {
+		t.Errorf("current at %v, want %v", got, r.now)
+	}
+}
+
 func TestStatus_IsCurrentWhileTheUndecidedServerAnswers(t *testing.T) {
 	r := running1(t, func(*Config) {})
 	reply := func() Input {

@@ -160,13 +160,13 @@ func (m *Machine) entered(now time.Time, msg *wire.Message) {
 		if m.cfg.Heuristics.Mode != HeuristicsOff {
 			m.check(connectCheck)
 		} else {
-			m.introduce()
+			m.introduce(now)
 		}
 	}
 }
 
 // introduce sends the server everything about this node and its view.
-func (m *Machine) introduce() {
+func (m *Machine) introduce(now time.Time) {
 	m.phase = running
 	m.note(false, "connected to the quorum device server %s, algorithm %s", m.cfg.Server, m.cfg.Algorithm)
 	if m.server.keepActive {
@@ -175,4 +175,5 @@ func (m *Machine) introduce() {
 	m.sendConfig(wire.InitialConfig)
 	m.sendMembership()
 	m.sendQuorum()
+	m.hastenEcho(now)
 }

@@ -70,7 +70,7 @@ func (m *Machine) ran(now time.Time, in Ran) {
 	switch kind {
 	case connectCheck:
 		c.connect = result
-		m.introduce()
+		m.introduce(now)
 	case membershipCheck:
 		c.membership = result
 		m.sendMembership()

@@ -85,8 +85,8 @@ func (s *Stack) Members(ctx context.Context) Verdict {
 	}
 	v := &c.View
 	switch {
-	case !v.Has(v.Local) || v.Local == 0:
-		return Verdict{State: Unhealthy, Why: "corosyncd has no view with this node in it yet"}
+	case !v.Has(v.Local) || v.Local == 0: // a restarted corosyncd is waiting for the other members
+		return Verdict{State: Unknown, Why: "corosyncd has no view with this node in it yet"}
 	case v.Stale && !v.Quorum.Undecided:
 		return Verdict{State: Unhealthy, Why: "this node stalled for longer than the token timeout; the others may have declared it lost"}
 	}

@@ -142,7 +142,7 @@ func TestStack_MembersVerdicts(t *testing.T) {
 			t.Errorf("%s: %+v, want %d %q", name, got, want, word)
 		}
 	}
-	is("no view yet", Unhealthy, "no view")
+	is("no view yet", Unknown, "no view")
 	s.corosync.View = view(1, 2)
 	is("member", Healthy, "")
 	s.corosync.View.Stale = true
