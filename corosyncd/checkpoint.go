@@ -13,6 +13,9 @@ import (
 // maxCheckpointAge separates a restart from an outage, in which an administrator may have declared this node dead.
 const maxCheckpointAge = time.Minute
 
+// renewInterval is how often an unchanged checkpoint gets a new time.
+const renewInterval = 2 * time.Second
+
 // checkpointFile is in the runtime directory, so a boot or a power fence deletes it, and no disk can delay it.
 type checkpointFile struct {
 	At time.Time `json:"at"`

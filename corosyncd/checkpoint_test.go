@@ -15,7 +15,7 @@ func TestCheckpoint_OnlySpansARestart(t *testing.T) {
 		"a restart":        func(*Daemon) { time.Sleep(time.Second) },
 		"an outage":        func(*Daemon) { time.Sleep(2 * maxCheckpointAge) },
 		"a clean shutdown": func(d *Daemon) { os.Remove(d.cfg.Dirs.Joined()) },
-		"a peer's return":  func(d *Daemon) { d.saveCheckpoint(nil) },
+		"a loss of quorum": func(d *Daemon) { d.saveCheckpoint(nil) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			d := &Daemon{cfg: Config{Dirs: paths.Dirs{Run: t.TempDir()}}}

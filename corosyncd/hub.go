@@ -24,6 +24,7 @@ type hub struct {
 	joins   map[api.NodeID]int
 	missed  uint64
 	nodes   *[]engine.Node // that gossip has been told, nil for those of the start
+	renewed time.Time      // when a pulse last saved the checkpoint
 }
 
 // subscriber is a client that watches views.
@@ -115,8 +116,9 @@ func (h *hub) restart() {
 
 // pulse tells every client that core and hub are at work. As long as one of them hangs, the last view may be over.
 func (h *hub) pulse() {
-	if c := h.d.core.checkpoint.Load(); c != nil {
-		h.d.saveCheckpoint(c) // renews its time
+	if c := h.d.core.checkpoint.Load(); c != nil && time.Since(h.renewed) >= renewInterval {
+		h.d.saveCheckpoint(c)
+		h.renewed = time.Now()
 	}
 	for s := range h.subs {
 		if len(s.views) == 0 { // else it has views to read, which say more; only the hub sends

@@ -168,6 +168,13 @@ func (d *Detector) Reconfigure(now time.Time, cfg Config, peers []api.NodeID) {
 	d.next = now
 }
 
+// Expect counts an incarnation as heard when the detector started, so that it gets the grace period.
+func (d *Detector) Expect(id api.NodeID, incarnation api.Incarnation) {
+	if p := d.peer(id); p != nil && p.state == unknown {
+		p.state, p.incarnation = up, incarnation
+	}
+}
+
 // SetGrace changes Config.Grace, also for the nodes that are suspect now.
 func (d *Detector) SetGrace(now time.Time, grace time.Duration) {
 	if grace != d.cfg.Grace {

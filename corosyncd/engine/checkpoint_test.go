@@ -17,9 +17,6 @@ func TestResume_TheLastNodeStaysQuorate(t *testing.T) {
 		}
 		p := newPair(configure(1, 0), configure(2, 0))
 		p.run(2 * time.Second)
-		if p.es[0].Checkpoint() != nil {
-			t.Fatal("a node with a peer has a checkpoint")
-		}
 		p.take(1, p.es[1].Step(p.now, Leave{}))
 		p.run(2 * time.Second)
 		if nodes == 3 {

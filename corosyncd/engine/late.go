@@ -64,6 +64,7 @@ func (e *Engine) noteLateness(now time.Time) {
 	}
 	if late >= e.cfg.Timing.Interval/4 {
 		e.detectorSaid(now, e.detector.Step(now, detector.Late{By: late}))
+		e.membership(now, member.Late{By: late})
 	}
 	e.lateBy(now, late)
 }

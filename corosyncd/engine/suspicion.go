@@ -48,6 +48,9 @@ func (e *Engine) acceptedGrace() time.Duration {
 // the others take over, also while their files or versions differ.
 func (e *Engine) agreeOnGrace(now time.Time) {
 	grace := e.acceptedGrace()
+	if e.checkpoint != nil {
+		grace = min(grace, e.checkpoint.Grace)
+	}
 	for i := range e.member.View().All() {
 		if i != e.self {
 			grace = min(grace, e.peers[i].grace)

@@ -52,6 +52,9 @@ func (m *Machine) adopt(now time.Time, ring api.RingID) {
 		m.wakeAt(p.gone.outUntil)
 		m.note(p.gone.how == api.DepartureLost, fmt.Sprintf("%s is %s: %s", m.name(i), p.gone.how, p.gone.why))
 	}
+	for i := range m.peers {
+		m.peers[i].awaited = 0
+	}
 	for i := range m.proposal.All() {
 		m.peers[i].gone = departure{}
 		m.incarnations[i] = m.incarnationOf(i)

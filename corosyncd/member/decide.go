@@ -89,6 +89,9 @@ func (m *Machine) usable(i int) bool {
 
 // wait is until when a proposal is held back so that it can be a better one.
 func (m *Machine) wait(now time.Time, digest uint64) time.Time {
+	if until := m.awaitFormerMembers(now); until.After(now) && !m.isProposedElsewhere(digest) {
+		return until
+	}
 	if !m.unsettled.IsZero() && m.proposed != m.digest {
 		return now // a proposal is out already; its successor must not wait
 	}
@@ -104,18 +107,37 @@ func (m *Machine) wait(now time.Time, digest uint64) time.Time {
 			return now
 		}
 	}
-	if m.candidate.Len() == len(m.cfg.Nodes) {
-		return now // nobody is left to wait for
-	}
-	for j := range m.candidate.All() {
-		if j != m.self && m.peers[j].said.Proposal == digest {
-			return now // somebody proposes it already
-		}
+	if m.candidate.Len() == len(m.cfg.Nodes) || m.isProposedElsewhere(digest) {
+		return now // there is nothing to wait for
 	}
 	if m.candidate.Len() == 1 {
 		return m.start.Add(m.cfg.Timing.Token)
 	}
 	return m.since.Add(m.cfg.Timing.Join)
+}
+
+// isProposedElsewhere reports whether another member of the candidate proposes it already.
+func (m *Machine) isProposedElsewhere(digest uint64) bool {
+	for j := range m.candidate.All() {
+		if j != m.self && m.peers[j].said.Proposal == digest {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitFormerMembers returns until when a restarted daemon waits for the members that the candidate lacks.
+func (m *Machine) awaitFormerMembers(now time.Time) (until time.Time) {
+	for j := range m.peers {
+		switch p := &m.peers[j]; {
+		case p.awaited == 0 || m.candidate.Has(j):
+		case !p.alive || p.suspect:
+			return now.Add(time.Hour) // the detector ends this wait
+		default: // the others have yet to hear it, or this node has yet to miss it
+			until = m.since.Add(2 * m.cfg.Timing.doubt())
+		}
+	}
+	return until
 }
 
 // reborn reports whether a member of the view is heard in another incarnation now.

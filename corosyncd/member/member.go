@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/corosyncd/frame"
+	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
 
 // Node is a configured node.
@@ -101,6 +102,9 @@ type Quorate struct{ Yes bool }
 // Leave says goodbye.
 type Leave struct{}
 
+// Late says that this node did not run for a while.
+type Late struct{ By time.Duration }
+
 // Wake says that the deadline has come.
 type Wake struct{}
 
@@ -110,6 +114,7 @@ func (Silent) input()  {}
 func (Fenced) input()  {}
 func (Quorate) input() {}
 func (Leave) input()   {}
+func (Late) input()    {}
 func (Wake) input()    {}
 
 // Output is what the machine decided.
@@ -216,6 +221,9 @@ func (m *Machine) Deadline() time.Time { return m.next }
 func (m *Machine) Step(now time.Time, in Input) []Output {
 	clear(m.out)
 	m.out = m.out[:0]
+	if !m.unsettled.IsZero() && (m.awaitsSuspect() || m.awaitFormerMembers(now).After(now)) {
+		m.unsettled = now // until now, the other members could not agree
+	}
 	switch in := in.(type) {
 	case *Report:
 		if !m.report(now, in) {
@@ -243,6 +251,11 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 			m.leaveBy = now.Add(m.cfg.Timing.Token)
 			m.changed()
 		}
+	case Late: // the other members could not agree with this node meanwhile
+		if !m.unsettled.IsZero() {
+			m.unsettled = deadline.Earliest(now, m.unsettled.Add(in.By))
+		}
+		return m.out
 	case Wake:
 	}
 	m.decide(now)

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -27,6 +28,8 @@ type peer struct {
 	// left and fenced are the last incarnations that ended so.
 	left, fenced api.Incarnation
 	backNoted    api.Incarnation // incarnation whose return without a fence has been noted
+	// awaited is the incarnation that was a member before this daemon restarted, until the first view or its silence.
+	awaited api.Incarnation
 }
 
 // silence is what the detector said about an incarnation of a node.
@@ -64,6 +67,9 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 		for i := range m.view.All() {
 			m.peers[i].quiet.since = now
 		}
+	}
+	if p.awaited != 0 && (fresh || p.suspect) {
+		m.since = now
 	}
 	p.alive, p.suspect = true, false
 	p.said.copy(r)
@@ -113,12 +119,17 @@ func (r *Report) mark(node int, incarnation api.Incarnation) frame.Mark {
 
 func (m *Machine) silent(now time.Time, in Silent) {
 	p := &m.peers[in.Node]
-	if !p.alive {
+	quiet := silence{incarnation: cmp.Or(p.said.Incarnation, p.awaited), why: in.Why, code: in.Code,
+		heard: in.LastHeard, since: now}
+	if p.awaited != 0 && p.left != quiet.incarnation {
+		p.gone = departure{quiet, api.DepartureLost, true, now.Add(outTime)}
+	}
+	if p.awaited = 0; !p.alive {
 		return
 	}
 	p.alive, p.suspect = false, false
 	p.accusing, p.accused = time.Time{}, Set{}
-	p.quiet = silence{incarnation: p.said.Incarnation, why: in.Why, code: in.Code, heard: in.LastHeard, since: now}
+	p.quiet = quiet
 	m.changed()
 }
 
@@ -203,6 +214,9 @@ func (m *Machine) Departed(i int) (how api.Departure, incarnation api.Incarnatio
 	}
 	return g.how, g.incarnation, g.why, g.heard
 }
+
+// Await holds back the first view until an incarnation is heard or silent, or another node proposes a view without it.
+func (m *Machine) Await(i int, incarnation api.Incarnation) { m.peers[i].awaited = incarnation }
 
 // RestoreDown records that a node had left, or was lost and fenced, before this machine was made.
 func (m *Machine) RestoreDown(i int, d api.Departed) {

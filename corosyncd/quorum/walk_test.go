@@ -227,7 +227,7 @@ func (w *walk) disturb() {
 		w.event()
 	}
 	for id, m := range w.ms { // corosyncd restarts wherever it can resume, in every other round
-		if c, alone := m.Checkpoint(); alone && w.restarts && len(w.told)%2 == 0 {
+		if c, ok := m.Checkpoint(); ok && w.restarts && len(w.told)%2 == 0 {
 			w.ms[id], w.part[id] = New(w.cfg(id)), nil
 			w.ms[id].Resume(c)
 		}

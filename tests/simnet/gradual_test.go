@@ -17,10 +17,14 @@ type gradualFailure struct {
 }
 
 func newGradualFailure(seed uint64, grace time.Duration) gradualFailure {
-	w := New(Options{Nodes: 3 + int(seed%4), Seed: seed, Grace: 3 * time.Second, Suspicion: grace})
+	return formGradualFailure(Options{Nodes: 3 + int(seed%4), Seed: seed, Grace: 3 * time.Second, Suspicion: grace})
+}
+
+func formGradualFailure(o Options) gradualFailure {
+	w := New(o)
 	w.Form()
 	w.Run(2 * time.Second)
-	random := rand.New(rand.NewPCG(seed, 1))
+	random := rand.New(rand.NewPCG(o.Seed, 1))
 	order := random.Perm(len(w.Nodes))
 	return gradualFailure{w, w.Nodes[order[0]], order[1:], random}
 }
@@ -56,9 +60,10 @@ func (g gradualFailure) pausePeer() {
 	g.within(4*time.Second, peer.Resume)
 }
 
-// restartBesideAPause starts a corosyncd that has never heard the paused node.
+// restartBesideAPause starts a corosyncd that has never heard the paused node, and has no checkpoint.
 func (g gradualFailure) restartBesideAPause() {
 	g.victim.Kill()
+	g.victim.checkpoint = nil
 	g.pausePeer()
 	g.within(time.Second, g.victim.Start)
 }

@@ -68,7 +68,6 @@ func history(seed uint64, trace func(string, ...any)) []string {
 		if w.Agreed(all...) {
 			break
 		}
-		w.restartOutcasts()
 	}
 	broken := w.Broken()
 	if !w.Agreed(all...) {
@@ -79,17 +78,6 @@ func history(seed uint64, trace func(string, ...any)) []string {
 		broken = append(broken, text)
 	}
 	return broken
-}
-
-// restartOutcasts restarts nodes that stay out because no node can fence them. An administrator would do the same.
-func (w *World) restartOutcasts() {
-	for _, node := range w.Nodes {
-		if node.Up && node.View != nil && !node.View.Quorum.Quorate {
-			w.trace("n%d is restarted by hand", node.Index+1)
-			node.Start()
-			return
-		}
-	}
 }
 
 // disturb makes one random change to the cluster.

@@ -73,6 +73,8 @@ type Node struct {
 	Up     bool
 	// killed tells that only corosyncd is gone: the machine runs on, and answers.
 	killed bool
+	// checkpoint outlasts a restart of corosyncd, but not a boot.
+	checkpoint *engine.Checkpoint
 	// View is the view that was published last. Views counts them.
 	View  *api.View
 	Views int
@@ -186,62 +188,6 @@ func Addr(node, link int) netip.Addr {
 	return netip.AddrFrom4([4]byte{10, byte(link), byte(node >> 8), byte(node)})
 }
 
-// Start powers a node on, or restarts its corosyncd.
-func (n *Node) Start() {
-	w := n.world
-	n.life++
-	n.Up, n.killed, n.paused, n.gone, n.inbox, n.View, n.touched = true, false, false, false, nil, nil, w.Now
-	n.lived = max(n.lived+1, api.Incarnation(w.Now.Add(n.Skew).UnixMicro()))
-	cfg := n.config()
-	cfg.Boot = 1 + n.crashes
-	n.Engine = engine.New(cfg, w.Now)
-	w.trace("%s starts", n.name())
-	n.step(engine.Wake{})
-}
-
-// Crash cuts the power.
-func (n *Node) Crash() {
-	n.crashes++
-	n.life++
-	n.Up, n.killed, n.View, n.inbox = false, false, nil, nil
-	n.world.trace("%s crashes", n.name())
-}
-
-// Kill ends corosyncd while its machine runs on. Start restarts it.
-func (n *Node) Kill() {
-	if n.Up {
-		n.Crash()
-		n.killed, n.crashes = true, n.crashes-1
-	}
-}
-
-// Pause stops the process, as SIGSTOP or a VM migration does; Resume continues it.
-func (n *Node) Pause() {
-	n.paused = n.Up
-	n.world.trace("%s pauses", n.name())
-}
-
-// Paused reports whether the process stands still.
-func (n *Node) Paused() bool { return n.paused }
-
-// Resume continues a paused process. Either its timer or the packets in its socket may be handled first.
-func (n *Node) Resume() {
-	if !n.paused || !n.Up {
-		return
-	}
-	n.paused, n.touched = false, n.world.Now
-	n.world.trace("%s resumes", n.name())
-	inbox := n.inbox
-	n.inbox = nil
-	if n.world.rng.IntN(2) == 0 {
-		n.step(engine.Wake{})
-	}
-	for _, a := range inbox {
-		n.receive(a)
-	}
-	n.step(engine.Wake{})
-}
-
 func (n *Node) name() string { return fmt.Sprintf("n%d", n.Index+1) }
 
 // Do gives the engine an input.
@@ -300,6 +246,9 @@ func (n *Node) act(o engine.Output) {
 	case engine.View:
 		n.View = o.View
 		n.Views++
+		if o.View.Ring.Seq != 0 {
+			n.checkpoint = n.Engine.Checkpoint()
+		}
 		w.trace("%s view %s %v quorate=%t stale=%t (%s) %v", n.name(), o.View.Ring, ids(o.View), o.View.Quorum.Quorate, o.View.Stale, o.View.Quorum.Reason, departed(o.View))
 		w.check.view(n)
 		if w.Published != nil {
