@@ -36,7 +36,7 @@ pass_gate() {
 run_operation() {
 	case $type.$op in
 	app.start) start_process writer 82 && pass_gate && start_process listener 80 ;;
-	app.stop) stop_process listener && pass_gate && stop_process writer ;;
+	app.stop) stop_process listener && ! rm $dir/fail-stop 2>/dev/null && pass_gate && stop_process writer ;;
 	app.monitor | app.probe) pass_gate && is_running listener || return 7 ;;
 	db.start) : >$dir/replica ;;
 	db.promote) start_process primary 81 && pass_gate && : >$dir/promoted ;;

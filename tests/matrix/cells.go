@@ -53,11 +53,13 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case (c.cluster.unfencing || c.cluster.sbd != noSBD) && c.event.has(slowBMCs):
 		return false
-	case c.event.has(needsSBD) && c.cluster.sbd == noSBD:
+	case c.event.has(needsSBD) && c.cluster.sbd == noSBD, c.event.has(withoutSBD) && c.cluster.sbd != noSBD:
 		return false
 	case c.cluster.sbd != noSBD && (strings.HasPrefix(c.state.name, "unclean") || c.state.name == "fence-broken"):
 		return false // there is no power switch to break
 	case c.cluster.unfencing && c.state.name == "fence-broken": // a node that boots may run nothing
+		return false
+	case c.event.family == "stop-failure" && c.state.name == "fence-broken": // only a fence recovers from that
 		return false
 	case c.cluster.remote && (c.event.has(slowBMCs) || c.state.name == "slow-promote"):
 		return false

@@ -31,6 +31,7 @@ const (
 	onRemote                       // acts on the remote node
 	snapshots                      // needs a snapshot of each state disk
 	needsSBD                       // acts on the sbd watcher
+	withoutSBD                     // would let every watchdog expire
 	losesPower                     // is the failure that hcs doctor forecasts
 )
 
@@ -52,6 +53,9 @@ var events = append(expandTargets([]event{
 	{"restart-crmd", "", restartDaemon(crmd), holdfastOnly},
 	{"restart-fenced", "", restartDaemon(fenced), holdfastOnly},
 	{"restart-corosyncd", "", restartDaemon(corosyncd), holdfastOnly},
+	{"restart-corosyncd", "-beside-pause", restartBesidePause, holdfastOnly | needsPair},
+	{"power", "-beside-restart", restartBesideCrash, holdfastOnly | needsAll},
+	{"power", "-in-turn", cyclePowerInTurn, needsPair},
 	{"power", "-cut", cyclePower(offFor), losesPower},
 	{"power", "-reset", cyclePower(0), losesPower},
 	{"power", "-loss", destroyNode, needsAll | losesPower},
@@ -64,6 +68,7 @@ var events = append(expandTargets([]event{
 	{"partition", "-inbound", isolateNode(long, inbound), needsPair},
 	{"partition", "-outbound", isolateNode(long, outbound), needsPair},
 	{"partition", "-gradual", isolateGradually, needsPair},
+	{"partition", "-flapping", flapLink, needsPair},
 	{"clock", "-back", stepClock(-time.Hour), holdfastOnly},
 	{"clock", "-forward", stepClock(time.Hour), holdfastOnly},
 	{"restore", "", restoreNode, snapshots | needsPair},
@@ -83,6 +88,10 @@ var events = append(expandTargets([]event{
 	{"bmc", "-pause-0.5s", pauseNode(blip), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-3s", pauseNode(short), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-15s", pauseNode(long), slowBMCs | holdfastOnly | onOther},
+	{"bmc", "-mutual-fence", fenceMutually, slowBMCs | holdfastOnly | needsPair},
+	{"mutual-fence", "", fenceMutually, needsPair},
+	{"pause", "-all", pauseAll, withoutSBD},
+	{"stop-failure", "", failStop, 0},
 	{"restore", "-all-but-dc", restoreOthers, snapshots | needsPair},
 	{"remote", "-power-cut", cyclePower(offFor), onRemote | losesPower},
 	{"remote", "-pause-3s", pauseNode(short), onRemote},
