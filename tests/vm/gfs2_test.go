@@ -106,7 +106,9 @@ func (c *gfs2Cluster) awaitStarted(name, clone string) {
 	// A start that is in flight counts as started.
 	status = c.run(name, "crm_resource --wait", "crm_mon -1r")
 	unexpected := status
-	if c.raceLoser != "" {
+	if c.hasFailedFences {
+		unexpected, _, _ = strings.Cut(status, "Failed Fencing Actions:")
+	} else if c.raceLoser != "" {
 		unexpected = removeInterruptedFence(status, c.raceLoser)
 	}
 	if strings.Contains(unexpected, "Failed") {
@@ -197,6 +199,25 @@ func (c *gfs2Cluster) cutLink() {
 	c.expectFence(func() { c.setLink("s1", false); c.setLink("s2", false) }, gfs2Nodes...)
 }
 
+// healUnfencedPartition lets the nodes merge while fencing fails. DLM cannot merge, so one of them must be fenced as
+// soon as that is possible, although the cluster itself needs no fence any more.
+func (c *gfs2Cluster) healUnfencedPartition() {
+	c.hasFailedFences = true
+	c.expectFence(func() {
+		c.setFencing(false)
+		c.setLink("s1", false)
+		for _, name := range gfs2Nodes {
+			c.awaitShell(name, "dlm_tool ls | grep 'wait.* fencing'")
+		}
+		c.setLink("s1", true)
+		c.awaitShell("s1", "crm_mon -1 | grep -F 'Online: [ s1 s2 ]'")
+		for _, name := range gfs2Nodes {
+			c.awaitShell(name, "dlm_tool dump | grep 'stateful merge'")
+		}
+		c.setFencing(true)
+	}, gfs2Nodes...)
+}
+
 func (c *gfs2Cluster) killDaemon(name, daemon string) {
 	c.expectFence(func() { c.run(name, "kill -KILL $(pidof "+daemon+")") }, name)
 }
@@ -252,6 +273,7 @@ var (
 		{"the package is upgraded", func(c *gfs2Cluster) { c.expectNoFence(func() { c.upgradePackage(c.findDC()) }) }},
 		{"cpgd crashes on the DC", func(c *gfs2Cluster) { c.killDaemon(c.findDC(), "cpgd") }},
 		{"dlm_controld crashes", func(c *gfs2Cluster) { c.killDaemon(peerOf(c.findDC()), "dlm_controld") }},
+		{"a partition heals while fencing fails", (*gfs2Cluster).healUnfencedPartition},
 	}
 )
 

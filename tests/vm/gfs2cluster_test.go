@@ -35,11 +35,14 @@ type gfs2Cluster struct {
 	t     *testing.T
 	disks map[string][]string
 	links map[string][]machine.Link
+	bmcs  []*bmc.Machine
 	// writers are all that were started, and current is the last one of each node.
 	writers []writer
 	current map[string]writer
 	// raceLoser is the node that was fenced when both tried to fence each other.
 	raceLoser string
+	// hasFailedFences is set once the BMCs have been broken on purpose.
+	hasFailedFences bool
 
 	mu     sync.Mutex
 	nodes  map[string]*machine.Machine
@@ -184,8 +187,16 @@ func (c *gfs2Cluster) addBMC(name string) string {
 		defer c.mu.Unlock()
 		c.fences = append(c.fences, fence{name, replays})
 	})
-	board.Break(bmc.Faults{Late: powerOffDelay})
+	c.bmcs = append(c.bmcs, board)
+	c.setFencing(true)
 	return fmt.Sprintf(powerOf, name, bmc.NewIPMI(c.t, board).Addr.Port, name)
+}
+
+// setFencing repairs both BMCs, or lets them refuse to switch the power.
+func (c *gfs2Cluster) setFencing(works bool) {
+	for _, board := range c.bmcs {
+		board.Break(bmc.Faults{Late: powerOffDelay, Refuses: !works})
+	}
 }
 
 func (c *gfs2Cluster) listFences() []fence {
