@@ -102,6 +102,9 @@ const (
 	FenceFailed    = "failed"
 )
 
+// FenceControllerClient begins the client name under which crmd requests fences. The node's id follows.
+const FenceControllerClient = "pacemaker-controld."
+
 // FenceStatus is the state of one fenced.
 type FenceStatus struct {
 	Version string `json:"version"`

@@ -66,7 +66,7 @@ func (d *Daemon) serveFence(w http.ResponseWriter, r *http.Request, forwarded bo
 	if req.Origin == "" {
 		req.Origin = d.node
 	}
-	if cred, isLocal := ipc.Peer(r.Context()); isLocal && !strings.HasPrefix(req.Client, "pacemaker-controld.") {
+	if cred, isLocal := ipc.Peer(r.Context()); isLocal && !strings.HasPrefix(req.Client, api.FenceControllerClient) {
 		req.User = cmp.Or(ipc.LoginUser(int(cred.PID)), ipc.Who(r.Context()).User)
 	}
 	d.catchUp(r.Context(), req.Config)

@@ -135,9 +135,6 @@ func (m *Machine) fenceAsked(now time.Time, ev FenceAsked) {
 	}
 }
 
-// dcClient begins the name under which a DC asks for fences.
-const dcClient = "pacemaker-controld."
-
 // manualDelegate stands for the fencing node in a manual confirmation.
 const manualDelegate = "a human"
 
@@ -147,7 +144,7 @@ func (m *Machine) fenceEnded(now time.Time, ev FenceEnded) {
 		asker = o.describeAsker()
 	}
 	var code api.EvidenceCode
-	if strings.HasPrefix(ev.Asker, dcClient) {
+	if strings.HasPrefix(ev.Asker, api.FenceControllerClient) {
 		why = ev.Action + " of " + ev.Target + " by another DC"
 	} else if ev.Asker != "" {
 		why, code = ev.Action+" of "+ev.Target+askedFor+asker, api.CauseAsked

@@ -28,7 +28,8 @@ const (
 // the silence of its target is expected from now on.
 func FindOrder(ev api.FenceEvent) (silence time.Duration, isOrder bool) {
 	switch {
-	case ev.Action == "on" || ev.Client == "" || ev.Client == "fenced" || strings.HasPrefix(ev.Client, dcClient):
+	case ev.Action == "on" || ev.Client == "" || ev.Client == "fenced" ||
+		strings.HasPrefix(ev.Client, api.FenceControllerClient):
 		return 0, false
 	case ev.State == api.FenceFailed:
 		return 0, true

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/hcs/state"
@@ -44,6 +45,9 @@ type Facts struct {
 	Fencing   *api.FenceHealth
 	Budget    *api.FenceBudget
 	Alarms    []api.Alarm
+	// FenceHistory has the newest result first, and was read at FenceHistoryAt.
+	FenceHistory   []api.FenceEvent
+	FenceHistoryAt time.Time
 	// Unfenced says for lost nodes why the DC could not fence them.
 	Unfenced map[string]string
 	// Throttled are the nodes with the actions that wait for the throttle.
@@ -78,6 +82,7 @@ func Find(f Facts) []Problem {
 	}
 	c.checkUnknown()
 	c.throttle()
+	c.checkMemberFences()
 	c.paths()
 	c.links()
 	c.risks()

@@ -153,6 +153,9 @@ func askFencer(ctx context.Context, s *session.Session, facts *checkup.Facts) {
 	if fencer.Call(ctx, http.MethodGet, api.PathFenceBudget, nil, &b) == nil {
 		facts.Budget = &b
 	}
+	if fencer.Call(ctx, http.MethodGet, api.PathFenceHistory, nil, &facts.FenceHistory) == nil {
+		facts.FenceHistoryAt = s.Now()
+	}
 }
 
 // fill takes from the daemons what the CIB does not say yet.

@@ -61,7 +61,7 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 }
 
 // clientName is how the fencing history names this DC.
-func (m *Machine) clientName() string { return "pacemaker-controld." + strconv.Itoa(int(m.c.ID)) }
+func (m *Machine) clientName() string { return api.FenceControllerClient + strconv.Itoa(int(m.c.ID)) }
 
 // explainNoUnfencing says why a node must not get access to shared devices, "" if it may. A fence may have revoked that
 // access. The other node relies on it, and both would write.
