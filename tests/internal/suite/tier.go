@@ -28,7 +28,18 @@ var simulations = []string{
 var slowest = []string{"crmd", "hcs", "fenced"}
 
 // longest are the packages that take longest in test-all. They start first too.
-var longest = []string{"tests/databases", "tests/failover", "resource-agents/postgres"}
+var longest = []string{
+	"tests/databases", "tests/failover", "tests/peers/pcs", "tests/systemd", "resource-agents/postgres", "tests/simnet",
+	"crmd",
+}
+
+// blackBox are the packages that drive the release builds from outside. The race detector would see only the test's own
+// code, so test-all runs them without it.
+var blackBox = []string{
+	"tests/adopt", "tests/chaos", "tests/cli", "tests/clients", "tests/cpg", "tests/databases", "tests/failover",
+	"tests/geo", "tests/incidents", "tests/matrix", "tests/observe", "tests/peers/alerts", "tests/peers/live",
+	"tests/peers/pcs", "tests/qnetd", "tests/readme", "tests/remote", "tests/systemd", "tests/web",
+}
 
 // sequential are the packages whose tests compute for long, each in one goroutine. The race detector would only slow
 // them down several times, so test-all runs them without it.
@@ -78,16 +89,14 @@ func listTestPackages() ([]string, error) {
 
 func planAllTests() ([]stage, error) {
 	all, err := listTestPackages()
-	plain := append(slices.Clone(releaseArgs), "-timeout", "30m")
 	// Real clusters mostly wait for timeouts, so more packages than cores run at once.
-	raced := append(slices.Clone(plain), "-race", "-p", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
-	for _, pkg := range longest {
-		raced = append(raced, "./"+pkg)
-	}
-	for _, pkg := range all {
-		if slices.Contains(sequential, pkg) {
+	plain := append(slices.Clone(releaseArgs), "-timeout", "30m", "-p", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
+	raced := append(slices.Clone(plain), "-race")
+	rest := slices.DeleteFunc(all, func(pkg string) bool { return slices.Contains(longest, pkg) })
+	for _, pkg := range slices.Concat(longest, rest) {
+		if slices.Contains(sequential, pkg) || slices.Contains(blackBox, pkg) {
 			plain = append(plain, "./"+pkg)
-		} else if !slices.Contains(longest, pkg) {
+		} else {
 			raced = append(raced, "./"+pkg)
 		}
 	}
