@@ -207,7 +207,7 @@ func (c *gfs2Cluster) healUnfencedPartition() {
 		c.setFencing(false)
 		c.setLink("s1", false)
 		for _, name := range gfs2Nodes {
-			c.awaitShell(name, "dlm_tool ls | grep 'wait.* fencing'")
+			c.awaitShell(name, "hcs status | grep -F 'Fencing is failing'")
 		}
 		c.setLink("s1", true)
 		c.awaitShell("s1", "crm_mon -1 | grep -F 'Online: [ s1 s2 ]'")
