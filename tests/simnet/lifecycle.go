@@ -44,7 +44,7 @@ func (n *Node) Pause() {
 	n.world.trace("%s pauses", n.name())
 }
 
-// Paused reports whether the process stands still.
+// Paused reports whether the process is paused.
 func (n *Node) Paused() bool { return n.paused }
 
 // Resume continues a paused process. Either its timer or the packets in its socket may be handled first.
