@@ -48,8 +48,11 @@ func (m *Machine) adopt(now time.Time, ring api.RingID) {
 	for i := range m.view.Without(m.proposal).All() {
 		p := &m.peers[i]
 		p.gone = m.departed(p, m.incarnations[i])
-		p.gone.outUntil = now.Add(outTime)
-		m.wakeAt(p.gone.outUntil)
+		// Nodes without quorum that join another partition must not keep out those that they leave behind.
+		if m.quorate || m.view.Contains(m.proposal) {
+			p.gone.outUntil = now.Add(outTime)
+			m.wakeAt(p.gone.outUntil)
+		}
 		m.note(p.gone.how == api.DepartureLost, fmt.Sprintf("%s is %s: %s", m.name(i), p.gone.how, p.gone.why))
 	}
 	for i := range m.peers {
