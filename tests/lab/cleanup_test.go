@@ -31,6 +31,9 @@ func victim() int {
 	}
 	c, err := New(Options{Nodes: 2, Links: 2, StateSize: 1 << 20, Command: []string{"sh", "-c", "echo of $(hostname) >/etc/mark; sleep 1000"}})
 	if err == nil {
+		err = os.WriteFile("/dev/shm/holdfast-victim", nil, 0o600)
+	}
+	if err == nil {
 		err = c.PowerOnAll(context.Background())
 	}
 	if err == nil {
@@ -49,7 +52,7 @@ func victim() int {
 	select {}
 }
 
-// world is what a lab could leave behind.
+// world is what a lab could leave behind. All of it belongs to the test's room, so other tests cannot change it.
 type world struct{ processes, mounts, links, files []string }
 
 func look(t *testing.T) world {
@@ -76,7 +79,7 @@ func look(t *testing.T) world {
 	for _, l := range links {
 		w.links = append(w.links, l.Attrs().Name)
 	}
-	for _, dir := range []string{"/run", room.Dir, "/dev/shm", "/sys/fs/cgroup/cpuacct", "/sys/fs/cgroup"} {
+	for _, dir := range []string{"/run", room.Dir, "/dev/shm"} {
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			t.Fatal(err)
@@ -86,6 +89,21 @@ func look(t *testing.T) world {
 		}
 	}
 	return w
+}
+
+// listCgroups returns the cgroups of all processes of the room. A cgroup outlives its processes.
+func listCgroups() []string {
+	var cgroups []string
+	paths, _ := filepath.Glob("/proc/[0-9]*/cgroup") // the pattern is valid
+	for _, path := range paths {
+		if text, err := os.ReadFile(path); err == nil {
+			cgroups = append(cgroups, strings.Fields(string(text))...)
+		}
+	}
+	// The kernel reports an exiting process in the root cgroup.
+	cgroups = slices.DeleteFunc(cgroups, func(cgroup string) bool { return strings.HasSuffix(cgroup, ":/") })
+	slices.Sort(cgroups)
+	return slices.Compact(cgroups)
 }
 
 // more is what is in now and was not before.
@@ -167,7 +185,7 @@ func TestCleanup_IsTheKernelsWork(t *testing.T) {
 		"the process outside is told to stop": func(_ *testing.T, outside int) int { return -outside },
 	} {
 		t.Run(name, func(t *testing.T) {
-			before := look(t)
+			before, cgroups := look(t), listCgroups()
 			cmd, line := startVictim(t, 0)
 			if !strings.HasPrefix(line, "ready 1 0 reached") {
 				t.Fatalf("the victim says %q", line)
@@ -175,6 +193,14 @@ func TestCleanup_IsTheKernelsWork(t *testing.T) {
 			if got := more(look(t), before); len(got) < 5 {
 				t.Fatalf("the victim's world is too small to prove anything: %v", got)
 			}
+			if got := listCgroups(); !slices.Equal(got, cgroups) {
+				t.Errorf("the victim uses cgroups of its own: got %q, want %q", got, cgroups)
+			}
+			defer func() {
+				if t.Failed() {
+					t.Logf("left behind: %q", more(look(t), before))
+				}
+			}()
 			pid, sig := choose(t, cmd.Process.Pid), syscall.SIGKILL
 			if pid < 0 {
 				pid, sig = -pid, syscall.SIGTERM

@@ -50,6 +50,10 @@ func prepareRoom() error {
 	if err := unix.Mount("tmpfs", "/run", "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=755"); err != nil {
 		return fmt.Errorf("mount the room's /run: %w", err)
 	}
+	// POSIX shared memory belongs to the mount namespace, not to the IPC namespace.
+	if err := unix.Mount("tmpfs", "/dev/shm", "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=1777"); err != nil {
+		return fmt.Errorf("mount the room's /dev/shm: %w", err)
+	}
 	for _, dir := range []string{room.Dir, room.Dir + "/tmp", "/run/lock", "/run/netns"} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
