@@ -46,7 +46,7 @@ func newServer(t *testing.T, port, settings string, initdb ...string) *pair {
 	}
 	uid, _ := strconv.Atoi(u.Uid)
 	gid, _ := strconv.Atoi(u.Gid)
-	dir, err := os.MkdirTemp("/tmp", "pg") // short, since it has unix sockets
+	dir, err := os.MkdirTemp("", "pg") // short, since it has unix sockets
 	if err != nil {
 		t.Fatal(err)
 	}
