@@ -30,10 +30,13 @@ func (f *Fencer) Guards() []Guarded {
 }
 
 // watchdogCovers reports whether the target's own watchdog is trusted to reset it: a lost node that is without quorum
-// does that, so this partition must have it, and a member that hears that it is being fenced.
+// does that, so this partition must have it, and a member that hears that it is being fenced. This node needs no trust in
+// its own watcher, because it never lives to report a success.
 func (f *Fencer) watchdogCovers(op *operation) bool {
-	return f.watchdogWanted(op) && f.guarded(op) && !f.isReleased(op)
+	return f.watchdogWanted(op) && (f.isSelfFence(op) || f.guarded(op) && !f.isReleased(op))
 }
+
+func (f *Fencer) isSelfFence(op *operation) bool { return strings.EqualFold(op.req.Target, f.local) }
 
 // isReleased reports whether the target may be running resources although a clean shutdown has released its sbd watcher.
 func (f *Fencer) isReleased(op *operation) bool {
@@ -52,7 +55,8 @@ func explainRelease(target string) string {
 // watchdogWanted reports whether it would be trusted if the target had one.
 func (f *Fencer) watchdogWanted(op *operation) bool {
 	return f.config.Watchdog > 0 && op.req.Action != actionOn && f.view != nil && f.view.Quorum.Quorate &&
-		!strings.EqualFold(op.req.Target, f.local) && (f.config.WatchdogHosts == nil || contains(f.config.WatchdogHosts, op.req.Target))
+		(op.req.AllowSelf || !f.isSelfFence(op)) &&
+		(f.config.WatchdogHosts == nil || contains(f.config.WatchdogHosts, op.req.Target))
 }
 
 // guarded reports whether the incarnation that is to end had a guard when it was last heard. Of a node that was never seen
