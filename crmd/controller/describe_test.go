@@ -37,7 +37,7 @@ func (w *world) describe(o Output) string {
 	case LetGo:
 		return fmt.Sprintf("let go, reset=%v", o.Reset)
 	case Share:
-		if o.Entries[0].Name == "#feature-set" {
+		if name := o.Entries[0].Name; name == "#feature-set" || name == "#fence-race-proposal" {
 			return ""
 		}
 		return "share" + told(o.Entries)

@@ -121,7 +121,7 @@ type Planned struct {
 	Run   int
 	Graph *graph.Graph
 	// Load is how much each node runs, and more for a node that a fencing delay protects. When the cluster is cut into
-	// equal halves, it decides which one fences first.
+	// equal halves, it decides which one fences first. Before that, only two nodes need it.
 	Load map[string]int
 	Err  error
 	// Source names the file with the input of this run, "" when it was not kept.

@@ -33,7 +33,7 @@ func (m *Machine) routePlan(o effect.Output) bool {
 		m.documents.Count()
 		m.emit(Plan{Run: o.Run, Doc: m.buildSchedulerInput(o.NoLiveMigration)})
 	case plan.Accepted:
-		tell[attribute.Input](m, m.attributes, attribute.Planned{Unmanaged: o.Unmanaged})
+		tell[attribute.Input](m, m.attributes, attribute.Planned{Unmanaged: o.Unmanaged, Load: o.Load})
 		tell[ophistory.Input](m, m.histories, ophistory.Planned{Graph: o.Graph, Outdated: m.plans.IsPlanning()})
 		tell[migration.Input](m, m.migrations, migration.Planned{Graph: o.Graph})
 		tell[fence.Input](m, m.fences, fence.Planned{Graph: o.Graph, Load: o.Load, Reasons: o.FenceReasons})

@@ -35,7 +35,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	d := whatif.Plan(sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}, sched.Options{})
 	m, r := d.Model, d.Result
 	p = Plan{Graph: executable(r), Notes: account.Changes(r), Changes: changesOf(r), Banned: bannedBy(r)}
-	p.Load, p.Managed, p.Unmanaged = computeLoad(m, current, now), managedBy(r), listUnmanagedNodes(r)
+	p.Load, p.Managed, p.Unmanaged = computeLoad(r, current, now), managedBy(r), listUnmanagedNodes(r)
 	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
 	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
 	p.RemoteNodes, p.LeaseSteps, p.Relations = listRemoteNodes(r), listLeaseSteps(d), findRelations(r, p.Graph)

@@ -54,6 +54,26 @@ func TestSchedule_LoadCountsWhatANodeRunsAndPriorities(t *testing.T) {
 	}
 }
 
+// n2 is online, and loses the group to n1.
+func TestSchedule_LoadWithoutARaceFollowsThePlan(t *testing.T) {
+	const move = `<rsc_location id="m" rsc="web" node="n1" score="INFINITY"/>`
+	const block = `<rsc_ticket id="t" rsc="db" ticket="site"/><rsc_order id="o" first="db" then="web"/>`
+	for _, c := range []struct {
+		name, constraints string
+		n1, n2            int
+	}{{"a move", move, 2, 5}, {"a move whose start is blocked", move + block, 0, 0}} {
+		doc, err := cibxml.Parse(strings.NewReplacer("RUNS", running("vip", "site", "db"),
+			`in_ccm="false" crmd="offline" join="down"`, `in_ccm="true" crmd="online" join="member"`,
+			"</constraints>", c.constraints+"</constraints>").Replace(twoNodes))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p := Schedule(doc, time.Unix(1000000, 0)); p.Err != nil || p.Load["n1"] != c.n1 || p.Load["n2"] != c.n2 {
+			t.Errorf("%s: load %v, error %v; want %d and %d", c.name, p.Load, p.Err, c.n1, c.n2)
+		}
+	}
+}
+
 // Both nodes run as much, n2 what matters: with priority-fencing-delay the latter decides, as it does for the scheduler.
 func TestSchedule_LoadFollowsPriorityFencingDelay(t *testing.T) {
 	for _, delay := range []string{"0", "15s"} {

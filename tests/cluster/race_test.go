@@ -10,22 +10,38 @@ const seedOfShiftingLoad = 202
 
 // A partition of two nodes ends with one fence. If it includes the power switch, the nodes may rejoin without any.
 func TestTwoNodes_OneSurvivesAPartition(t *testing.T) {
-	checkPartitionOfTwo(t, seedOfShiftingLoad)
+	keepIdle := func(*Cluster) {}
+	checkPartitionOfTwo(t, seedOfShiftingLoad, keepIdle)
+	checkPartitionsOfTwo(t, keepIdle)
+}
+
+// During a transition, each side of a partition has its own idea of what runs where.
+func TestTwoNodes_OneSurvivesAPartitionDuringAMove(t *testing.T) {
+	checkPartitionsOfTwo(t, func(c *Cluster) {
+		drained := c.nodes[c.rng.IntN(2)]
+		c.admin.standby(drained, "on")
+		c.net.Run(c.between(50*time.Millisecond, time.Second))
+		c.net.At(time.Minute, func() { c.admin.standby(drained, "off") })
+	})
+}
+
+func checkPartitionsOfTwo(t *testing.T, prepare func(*Cluster)) {
 	left := number(t, "SIMULATE_RACES", 20)
 	for seed := uint64(0); left > 0; seed++ {
 		if s, _ := (&history{seed: seed}).site(); s.nodes == 2 && !s.harmless {
-			checkPartitionOfTwo(t, seed)
+			checkPartitionOfTwo(t, seed, prepare)
 			left--
 		}
 	}
 }
 
-func checkPartitionOfTwo(t *testing.T, seed uint64) {
+func checkPartitionOfTwo(t *testing.T, seed uint64, prepare func(*Cluster)) {
 	s, _ := (&history{seed: seed}).site()
 	s.adaptsRaceDelay = true
 	c := newCluster(seed, s, nil)
 	c.form()
 	c.net.Run(20 * time.Second)
+	prepare(c)
 	began, length := c.now(), c.between(3*time.Second, 40*time.Second)
 	if seed%2 == 0 {
 		c.supply.brokenUntil = began.Add(length)

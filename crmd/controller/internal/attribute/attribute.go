@@ -51,6 +51,11 @@ type (
 	}
 	// Restore writes the attributes of a remote node, which may have been set before it had a status.
 	Restore struct{ Node string }
+	// Planned follows a plan that is going to be carried out.
+	Planned struct {
+		Unmanaged []string       // the nodes on which unmanaged resources are active
+		Load      map[string]int // each node's weight in a fence race
+	}
 )
 
 func (Wake) input()          {}
@@ -63,6 +68,7 @@ func (FencesLearned) input() {}
 func (Forget) input()        {}
 func (End) input()           {}
 func (Restore) input()       {}
+func (Planned) input()       {}
 
 // Package remote asks for both as outputs.
 func (End) Effect()     {}
@@ -127,6 +133,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.set(now, in.Update)
 	case Received:
 		m.publish(m.Store.Merge(now, m.holdLateEntries(in.Entries)))
+		m.confirmRaceWinner(now, in.Entries)
 	case Writer:
 		if in.Leads {
 			m.dropStaleStatus()
@@ -159,6 +166,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		}
 	case Planned:
 		m.updateMarks(now, in.Unmanaged)
+		m.proposeRaceWinner(now, in.Load)
 	case Failed:
 		m.countFailure(now, in)
 	case ClearFailures:

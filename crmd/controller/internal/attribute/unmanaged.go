@@ -9,11 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 )
 
-// Planned names the nodes on which the scheduler has found unmanaged resources active.
-type Planned struct{ Unmanaged []string }
-
-func (Planned) input() {}
-
 // updateMarks leaves the mark of a node alone while its state is unknown. A minority clears none, because the node may
 // be running in the other partition.
 func (m *Machine) updateMarks(now time.Time, unmanaged []string) {

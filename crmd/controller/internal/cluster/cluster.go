@@ -160,6 +160,18 @@ func (s *State) IsMarked(name string) bool {
 	return isSet
 }
 
+// RaceWinner is the cluster-wide attribute that names the winner of a fence race between two nodes.
+const RaceWinner = "#fence-race-winner"
+
+// FindRaceWinner returns that node, "" if the nodes have not agreed on one, or are more than two.
+func (s *State) FindRaceWinner() string {
+	winner, _ := s.AttrStore.Get(RaceWinner, api.ClusterScope)
+	if len(s.View.Nodes) != 2 || s.NodeID(winner) == 0 {
+		return ""
+	}
+	return winner
+}
+
 // IsUnclean reports whether a cluster node that is not online may still be running resources, so that it has to be
 // fenced. A node that has never joined has no entry in the configuration.
 func (s *State) IsUnclean(name string) bool {

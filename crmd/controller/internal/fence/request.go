@@ -137,11 +137,14 @@ func (s *side) add(n api.ConfiguredNode, load int) {
 // losesFenceRace reports whether this partition lets the other go first. If the missing nodes may have as many votes,
 // both sides fence each other. The one that runs more wins, or else the one with the lowest id.
 //
-// The load is that of the first attempt in this view. Later each side sees only its own changes, and both could find
-// that they win, or that they lose.
+// Each side sees only its own changes, so both could find that they win, or that they lose. Two nodes therefore agree
+// on the winner in advance. Without an agreement, the load is that of the first attempt in this view.
 func (m *Machine) losesFenceRace() bool {
 	if m.raceLoad == nil || m.raceRing != m.c.View.Ring {
 		m.raceRing, m.raceLoad = m.c.View.Ring, m.plan.Load
+		if winner := m.c.FindRaceWinner(); winner != "" {
+			m.raceLoad = map[string]int{winner: 1}
+		}
 	}
 	ours, theirs := side{lowest: 1 << 16}, side{lowest: 1 << 16}
 	for _, n := range m.c.View.Nodes {
