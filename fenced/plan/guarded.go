@@ -30,8 +30,8 @@ func (f *Fencer) Guards() []Guarded {
 }
 
 // watchdogCovers reports whether the target's own watchdog is trusted to reset it: a lost node that is without quorum
-// does that, so this partition must have it, and a member that hears that it is being fenced. This node needs no trust in
-// its own watcher, because it never lives to report a success.
+// does that, so this partition must have it, and a member that hears that it is being fenced. This node's own watcher
+// need not be trusted, because a fence of this node never reports a success.
 func (f *Fencer) watchdogCovers(op *operation) bool {
 	return f.watchdogWanted(op) && (f.isSelfFence(op) || f.guarded(op) && !f.isReleased(op))
 }
