@@ -121,7 +121,8 @@ type Planned struct {
 	Run   int
 	Graph *graph.Graph
 	// Load is how much each node runs, and more for a node that a fencing delay protects. When the cluster is cut into
-	// equal halves, it decides which one fences first. Before that, only two nodes need it.
+	// equal halves, it decides which one fences first.
+	// It is nil if more than two members are online and none is unclean.
 	Load map[string]int
 	Err  error
 	// Source names the file with the input of this run, "" when it was not kept.
