@@ -54,15 +54,19 @@ func TestSchedule_LoadCountsWhatANodeRunsAndPriorities(t *testing.T) {
 	}
 }
 
-// n2 is online, and loses the group to n1.
+// n2 is online, and the group belongs on n1.
 func TestSchedule_LoadWithoutARaceFollowsThePlan(t *testing.T) {
 	const move = `<rsc_location id="m" rsc="web" node="n1" score="INFINITY"/>`
 	const block = `<rsc_ticket id="t" rsc="db" ticket="site"/><rsc_order id="o" first="db" then="web"/>`
 	for _, c := range []struct {
-		name, constraints string
-		n1, n2            int
-	}{{"a move", move, 2, 5}, {"a move whose start is blocked", move + block, 0, 0}} {
-		doc, err := cibxml.Parse(strings.NewReplacer("RUNS", running("vip", "site", "db"),
+		name, constraints, history string
+		n1, n2                     int
+	}{
+		{"a move", move, running("vip", "site", "db"), 2, 5},
+		{"a stop", move + block, running("vip", "site", "db"), 0, 0},
+		{"a blocked start", move + block, "", 0, 0},
+	} {
+		doc, err := cibxml.Parse(strings.NewReplacer("RUNS", c.history,
 			`in_ccm="false" crmd="offline" join="down"`, `in_ccm="true" crmd="online" join="member"`,
 			"</constraints>", c.constraints+"</constraints>").Replace(twoNodes))
 		if err != nil {

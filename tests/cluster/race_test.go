@@ -15,14 +15,19 @@ func TestTwoNodes_OneSurvivesAPartition(t *testing.T) {
 	checkPartitionsOfTwo(t, keepIdle)
 }
 
-// During a transition, each side of a partition has its own idea of what runs where.
+// seedOfDivergingPlans has both sides of the partition find that they run more.
+const seedOfDivergingPlans = 461
+
+// During a transition, the sides of a partition can differ on what runs where.
 func TestTwoNodes_OneSurvivesAPartitionDuringAMove(t *testing.T) {
-	checkPartitionsOfTwo(t, func(c *Cluster) {
+	beginMove := func(c *Cluster) {
 		drained := c.nodes[c.rng.IntN(2)]
 		c.admin.standby(drained, "on")
 		c.net.Run(c.between(50*time.Millisecond, time.Second))
 		c.net.At(time.Minute, func() { c.admin.standby(drained, "off") })
-	})
+	}
+	checkPartitionOfTwo(t, seedOfDivergingPlans, beginMove)
+	checkPartitionsOfTwo(t, beginMove)
 }
 
 func checkPartitionsOfTwo(t *testing.T, prepare func(*Cluster)) {
