@@ -65,6 +65,10 @@ func Run(ctx context.Context, name string, p ocf.Process) int {
 			p.Args = p.Args[1:]
 			return postgres.Mend(ctx, p)
 		}
+		if p.Args[0] == postgres.CheckPrimaryFlag {
+			p.Args = p.Args[1:]
+			return postgres.CheckPrimary(ctx, p)
+		}
 		name, p.Args = p.Args[0], p.Args[1:]
 	}
 	if name == dlm.StonithName {

@@ -130,6 +130,11 @@ func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all
 		f.whole = true
 	}
 	if x.call.Action != "notify" && x.diskWatch().unanswered() == 0 && c.other == "" {
+		if f.primary && x.isPostgres() { // it may have been reverted without a start
+			if err := x.watermarks().applyMarks(ctx, c); err != nil {
+				x.call.Logf("%v", err)
+			}
+		}
 		if f.streaming && f.source == c.record.Primary {
 			if err := x.watermarks().boundWatermark(ctx, c.record, f.source); err != nil {
 				x.call.Logf("%v", err)
@@ -203,9 +208,12 @@ func (x supervisor) attendPrimary(ctx context.Context, c configuration, f facts,
 ) error {
 	var alarms []string
 	c, ruleErr := x.quorum().keepRule(ctx, c, f, all)
-	if errors.Is(ruleErr, errNotApplied) {
+	switch {
+	case errors.Is(ruleErr, errReverted):
+		return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %v", ruleErr)
+	case errors.Is(ruleErr, errNotApplied):
 		alarms = append(alarms, ruleErr.Error())
-	} else if ruleErr != nil {
+	case ruleErr != nil:
 		x.call.Logf("%v", ruleErr)
 	}
 	x.election().remember(ctx, c, all)
@@ -228,6 +236,7 @@ func (x supervisor) tend(ctx context.Context, c configuration, f facts, m arbitr
 	case !slices.ContainsFunc(all, func(o arbitration.Member) bool { return o.Primary && o.Node == f.source }):
 	case own >= 0 && all[own].Renew:
 		return x.resyncer().resync(ctx, c, m, f.source, requested)
+	case x.programs().reconnectState() == reconnectBlocked: // the primary does not answer, or was reverted
 	case x.engine.strayed(ctx, f, m.Actual(), f.source):
 		return x.resyncer().resync(ctx, c, m, f.source, diverged)
 	case x.engine.forsaken(ctx, f, f.source):

@@ -51,6 +51,7 @@ func newMachines(t *testing.T, settings string, nodes ...string) *testCluster {
 		"--wal-segsize=1")
 	c := &testCluster{pair: p, nodes: nodes, online: slices.Clone(nodes), meta: map[string]string{},
 		attrs: map[[2]string]string{}, properties: map[string]*cibxml.Element{}}
+	installAgent(t, filepath.Dir(p.own))
 	c.params = map[string]string{"disk_limit": "100"}
 	for _, node := range nodes {
 		p.run("mkdir", c.dir(node))

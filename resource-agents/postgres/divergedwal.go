@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,13 +31,13 @@ type savedWAL struct {
 // saveDivergedWAL copies the WAL that a primary lacks to a new directory in PGDATA.diverged. It fails only if the
 // primary does not answer. A full or broken disk is logged, and does not keep the replica from returning.
 func (x baseBackup) saveDivergedWAL(ctx context.Context, primary string) error {
-	now, history, err := x.wal().timelines(ctx, primary)
+	source, err := x.wal().identifyNode(ctx, primary)
 	if err != nil {
 		return err
 	}
 	wal, term := x.wal().listWAL(), x.wal().newestTerm(false)
-	own := append(wal.forks(term), fork{term, math.MaxUint64})
-	at := findDivergence(own, append(parseForks(history), fork{now, math.MaxUint64}))
+	own := wal.history(fork{term, anyPosition})
+	at := findDivergence(own, append(parseForks(source.historyFile), fork{source.timeline, anyPosition}))
 	segments := wal.listSegmentsFrom(own, at)
 	target := fmt.Sprintf("%s.diverged/timeline-%d-from-%X-%X", x.data, term, at>>32, uint32(at))
 	if len(segments) == 0 || exists(target) {

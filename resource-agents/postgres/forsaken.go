@@ -13,12 +13,12 @@ func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool 
 	if f.receiver != 0 || f.position == 0 || !f.whole { // it asks for WAL only after it has replayed its own
 		return false
 	}
-	now, history, err := x.wal().timelines(ctx, primary)
+	source, err := x.wal().identifyNode(ctx, primary)
 	if err != nil {
 		return false
 	}
 	out, err := x.programs().remote(ctx, primary, "dbname=postgres",
-		x.wal().lackingSQL(parseForks(history), now, x.wal().newestTerm(false), f.position))
+		x.wal().lackingSQL(parseForks(source.historyFile), source.timeline, x.wal().newestTerm(false), f.position))
 	// the role may not list WAL files
 	if err != nil && strings.Contains(x.process().recentFatal(), "has already been removed") {
 		out, err = "t", nil

@@ -79,7 +79,11 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 			h.Slots = x.reports[x.node].Slots
 		}
 	}
-	errs = append(errs, x.programs().writeServiceFile())
+	reconnect := x.programs().reconnectState()
+	if x.followsPrimary {
+		reconnect = cmp.Or(reconnect, reconnectAllowed)
+	}
+	errs = append(errs, x.programs().writeServiceFile(reconnect))
 	if f.primary {
 		h.Alarms = append(h.Alarms, x.quorum().checkKinds(ctx)...)
 		errs = append(errs, x.inspector().inspectCommits(ctx, f, &h),
@@ -177,7 +181,7 @@ func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.He
 		h.Stream = arbitration.Connecting
 	default:
 		h.Stream = arbitration.Disconnected
-		if _, _, refused := x.wal().timelines(ctx, f.source); refused != nil {
+		if _, refused := x.engine.apart(ctx, f, x.engine.term(f), f.source); refused != nil {
 			h.StreamError = connectionCause(refused)
 		} else {
 			h.StreamError = cmp.Or(x.process().recentFatal(), "see the server's log")

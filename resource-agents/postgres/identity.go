@@ -24,15 +24,27 @@ import (
 // the agent's server defines, so a copy cannot connect. And the primary does not count a node while the connections
 // under its name contradict what the node reports.
 
-const serviceName = "holdfast_cluster_member"
+const (
+	serviceName   = "holdfast_cluster_member"
+	serviceHeader = "[" + serviceName + "]\n"
+)
 
 func (x programs) serviceFile() string { return x.call.StateFile(".pg_service.conf") }
 
 // writeServiceFile defines the service. The file replaces the user's own service file, so it contains that too.
-func (x programs) writeServiceFile() error {
+// Only the check itself ends reconnectBlocked, unless the check is disabled.
+func (x programs) writeServiceFile(state reconnectState) error {
 	own, _ := x.dir().readUserFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"),
 		x.home()+"/.pg_service.conf"))
-	return x.dir().writeState(x.serviceFile(), "["+serviceName+"]\n\n"+string(own))
+	old, _ := os.ReadFile(x.serviceFile())
+	if state != reconnectUnchecked {
+		state = cmp.Or(readReconnectState(bytes.NewReader(old)), state)
+	}
+	text := serviceHeader + string(state) + "\n" + string(own)
+	if text == string(old) { // a second read could see a newer result of the check, and undo it
+		return nil
+	}
+	return x.dir().writeState(x.serviceFile(), text)
 }
 
 // hasServiceFile reports whether the running server knows the service. One that was started by hand does not.

@@ -1,11 +1,15 @@
 package postgres
 
 import (
+	"context"
+	"fmt"
 	"os"
+	"os/exec"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 )
 
@@ -13,9 +17,25 @@ import (
 // interrupted test its servers. Without CAP_SYS_ADMIN the lab would use a user namespace, which lacks the user
 // postgres.
 func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == CheckPrimaryFlag {
+		CheckPrimary(context.Background(), ocf.Process{Args: os.Args[2:], Env: os.LookupEnv, Stderr: os.Stderr})
+		os.Exit(1) // restore_command ignores the status, and the race detector sleeps before a status of 0
+	}
 	hasSysAdmin, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_SYS_ADMIN, 0, 0, 0)
 	if os.Getuid() == 0 && hasSysAdmin == 1 {
 		lab.Main(m.Run)
 	}
 	m.Run()
+}
+
+// installAgent copies this program to a directory that the server's user may enter.
+func installAgent(t *testing.T, dir string) {
+	t.Helper()
+	path := dir + "/agent"
+	out, err := exec.Command("install", fmt.Sprintf("/proc/%d/exe", os.Getpid()), path).CombinedOutput()
+	if err != nil {
+		t.Fatalf("cannot copy the test program: %v: %s", err, out)
+	}
+	agentProgram = func() (string, error) { return path, nil }
+	t.Cleanup(func() { agentProgram = os.Executable })
 }

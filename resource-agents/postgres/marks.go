@@ -132,7 +132,7 @@ func (x peers) clearMarks(ctx context.Context, c configuration) error {
 	return err
 }
 
-// applyMarks raises the watermark of a stopped server to the position that the cluster has for its node.
+// applyMarks raises the watermark to the position that the cluster has for this node.
 func (x watermarks) applyMarks(ctx context.Context, c configuration) error {
 	marks := positionMarks{Positions: map[string]uint64{}}
 	err := x.readMarks(ctx, c, &marks)

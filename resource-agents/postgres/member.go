@@ -130,15 +130,21 @@ func (x election) lockNow(ctx context.Context, next string) error {
 	var f facts
 	var c configuration
 	var all []arbitration.Member
+	var hasConflict bool
 	err := together(
 		func() (err error) { f, err = x.engine.detach(ctx); return err },
+		func() error {
+			hasConflict = x.isPostgres() && next != x.node && x.wal().conflictsWithCandidate(ctx, next)
+			return nil
+		},
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err })
 	if err != nil {
 		return err
 	}
 	m, err := x.locked(ctx, f, c.record, all)
-	if err != nil || m.IsRestored() { // only a primary is certain to have the commits that a restored member lacks
+	// Only a primary is certain to have the commits that a restored member lacks.
+	if err != nil || m.IsRestored() || hasConflict {
 		return err
 	}
 	if next == c.record.Primary { // its promotion may be in flight, and this lock would confirm its commits
@@ -168,6 +174,9 @@ func (x resyncer) follow(ctx context.Context, c configuration, f facts, m arbitr
 	if x.isPostgres() {
 		if err := x.archive().disownHorizon(f.position); err != nil {
 			return err
+		}
+		if err := x.programs().writeServiceFile(reconnectAllowed); err != nil {
+			x.call.Logf("cannot enable the check before a reconnect: %v", err) // the next monitor retries
 		}
 	}
 	x.engine.retire(ctx)
@@ -201,6 +210,10 @@ func checkOverwrite(c configuration, m arbitration.Member, kind arbitration.Kind
 	return nil
 }
 
+func (x resyncer) adviseReinit(cause error) error {
+	return fmt.Errorf("%w. To replace it: hcs database reinit %s %s", cause, x.rsc, x.node)
+}
+
 // resync replaces this replica's data with the primary's, by a rewind if it has only diverged.
 func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Member, primary string,
 	cause resyncCause,
@@ -210,7 +223,7 @@ func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Mem
 		err = x.watermarks().checkAcknowledged(ctx, c, primary)
 	}
 	if err != nil {
-		return fmt.Errorf("%w. To replace it: hcs database reinit %s %s", err, x.rsc, x.node)
+		return x.adviseReinit(err)
 	}
 	x.call.Logf("replacing the data with that of %s: %s", primary, cause)
 	m.Source = primary

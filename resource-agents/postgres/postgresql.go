@@ -124,7 +124,8 @@ func (x postgreSQL) serve(ctx context.Context, source, slot string, more ...stri
 	if err == nil && x.process().postmaster() == 0 {
 		err = errors.Join(x.wal().mendSegments(), x.wal().removeUnusableHistories(), x.slots().noteSlotsOfPrimary())
 	}
-	if err = errors.Join(err, x.programs().writeServiceFile(), x.programs().createStatsDirectory()); err != nil {
+	err = errors.Join(err, x.programs().writeServiceFile(reconnectUnchecked), x.programs().createStatsDirectory())
+	if err != nil {
 		return err
 	}
 	args := append(x.programs().serverArgs(), more...)
@@ -143,7 +144,8 @@ func (x postgreSQL) serve(ctx context.Context, source, slot string, more ...stri
 func (x postgreSQL) startAsPrimary(ctx context.Context) error {
 	removeIfExists(x.file("standby.signal"))
 	removeIfExists(x.file("recovery.signal"))
-	if err := errors.Join(x.programs().writeServiceFile(), x.programs().createStatsDirectory()); err != nil {
+	err := errors.Join(x.programs().writeServiceFile(reconnectUnchecked), x.programs().createStatsDirectory())
+	if err != nil {
 		return err
 	}
 	return x.config().launchWithSettings(ctx, func() error {

@@ -23,10 +23,11 @@ func (x restorer) restoreScript() string { return x.call.StateFile(".restore") }
 
 func shellQuote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-// restoreGate is the restore_command of the server.
+// restoreGate is the restore_command of the server. If it finds no file, the server may connect to the primary next.
 func (x restorer) restoreGate() string {
-	script := strings.ReplaceAll(shellQuote(x.restoreScript()), "%", "%%")
-	return "test -e " + script + " && /bin/sh " + script + " %f %p %r"
+	escape := strings.NewReplacer("%", "%%").Replace
+	return fmt.Sprintf("test -e %[1]s && /bin/sh %[1]s %%f %%p %%r || { status=$?; %[2]s %%f; exit $status; }",
+		escape(shellQuote(x.restoreScript())), escape(x.programs().reconnectCheckCommand()))
 }
 
 // expandCommand replaces the placeholders of an archive_command or a restore_command.

@@ -65,6 +65,9 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 	if err := x.set(ctx, "primary_conninfo", "", "primary_slot_name", "", "synchronous_standby_names", unready); err != nil {
 		return facts{}, err
 	}
+	if err := x.programs().writeServiceFile(reconnectUnchecked); err != nil {
+		x.call.Logf("cannot disable the check before a reconnect: %v", err)
+	}
 	for since := time.Now(); ; {
 		f, err := x.facts(ctx)
 		switch {

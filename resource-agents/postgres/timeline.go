@@ -7,8 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -104,45 +102,28 @@ func (x postgreSQL) prepare(r arbitration.Record, m arbitration.Member) (arbitra
 	return next, x.wal().unreserve, x.wal().reserve(x.wal().newestTerm(false)+1, next.Term-1)
 }
 
-// apart reports whether this node has replayed writes that are not in the primary's history.
+// apart reports whether this node has replayed writes that are not in the primary's history. It returns errRetained if
+// the history does not explain the difference: pg_rewind would then begin at the wrong position.
 func (x postgreSQL) apart(ctx context.Context, f facts, term uint64, primary string) (bool, error) {
-	now, history, err := x.wal().timelines(ctx, primary)
-	if err != nil || now <= 1 {
-		return now < term, err
+	source, err := x.wal().identifyNode(ctx, primary)
+	if err != nil {
+		return false, err
+	}
+	w := x.wal().listWAL()
+	if isChecked := f.streaming && f.source == primary; !isChecked {
+		if err := w.checkSource(ctx, fork{term, f.replayed}, source); err != nil {
+			return false, x.resyncer().adviseReinit(fmt.Errorf("%w; %w", err, errRetained))
+		}
+	}
+	if source.timeline <= 1 {
+		return source.timeline < term, nil
 	}
 	// A restore by hand can use the number of a timeline again, with another history.
-	own, theirs := x.wal().listWAL().forks(term), parseForks(history)
+	own, theirs := w.forks(term), parseForks(source.historyFile)
 	if !slices.Equal(own, theirs[:min(len(own), len(theirs))]) {
 		return true, nil
 	}
-	if now == term {
-		return false, nil
-	}
-	return forked(history, term, f.replayed), nil
-}
-
-// timelines asks another server for its timeline and the history of that.
-func (x timelineFiles) timelines(ctx context.Context, node string) (now uint64, history string, err error) {
-	out, err := x.programs().remote(ctx, node, "replication=true", "IDENTIFY_SYSTEM")
-	if err != nil {
-		return 0, "", fmt.Errorf("cannot get the timeline history from %s: %w", node, err)
-	}
-	c := strings.Split(out, "|")
-	if len(c) < 2 {
-		return 0, "", fmt.Errorf("unexpected status from %s: %q", node, out)
-	}
-	if c[0] != x.dir().system() {
-		return 0, "", x.peers().anotherDatabase(node, c[0])
-	}
-	if now, _ = strconv.ParseUint(c[1], 10, 64); now <= 1 {
-		return now, "", nil
-	}
-	if history, err = x.programs().remote(ctx, node, "replication=true",
-		fmt.Sprintf("TIMELINE_HISTORY %d", now)); err != nil {
-		return 0, "", fmt.Errorf("cannot get the timeline history from %s: %w", node, err)
-	}
-	_, history, _ = strings.Cut(history, "|")
-	return now, strings.ReplaceAll(history, `\x0a`, "\n"), nil
+	return source.timeline != term && forked(source.historyFile, term, f.replayed), nil
 }
 
 // forked reports whether a history has left a term before a position.

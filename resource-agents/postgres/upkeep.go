@@ -69,10 +69,14 @@ func parseNames(text, primary string) arbitration.Rule {
 }
 
 // correctRecord makes the record true again after an administrator has changed the primary behind the agent's back.
-func (x quorum) correctRecord(ctx context.Context, c configuration, f facts) (configuration, error) {
+func (x quorum) correctRecord(ctx context.Context, c configuration, f facts, all []arbitration.Member,
+) (configuration, error) {
 	next := c.record
 	next.Term = max(next.Term, x.engine.term(f)) // a restore by hand begins a timeline
 	if next.Copies > 1 && !parseNames(f.names, x.node).Implies(next.Rule) {
+		if err := x.watermarks().checkAgainstReplicas(ctx, c.record, all); err != nil {
+			return c, err
+		}
 		x.call.Logf("synchronous_standby_names was changed to %s; no replica counts as synchronous until it has "+
 			"caught up", quote(f.names))
 		next.Rule = arbitration.Rule{Copies: 1, Members: []string{x.node}}
@@ -90,7 +94,7 @@ func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []ar
 	if err != nil || !quorate || x.peers().undecided(ctx, c, here) { // the others may have agreed on something else
 		return c, err
 	}
-	if c, err = x.correctRecord(ctx, c, f); err != nil {
+	if c, err = x.correctRecord(ctx, c, f, all); err != nil {
 		return c, err
 	}
 	here = slices.DeleteFunc(here, func(name string) bool { i := at(all, name); return name == x.node || i < 0 || all[i].Dead })
@@ -106,6 +110,14 @@ func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []ar
 	present, err := x.present(ctx, slices.DeleteFunc(slices.Clone(here), func(name string) bool { return all[at(all, name)].Term == 0 }), c.record.Members)
 	if err != nil {
 		return c, err
+	}
+	// Right after a promotion, no replica has WAL that this server could have lost.
+	if !exists(x.election().turnFile()) {
+		isPresent := func(m arbitration.Member) bool { return slices.Contains(present, m.Node) }
+		absent := slices.DeleteFunc(slices.Clone(all), isPresent)
+		if err := x.watermarks().checkAgainstReplicas(ctx, c.record, absent); err != nil {
+			return c, err
+		}
 	}
 	if c, err = x.adapt(ctx, c, parseNames(f.names, x.node), present); err != nil {
 		return c, err

@@ -16,6 +16,9 @@ const (
 	maxRecordSize   = 1 << 30
 )
 
+// anyPosition is after every position in the WAL.
+const anyPosition = 1<<64 - 1
+
 // walDirectory is a listing of pg_wal.
 type walDirectory struct {
 	path        string

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -171,16 +170,12 @@ func (x watermarks) boundWatermark(ctx context.Context, r arbitration.Record, pr
 	if !x.readWatermark().Unbounded {
 		return nil
 	}
-	out, err := x.programs().remote(ctx, primary, "replication=true", "IDENTIFY_SYSTEM")
-	c := strings.Split(out, "|")
-	if err != nil || len(c) < 3 {
-		return fmt.Errorf("cannot get the position of %s: %q: %w", primary, out, err)
+	source, err := x.wal().identifyNode(ctx, primary)
+	if err != nil {
+		return err
 	}
 	w := arbitration.Watermark{Generation: r.Generation}
-	w.Position = lsn(c[2])
-	if _, err := fmt.Sscan(c[1], &w.Timeline); err != nil {
-		return fmt.Errorf("invalid timeline from %s: %q", primary, out)
-	}
+	w.Timeline, w.Position = source.timeline, source.position
 	return x.writeWatermark(w)
 }
 

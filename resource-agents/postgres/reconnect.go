@@ -1,0 +1,167 @@
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+// A replica reconnects by itself, also in maintenance mode, so no action of the agent can check the primary first. But
+// PostgreSQL runs restore_command before each attempt, and libpq reads the service file for each connection. So
+// restore_command runs checkSource, and switches an invalid setting in that file on and off.
+
+// reconnectState is the line after the header of the service file.
+type reconnectState string
+
+const (
+	// reconnectUnchecked is for elections, in which the agent chooses and checks each source itself.
+	reconnectUnchecked reconnectState = ""
+	// These two differ in one byte, so that one overwrites the other atomically.
+	reconnectAllowed reconnectState = "#" + blockingSetting
+	reconnectBlocked reconnectState = " " + blockingSetting
+
+	blockingSetting = "target_session_attrs=blocked_until_holdfast_has_checked_the_primary"
+)
+
+// CheckPrimaryFlag makes this program run CheckPrimary.
+const CheckPrimaryFlag = "--check-postgres-primary"
+
+// checkTimeout limits each query of the check.
+const checkTimeout = 15 * time.Second
+
+// agentProgram returns the path of this program. Tests replace it.
+var agentProgram = os.Executable
+
+func readReconnectState(serviceFile io.ReaderAt) reconnectState {
+	line := make([]byte, len(reconnectAllowed))
+	_, _ = serviceFile.ReadAt(line, int64(len(serviceHeader))) // a shorter file matches neither state
+	if state := reconnectState(line); state == reconnectAllowed || state == reconnectBlocked {
+		return state
+	}
+	return reconnectUnchecked
+}
+
+func writeReconnectState(serviceFile io.WriterAt, state reconnectState) error {
+	_, err := serviceFile.WriteAt([]byte(state), int64(len(serviceHeader)))
+	return err
+}
+
+func (x programs) reconnectState() reconnectState {
+	text, _ := os.ReadFile(x.serviceFile())
+	return readReconnectState(bytes.NewReader(text))
+}
+
+// reconnectCheckCommand is the shell command that runs the check, without its last argument.
+func (x programs) reconnectCheckCommand() string {
+	// Without either program, the server logs each failure of the command.
+	self, _ := agentProgram()
+	psql, _ := x.program("psql")
+	return fmt.Sprintf(`grep -qs %s "$PGSERVICEFILE" && %s %s %s`, blockingSetting, shellQuote(self),
+		CheckPrimaryFlag, shellQuote(psql))
+}
+
+// CheckPrimary decides whether a replica may connect to its primary. The server runs it in the data directory, with the
+// path of psql and the name of the file that restore_command has not found.
+func CheckPrimary(ctx context.Context, p ocf.Process) int {
+	if len(p.Args) != 2 {
+		fmt.Fprintf(p.Stderr, "%s: expected the path of psql and the name of a WAL file\n", CheckPrimaryFlag)
+		return int(ocf.ErrArgs)
+	}
+	serviceFile, _ := p.Env("PGSERVICEFILE")
+	check := reconnectCheck{timelineFiles{&instance{data: "."}}, p.Args[0], readPrimaryConninfo()}
+	if err := check.run(ctx, serviceFile, p.Args[1]); err != nil {
+		fmt.Fprintf(p.Stderr, "holdfast: cannot reconnect to the primary: %v\n", err)
+		return int(ocf.ErrGeneric)
+	}
+	return 0
+}
+
+type reconnectCheck struct {
+	files          timelineFiles
+	psql, conninfo string
+}
+
+var conninfoSetting = regexp.MustCompile(`(?m)^\s*primary_conninfo\s*=\s*'((?:[^']|'')*)'`)
+
+// readPrimaryConninfo needs no login, which the server may refuse. ALTER SYSTEM doubles quotes and backslashes.
+func readPrimaryConninfo() (conninfo string) {
+	text, _ := os.ReadFile("postgresql.auto.conf")
+	for _, match := range conninfoSetting.FindAllSubmatch(text, -1) {
+		conninfo = strings.NewReplacer("''", "'", `\\`, `\`).Replace(string(match[1]))
+	}
+	return conninfo
+}
+
+// run writes to the file that it has opened, so its result is void once the agent has replaced that file.
+func (c reconnectCheck) run(ctx context.Context, serviceFile, wanted string) error {
+	if !isSegmentName(wanted) || !strings.Contains(c.conninfo, "service="+serviceName) {
+		return nil
+	}
+	f, err := os.OpenFile(serviceFile, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if readReconnectState(f) == reconnectUnchecked {
+		return nil
+	}
+	if err := writeReconnectState(f, reconnectBlocked); err != nil {
+		return err
+	}
+	if err := c.compareUntilReconfigured(ctx, wanted); err != nil {
+		return err
+	}
+	return writeReconnectState(f, reconnectAllowed)
+}
+
+// compareUntilReconfigured does not let a lost primary delay the failover: replay waits for restore_command.
+func (c reconnectCheck) compareUntilReconfigured(ctx context.Context, wanted string) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	result := make(chan error, 1)
+	go func() { result <- c.compare(ctx, wanted) }()
+	for readPrimaryConninfo() == c.conninfo {
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+	cancel()
+	<-result
+	return errors.New("primary_conninfo has changed")
+}
+
+func (c reconnectCheck) compare(ctx context.Context, wanted string) error {
+	w, end := c.files.listWAL(), fork{c.files.newestTerm(false), anyPosition}
+	// The replica has a newer timeline's history from a checked source, and no WAL of it that it could lose.
+	if newest := c.files.newestTerm(true); newest > end.timeline && w.forks(newest) != nil {
+		return nil
+	}
+	sample := w.readLastSample(w.history(end), end.at)
+	if w.segmentStart(wanted) < w.floor(sample.start) { // it is replaying its own WAL, and does not connect yet
+		return nil
+	}
+	primary, err := identifyServer(ctx, c.query)
+	if err != nil {
+		return err
+	}
+	return w.checkSource(ctx, fork{end.timeline, sample.end()}, primary)
+}
+
+// query connects with the settings and the environment of the WAL receiver, so it can log in whenever that can.
+func (c reconnectCheck) query(ctx context.Context, settings, statement string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	conninfo := c.conninfo + " target_session_attrs=any application_name=holdfast " + settings
+	return output(exec.CommandContext(ctx, c.psql, "-XAtqw", "-d", conninfo, "-c", statement))
+}

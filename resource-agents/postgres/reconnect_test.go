@@ -1,0 +1,80 @@
+package postgres
+
+import (
+	"context"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// breakStream terminates the WAL senders of nodeA, and waits for a new one without running any action.
+func (c *testCluster) breakStream() {
+	c.t.Helper()
+	const sender = "select pid from pg_stat_replication where state = 'streaming'"
+	old := c.ask(nodeA, sender)
+	c.ask(nodeA, "select pg_terminate_backend(pid) from pg_stat_replication")
+	c.awaitUnmonitored("the replica reconnects", func() bool {
+		pid := c.ask(nodeA, sender)
+		return pid != "" && pid != old
+	})
+}
+
+func TestReconnect_NeedsNoAgentAndNoPrivilege(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	for _, writes := range []string{"insert into t values (1)", "select pg_switch_wal()",
+		"select pg_logical_emit_message(false, 'spans segments', repeat('x', 3000000))"} {
+		c.ask(nodeA, writes)
+		c.breakStream()
+	}
+
+	c.ask(nodeA, "create role streamer login replication")
+	c.params["replication_user"], c.params["conninfo"] = "streamer", `password='a\'b\\c'`
+	c.awaitAnswer(nodeA, "select usename from pg_stat_replication where state = 'streaming'", "streamer")
+	c.breakStream()
+	if log := c.readLog(nodeB); strings.Contains(log, "cannot reconnect") {
+		t.Errorf("a check has failed:\n%s", log)
+	}
+	wantText(t, "the primary's log", c.readLog(nodeA), "permission denied for function pg_read_binary_file")
+}
+
+func TestReconnect_DoesNotHoldUpAFailover(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.params["conninfo"] = "connect_timeout=0"
+	c.awaitAnswer(nodeB, "select conninfo like '%connect_timeout=0%' from pg_stat_wal_receiver", "t")
+	if err := c.call(nodeA, "hang", func(_ context.Context, x *instance) error {
+		return syscall.Kill(x.process().postmaster(), syscall.SIGSTOP)
+	}); err != nil {
+		t.Fatal(err)
+	}
+	c.run("sh", "-c", "kill "+c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
+	c.awaitUnmonitored("the check waits for the primary", func() (isBlocked bool) {
+		_ = c.call(nodeB, "state", func(_ context.Context, x *instance) error {
+			isBlocked = x.programs().reconnectState() == reconnectBlocked
+			return nil
+		})
+		return isBlocked
+	})
+	c.online = []string{nodeB}
+	c.notifyPromotion("pre", nodeB)
+	c.awaitUnmonitored("the check is cancelled", func() bool {
+		return strings.Contains(c.readLog(nodeB), "primary_conninfo has changed")
+	})
+}
+
+func TestReadPrimaryConninfo(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for text, want := range map[string]string{
+		"# primary_conninfo = 'host=a'\n":                       "",
+		"primary_conninfo = 'host=a'\nprimary_conninfo = ''\n":  "",
+		" primary_conninfo='host=a' # it's edited\r\nb = 'c'\n": "host=a",
+		`primary_conninfo = 'password=''a\\''b'''`:              `password='a\'b'`,
+	} {
+		if err := os.WriteFile("postgresql.auto.conf", []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := readPrimaryConninfo(); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
