@@ -111,6 +111,9 @@ type View struct {
 	// that the quorum device has not decided yet which part of the cluster goes on: nothing may be started or
 	// fenced until a view comes that is not stale.
 	Stale bool `json:"stale,omitempty"`
+	// Reverted reports that this machine has resumed from a snapshot of its memory. It has no quorum, and fences no
+	// other node, whatever no-quorum-policy says.
+	Reverted bool `json:"reverted,omitempty" older:"omit"`
 	// Grace is how long in ms a member may be silent after the token, unless there is evidence that it is down.
 	Grace int64 `json:"grace,omitempty" older:"omit"`
 	// Suspects are the members that are missing heartbeats here, by ascending id. Without a Grace there are none.

@@ -6,6 +6,7 @@ package engine
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -89,6 +90,8 @@ type Engine struct {
 	checkpoint *Checkpoint
 	// duplicate is why this node seems to be a clone of a member, or "".
 	duplicate string
+	// reverted is why this node seems to have resumed from a snapshot, or "".
+	reverted string
 	// shared tells that this incarnation has been in a view with others.
 	shared bool
 	behind time.Time // last note about an incarnation that others take for over
@@ -318,6 +321,9 @@ func (e *Engine) finish(now time.Time) {
 		e.publish(now)
 	}
 	e.beat(now)
+	if e.reverted != "" {
+		e.out = slices.DeleteFunc(e.out, isHeartbeat)
+	}
 	e.next = deadline.Earliest(e.detector.Deadline(), e.member.Deadline(), e.quorum.Deadline(), e.beats.next, e.beats.prompt, e.blocked.until)
 }
 

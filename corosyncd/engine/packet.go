@@ -23,6 +23,9 @@ func (e *Engine) packet(now time.Time, in *Packet) {
 	if b.Incarnation < p.incarnation {
 		return // the last packets of an earlier incarnation
 	}
+	if e.detectRevert(now, in); e.reverted != "" {
+		return
+	}
 	at := e.linkOf(i, in)
 	if at < 0 || at >= len(p.links) {
 		if n := &e.cfg.Nodes[i]; in.From.IsValid() && (b.Incarnation != p.incarnation || e.detector.Silent(n.ID)) {

@@ -61,7 +61,7 @@ func (e *Engine) Links() []api.LinkStatus {
 		states := e.detector.Links(n.ID)
 		for k, addr := range n.Addrs[:len(n.Addrs)-len(e.cfg.former)] {
 			s := api.LinkStatus{Link: k, Node: n.ID, Local: own.Addrs[k].String(), Remote: addr.String(),
-				Enabled: e.duplicate == ""}
+				Enabled: e.duplicate == "" && e.reverted == ""}
 			if i == e.self {
 				s.Connected = true
 			} else if k < len(states) {

@@ -97,6 +97,8 @@ func (e *Engine) quorumSaid(now time.Time, outs []quorum.Output) {
 func (e *Engine) hold(now time.Time) {
 	why := ""
 	switch {
+	case e.reverted != "":
+		why, e.blocked.until = e.reverted, time.Time{}
 	case e.member.Expelled():
 		why = "another node has declared this node lost; it is fenced, or rejoins when all members hear it"
 	case e.duplicate != "":
@@ -126,6 +128,7 @@ func (e *Engine) View(now time.Time) *api.View {
 		Token: t.Token.Milliseconds(), TokenInterval: t.Interval.Milliseconds(), TwoNode: e.cfg.Quorum.TwoNode,
 		Stale: !e.late.paused.IsZero() || e.quorum.Undecided() || e.duplicate != "", At: e.adopted.UnixMilli(),
 		Grace: e.suspicion.grace.Milliseconds(), Suspects: e.listSuspects(), Pauses: e.suspicion.pauses,
+		Reverted: e.reverted != "",
 	}
 	if e.adopted.IsZero() {
 		v.At = now.UnixMilli()

@@ -99,7 +99,9 @@ func (d *Device) Run(ctx context.Context) error {
 		d.arm(timer)
 		select {
 		case v := <-d.views:
-			d.view = v
+			if d.view = v; v.Reverted {
+				d.remove(inner)
+			}
 			if d.machine != nil {
 				d.step(inner, view(v))
 			}
@@ -152,12 +154,8 @@ func (d *Device) ask(ctx context.Context, f func(ctx context.Context)) error {
 func (d *Device) Use(ctx context.Context, s *Settings) error {
 	return d.ask(ctx, func(ctx context.Context) {
 		switch {
-		case s == nil && d.machine == nil:
-		case s == nil:
-			d.hangup()
-			d.machine, d.settings = nil, nil
-			d.status.set(nil, nil)
-			d.cfg.Vote(ctx, client.Vote{}, false)
+		case s == nil || d.view != nil && d.view.Reverted:
+			d.remove(ctx)
 		case d.machine == nil:
 			d.settings, d.machine = s, client.New(s.Client)
 			d.cfg.Vote(ctx, client.Vote{}, true)
@@ -169,6 +167,17 @@ func (d *Device) Use(ctx context.Context, s *Settings) error {
 			d.step(ctx, client.Reload{Config: s.Client})
 		}
 	})
+}
+
+// remove disconnects from the server. A reverted node does so too: it could win the vote that its peers need.
+func (d *Device) remove(ctx context.Context) {
+	if d.machine == nil {
+		return
+	}
+	d.hangup()
+	d.machine, d.settings = nil, nil
+	d.status.set(nil, nil)
+	d.cfg.Vote(ctx, client.Vote{}, false)
 }
 
 // Reconnect makes a new connection, with what certificates there are now.

@@ -270,3 +270,17 @@ func TestService_StrangersDoNoHarm(t *testing.T) {
 	r.alone(8)
 	r.until("it still decides", r.cast(8, true))
 }
+
+func TestDevice_ARevertedNodeDoesNotCompeteForTheVote(t *testing.T) {
+	r := newRig(t)
+	r.certify("shop")
+	r.alone(4)
+	r.use(r.settings())
+	r.until("the vote", r.cast(4, true))
+	r.device.View(&api.View{Reverted: true})
+	r.until("it has disconnected", func() bool { return r.last() == client.Vote{} })
+	r.use(r.settings())
+	if _, _, ok := r.device.Status(); ok {
+		t.Error("a reload has connected it again")
+	}
+}

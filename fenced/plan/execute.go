@@ -16,6 +16,10 @@ const watchdogDevice = "watchdog"
 
 // next executes what comes next, if that can be said already.
 func (f *Fencer) next(op *operation) {
+	if f.view != nil && f.view.Reverted && op.req.Target != f.local {
+		f.finish(op, failure(lrm.Invalid, "Node "+f.local+" was resumed from a snapshot, and must be rebooted"))
+		return
+	}
 	if f.view != nil && f.view.Stale {
 		// This node did not run for a while: the others may have lost it, and be right.
 		if f.now.Before(op.limit) {

@@ -90,6 +90,11 @@ var verbs = map[string]func(s *sim, args []string){
 		v.Stale = args[1] == "yes"
 		s.plan(s.node(args[0]), plan.ViewChanged{View: v})
 	},
+	"reverted": func(s *sim, args []string) {
+		v := s.currentView()
+		v.Reverted = true
+		s.plan(s.node(args[0]), plan.ViewChanged{View: v})
+	},
 	"quorate": func(s *sim, args []string) { s.quorate = args[0] == "yes" },
 	"agent": func(s *sim, args []string) {
 		a := &agent{}
