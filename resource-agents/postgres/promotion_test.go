@@ -70,6 +70,11 @@ func TestPromote_AfterALossDuringAPromotion(t *testing.T) {
 		}
 		x.stack = recorder{notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 2 n1,n2,n3 ` +
 			x.dir().system() + `"/>`}}
+		for f, err := x.facts(ctx); !f.whole; f, err = x.facts(ctx) { // a lock waits for the end of replay
+			if err != nil {
+				return err
+			}
+		}
 		out, err := x.sql(ctx, "select pid from pg_stat_activity where backend_type = 'startup'")
 		if err != nil {
 			return err

@@ -60,13 +60,14 @@ func (x programs) reconnectState() reconnectState {
 	return readReconnectState(bytes.NewReader(text))
 }
 
-// reconnectCheckCommand is the shell command that runs the check, without its last argument.
+// reconnectCheckCommand is the shell command that runs the check, without its last argument. It starts no process
+// while the check is disabled, because a promotion runs restore_command several times.
 func (x programs) reconnectCheckCommand() string {
 	// Without either program, the server logs each failure of the command.
 	self, _ := agentProgram()
 	psql, _ := x.program("psql")
-	return fmt.Sprintf(`grep -qs %s "$PGSERVICEFILE" && %s %s %s`, blockingSetting, shellQuote(self),
-		CheckPrimaryFlag, shellQuote(psql))
+	return fmt.Sprintf(`{ read -r header; read -r state; } <"$PGSERVICEFILE" && test -n "$state" && %s %s %s`,
+		shellQuote(self), CheckPrimaryFlag, shellQuote(psql))
 }
 
 // CheckPrimary decides whether a replica may connect to its primary. The server runs it in the data directory, with the

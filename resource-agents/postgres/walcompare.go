@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -18,7 +20,7 @@ import (
 
 var (
 	// errWALMismatch means that one of two servers was reverted. Either may have acknowledged commits.
-	errWALMismatch = errors.New("the primary lacks WAL of this replica's timeline")
+	errWALMismatch = errors.New("WAL mismatch on one timeline")
 	// errReverted is the same finding on the server that wrote the timeline.
 	errReverted = errors.New("this server was reverted")
 )
@@ -132,35 +134,38 @@ func (x watermarks) checkAgainstReplicas(ctx context.Context, r arbitration.Reco
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.call.Timeout()/4)
 	defer cancel()
-	var checks []func() error
-	for _, m := range replicas {
-		if m.Node != x.node && !m.Dead && m.Term != 0 && slices.Contains(r.Members, m.Node) {
-			checks = append(checks, func() error { return x.checkAgainstReplica(ctx, m.Node) })
-		}
+	witnesses := make([]string, len(replicas))
+	var group sync.WaitGroup
+	for i, m := range replicas {
+		group.Go(func() {
+			isMember := m.Node != x.node && !m.Dead && m.Term != 0 && slices.Contains(r.Members, m.Node)
+			if isMember && x.lacksWALOf(ctx, m.Node) {
+				witnesses[i] = m.Node
+			}
+		})
 	}
-	err := together(checks...)
-	if err != nil {
-		err = errors.Join(err, x.writeWatermark(arbitration.Watermark{}.AfterRestore(r)))
+	group.Wait()
+	witness := cmp.Or(witnesses...)
+	if witness == "" {
+		return nil
 	}
-	return err
+	return errors.Join(fmt.Errorf("%w: it lacks WAL that it had sent to %s", errReverted, witness),
+		x.writeWatermark(arbitration.Watermark{}.AfterRestore(r)))
 }
 
-// checkAgainstReplica returns nil for a replica that does not answer.
-func (x watermarks) checkAgainstReplica(ctx context.Context, node string) error {
+// lacksWALOf is false for a replica that does not answer.
+func (x watermarks) lacksWALOf(ctx context.Context, node string) bool {
 	if x.prober().dialServer(ctx, node) != nil {
-		return nil
+		return false
 	}
-	w, timeline := x.wal().listWAL(), x.wal().newestTerm(false)
+	w := x.wal().listWAL()
 	replica, err := x.wal().identifyNode(ctx, node)
-	if err != nil || !w.sharesTimeline(timeline, replica) {
-		return nil
+	if err != nil || !w.sharesTimeline(x.wal().newestTerm(false), replica) {
+		return false
 	}
 	// The insert position is read last, so no replica of a running primary is ahead of it. A server that has
 	// restarted as a standby has none; applyReplicaPositions covers that.
 	inserted, err := x.pg().sql(ctx, "select pg_current_wal_insert_lsn() where not pg_is_in_recovery()")
-	if err == nil && inserted != "" && lsn(inserted) < replica.position ||
-		w.hasConflict(ctx, replica.history(), replica.history(), replica.query) {
-		return fmt.Errorf("%w: it lacks WAL that it had sent to %s", errReverted, node)
-	}
-	return nil
+	return err == nil && inserted != "" && lsn(inserted) < replica.position ||
+		w.hasConflict(ctx, replica.history(), replica.history(), replica.query)
 }
