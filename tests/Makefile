@@ -136,7 +136,7 @@ release-test: ## make release gives the same bytes twice; its rpms replace stand
 upgrade: deps ## clusters of commits a84c57c, 0de2ac97 and 9a184aae are upgraded, stopped and node by node, and work with both versions
 	HOLDFAST_UPGRADE=1 $(SUITE) -v upgrade -race -timeout 60m ./tests/upgrade
 
-vm: ## watchdogs, IPMI, reservations, volume groups, GFS2, the package, systemd and bad networks on virtual machines with Debian's kernel, by qemu; IDLE=5m and LOAD=5m without a reset, LOSS=1m in each network, CUTS=2 of the link with reservations, REBOOTS=2 of an installed node
+vm: ## watchdogs, IPMI, reservations, volume groups, GFS2, memory snapshots, the package, systemd and bad networks on virtual machines with Debian's kernel, by qemu; IDLE=5m and LOAD=5m without a reset, LOSS=1m in each network, CUTS=2 of the link with reservations, REBOOTS=2 of an installed node
 	@tests/deps.sh vm
 	@$(MAKE) -s packages ARCHS=amd64 FORMATS=deb
 	HOLDFAST_VM=1 HOLDFAST_VM_REBOOTS=$(REBOOTS) HOLDFAST_VM_CUTS=$(CUTS) HOLDFAST_VM_IDLE=$(IDLE) HOLDFAST_VM_LOAD=$(LOAD) HOLDFAST_VM_LOSS=$(LOSS) $(SUITE) $(STRICT) -v vm -race -timeout 3h -parallel 3 ./tests/vm

@@ -122,7 +122,7 @@ case $what in lab | all)
 esac
 database= unpacked=
 case $what in
-test | all) database=yes ;;
+test | all | vm) database=yes ;;
 lab) database=yes unpacked=yes ;;
 esac
 if [ "$what" = bench ]; then
@@ -158,6 +158,7 @@ fi
 
 if [ "$what" = vm ]; then
 	need qemu-system-x86_64 qemu-system-x86
+	need qemu-img qemu-utils
 	need depmod kmod
 	need xz xz-utils
 	need losetup mount

@@ -18,11 +18,8 @@ import (
 
 // damageFaults leave a server running or startable, but unfit to be promoted.
 var damageFaults = []fault{
-	{name: "restored primary", prepare: func(w *world, n *lab.Node) error {
-		_, err := postgres.Shell(w.Ctx, n, `pg_basebackup -d "$1" -D "$2" -c fast -w`,
-			"host="+n.Name+" "+postgres.Conninfo, oldData)
-		return err
-	}, do: restorePrimary},
+	{name: "restored primary", prepare: copyDatabase, do: restorePrimary},
+	{name: "backup started by hand", prepare: copyDatabase, do: startBackupByHand},
 	{name: "restored machine", prepare: snapshotMachine, do: restoreMachine},
 	{name: "missing tablespace", prepare: loseTablespace, do: cutPower, finish: func(w *world) {
 		w.sql(w.primary(), "drop tablespace space")
@@ -43,6 +40,32 @@ const (
 	oldState   = "/var/tmp/old-state"
 	tablespace = "/var/tmp/space"
 )
+
+func copyDatabase(w *world, n *lab.Node) error {
+	_, err := postgres.Shell(w.Ctx, n, `pg_basebackup -d "$1" -D "$2" -c fast -w`, "host="+n.Name+" "+postgres.Conninfo,
+		oldData)
+	return err
+}
+
+// startBackupByHand replaces the primary in maintenance mode, so that the backup continues its timeline.
+func startBackupByHand(w *world, n *lab.Node) error {
+	const replace = `pg_ctl -D "$1" -m immediate stop; cp -a "$1/pg_replslot" "$2"; rm -r "$1"/*; mv "$2"/* "$1"
+rmdir "$2"; pg_ctl -D "$1" -t 180 -l /tmp/by-hand.log start`
+	w.hcs(n, "property", "set", "maintenance-mode=true")
+	w.Idle()
+	if _, err := postgres.Shell(w.Ctx, n, replace, w.pgdata, oldData); err != nil {
+		return err
+	}
+	w.sql(n, "set synchronous_commit = local; create table ahead as select generate_series(1, 100000)")
+	time.Sleep(6 * time.Second) // replicas try to reconnect every 5 s
+	w.hcs(n, "property", "set", "maintenance-mode=false")
+	w.after(func() error {
+		w.awaitStatus(n, "hcs database reinit db "+n.Name)
+		w.hcs(n, "database", "reinit", "db", n.Name, "--yes")
+		return nil
+	})
+	return nil
+}
 
 // restorePrimary stops all servers, and puts the primary back to its backup.
 func restorePrimary(w *world, n *lab.Node) error {
