@@ -14,6 +14,22 @@ type Watermark struct {
 	Final bool
 	// Unbounded is set when the data is a backup and it is unknown how much the member had, so no position suffices.
 	Unbounded bool
+	// Diverged is set, with Unbounded, when the data may have left its timeline at an unknown position.
+	Diverged bool
+}
+
+// NewDivergedWatermark returns the watermark for data that has written its own version of the primary's timeline.
+func NewDivergedWatermark(r Record) Watermark {
+	return Watermark{Generation: r.Generation, Unbounded: true, Diverged: true}
+}
+
+// Discount returns the report of a member whose data does not reach the watermark. Diverged data has no position: the
+// primary would conclude that it has lost the WAL up to there.
+func (w Watermark) Discount(m Member) Member {
+	if w.Diverged {
+		m.Position = 0
+	}
+	return m.AsRestored()
 }
 
 // Binds reports whether acknowledged commits may rely on the node still having its WAL up to the watermark. They do
@@ -25,7 +41,7 @@ func (w Watermark) Binds(r Record, node string) bool {
 
 // AfterRestore returns the watermark for a data directory that is known to be a backup.
 func (w Watermark) AfterRestore(r Record) Watermark {
-	w.Generation, w.Unbounded = r.Generation, !w.Final
+	w.Generation, w.Unbounded, w.Diverged = r.Generation, !w.Final, false
 	return w
 }
 

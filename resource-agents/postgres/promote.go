@@ -188,11 +188,9 @@ var errApart = errors.New("this node cannot fetch them")
 func (x election) lead(ctx context.Context, c configuration, all []arbitration.Member) error {
 	m := all[at(all, x.node)]
 	old := c.record.Primary
-	if old == x.node && m.Term == c.record.Term {
-		if err := x.watermarks().checkAgainstReplicas(ctx, c.record, all); err != nil {
-			return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err),
-				x.peers().publish(ctx, m.AsRestored()))
-		}
+	if err := x.watermarks().checkCandidate(ctx, c.record, all); err != nil {
+		return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err),
+			x.peers().publish(ctx, x.watermarks().readWatermark().Discount(m)))
 	}
 	next, undo, err := x.engine.prepare(c.record, m)
 	if err != nil {

@@ -113,8 +113,9 @@ func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []ar
 	}
 	// Right after a promotion, no replica has WAL that this server could have lost.
 	if !exists(x.election().turnFile()) {
-		isPresent := func(m arbitration.Member) bool { return slices.Contains(present, m.Node) }
-		absent := slices.DeleteFunc(slices.Clone(all), isPresent)
+		absent := slices.DeleteFunc(slices.Clone(all), func(m arbitration.Member) bool {
+			return slices.Contains(present, m.Node) || !slices.Contains(here, m.Node)
+		})
 		if err := x.watermarks().checkAgainstReplicas(ctx, c.record, absent); err != nil {
 			return c, err
 		}

@@ -19,11 +19,18 @@ import (
 // commits with their old positions. So servers compare the records themselves.
 
 var (
-	// errWALMismatch means that one of two servers was reverted. Either may have acknowledged commits.
+	// errWALMismatch means that two servers have different WAL of one timeline. Either may have acknowledged commits.
 	errWALMismatch = errors.New("WAL mismatch on one timeline")
-	// errReverted is the same finding on the server that wrote the timeline.
-	errReverted = errors.New("this server was reverted")
+	// errReverted is the same finding where the other server is known to be right.
+	errReverted = errors.New("it was reverted or started by hand")
 )
+
+// streamedSQL is true on a replica whose newest WAL has arrived by streaming since its start. It cannot have written
+// that itself.
+const streamedSQL = "select pg_is_in_recovery() and pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn()"
+
+// sqlConnection runs SQL in a WAL sender, which does not count towards max_connections.
+const sqlConnection = "replication=database dbname=postgres"
 
 // remoteQuery runs a statement on another server, with additional connection settings.
 type remoteQuery func(ctx context.Context, settings, statement string) (string, error)
@@ -91,15 +98,14 @@ func (w walDirectory) sharesTimeline(timeline uint64, other remoteWAL) bool {
 // removed that WAL, or refuses pg_read_binary_file: replication must not depend on that privilege.
 func (w walDirectory) hasConflict(ctx context.Context, own, other []fork, query remoteQuery) bool {
 	sample := w.readLastSample(own, findDivergence(own, other))
-	if sample.records == nil {
+	if sample.end() == 0 {
 		return false
 	}
 	// A promotion copies the segment with the fork to the new timeline, and may rename the old file.
 	for len(other) > 1 && w.floor(other[0].at) <= sample.start {
 		other = other[1:]
 	}
-	// A WAL sender does not count towards max_connections.
-	out, err := query(ctx, "replication=database dbname=postgres", fmt.Sprintf(
+	out, err := query(ctx, sqlConnection, fmt.Sprintf(
 		"select encode(pg_read_binary_file('pg_wal/%s', %d, %d, true), 'hex')",
 		w.segmentName(other[0].timeline, sample.start), sample.start%w.segmentSize, sampleSize))
 	data, _ := hex.DecodeString(out)
@@ -125,8 +131,18 @@ func (x timelineFiles) conflictsWithCandidate(ctx context.Context, node string) 
 	return w.hasConflict(ctx, history, history, x.programs().queryNode(node)) || ctx.Err() != nil
 }
 
-// checkAgainstReplicas runs on the server that wrote its timeline, before it continues without some members. If one of
-// them has WAL of that timeline which this server lacks, the data counts as restored, and the result is errReverted.
+// checkCandidate compares a candidate with the other members, unless it has streamed its WAL.
+func (x watermarks) checkCandidate(ctx context.Context, r arbitration.Record, all []arbitration.Member) error {
+	if pg, ok := x.postgres(); ok {
+		if streamed, _ := pg.sql(ctx, streamedSQL); streamed == "t" {
+			return nil
+		}
+	}
+	return x.checkAgainstReplicas(ctx, r, all)
+}
+
+// checkAgainstReplicas looks for a member that has streamed WAL of this server's timeline which this server should
+// have. If it finds one, the data counts as restored, and the result is errReverted.
 func (x watermarks) checkAgainstReplicas(ctx context.Context, r arbitration.Record, replicas []arbitration.Member,
 ) error {
 	if x.isOpenGauss() {
@@ -149,8 +165,8 @@ func (x watermarks) checkAgainstReplicas(ctx context.Context, r arbitration.Reco
 	if witness == "" {
 		return nil
 	}
-	return errors.Join(fmt.Errorf("%w: it lacks WAL that it had sent to %s", errReverted, witness),
-		x.writeWatermark(arbitration.Watermark{}.AfterRestore(r)))
+	return errors.Join(fmt.Errorf("%w, and lacks WAL that %s has received", errReverted, witness),
+		x.writeWatermark(arbitration.NewDivergedWatermark(r)))
 }
 
 // lacksWALOf is false for a replica that does not answer.
@@ -163,8 +179,11 @@ func (x watermarks) lacksWALOf(ctx context.Context, node string) bool {
 	if err != nil || !w.sharesTimeline(x.wal().newestTerm(false), replica) {
 		return false
 	}
-	// The insert position is read last, so no replica of a running primary is ahead of it. A server that has
-	// restarted as a standby has none; applyReplicaPositions covers that.
+	if streamed, _ := replica.query(ctx, sqlConnection, streamedSQL); streamed != "t" {
+		return false
+	}
+	// The insert position is read last, so no replica of a running primary is ahead of it. A standby has none,
+	// and may be behind.
 	inserted, err := x.pg().sql(ctx, "select pg_current_wal_insert_lsn() where not pg_is_in_recovery()")
 	return err == nil && inserted != "" && lsn(inserted) < replica.position ||
 		w.hasConflict(ctx, replica.history(), replica.history(), replica.query)

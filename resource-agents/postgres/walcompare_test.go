@@ -35,8 +35,14 @@ func (c *testCluster) resumeSnapshot(writes string) {
 	c.forgetWatermark(nodeA)
 	c.ask(c.startByHand(data, ""), writes)
 	c.run("pg_ctl", "-D", data, "-w", "-t", "120", "-m", "immediate", "stop")
-	c.run("pg_ctl", "-D", data, "-w", "-t", "120", "-l", c.other+".log", "start", "-o",
-		"-c config_file="+c.conf(nodeA)+" -p "+c.port)
+	c.startOnAddress(nodeA)
+}
+
+// startOnAddress starts the server of a node without the agent.
+func (c *testCluster) startOnAddress(node string) {
+	c.t.Helper()
+	c.run("pg_ctl", "-D", c.data(node), "-w", "-t", "120", "-l", c.other+".log", "start", "-o",
+		"-c config_file="+c.conf(node)+" -p "+c.port)
 }
 
 // awaitUnmonitored waits without running any action, as in maintenance mode.
@@ -129,5 +135,57 @@ func TestResumedPrimary_OfAnEarlierTimelineStepsDown(t *testing.T) {
 	c.resumeSnapshot(manyWrites)
 	if err := c.try(nodeA, "monitor"); isWorking(err) {
 		t.Fatalf("it stays the primary with %v: %v", c.record(), err)
+	}
+}
+
+// writeOnReplica starts nodeB without standby.signal, so that it continues the primary's timeline on its own. Then
+// nodeA commits a row with nodeC.
+func (c *testCluster) writeOnReplica() (restartAsStandby func()) {
+	c.t.Helper()
+	c.awaitAnswer(nodeB, "select count(*) from t", "0")
+	data := c.data(nodeB)
+	c.stop(data)
+	c.run("rm", data+"/standby.signal")
+	c.startOnAddress(nodeB)
+	c.ask(nodeB, manyWrites)
+	c.ask(nodeA, "insert into t values (1)")
+	return func() {
+		c.stop(data)
+		c.run("touch", data+"/standby.signal")
+		c.startOnAddress(nodeB)
+	}
+}
+
+// The replica has WAL of the primary's timeline that the primary lacks, but the primary has never had it.
+func TestWrittenReplica_DoesNotDeposeThePrimary(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.params["min_standbys"] = "2" // keeps nodeB in the record
+	restart := c.writeOnReplica()
+	c.must(nodeA, "monitor")
+	restart()
+	c.must(nodeA, "monitor")
+}
+
+// It had the highest position, and was promoted without the row.
+func TestWrittenReplica_IsNotPromoted(t *testing.T) {
+	for name, isConcealed := range map[string]bool{"all servers restart": false, "it is a standby again": true} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, "archive_mode=off\n", nodeA, nodeB, nodeC)
+			if restartAsStandby := c.writeOnReplica(); isConcealed {
+				restartAsStandby()
+			} else {
+				c.powerOff(nodeC)
+				c.powerOn(nodeC)
+			}
+			c.powerOff(nodeA)
+			for _, action := range []string{"demote", "stop", "start"} {
+				c.must(nodeB, action)
+			}
+			c.wantNoPromotion(nodeB)
+			c.powerOn(nodeA)
+			c.promote(nodeA)
+			c.awaitAnswer(nodeC, "table t", "1")
+			c.await("its data is kept", func() bool { return c.health(nodeB).Retained })
+		})
 	}
 }

@@ -52,14 +52,14 @@ func (s walSample) conflictsWith(other walSample) bool {
 	return false
 }
 
-// readLastSample returns the newest records of a timeline history that end at or before a position.
+// readLastSample returns the newest records of a timeline history that begin before a position.
 func (w walDirectory) readLastSample(history []fork, limit uint64) walSample {
 	for _, name := range slices.Backward(w.segments) {
 		i := slices.IndexFunc(history, func(f fork) bool { return f.timeline == parseHex(name[:8]) })
 		if i < 0 || w.segmentStart(name) >= limit {
 			continue
 		}
-		if s := w.searchSegment(name, min(limit, history[i].at)); s.records != nil {
+		if s := w.searchSegment(name, min(limit, history[i].at)); s.end() != 0 {
 			return s
 		}
 	}
@@ -74,19 +74,22 @@ func (w walDirectory) searchSegment(name string, limit uint64) walSample {
 	}
 	defer f.Close()
 	first, buffer := w.segmentStart(name), make([]byte, sampleSize)
-	readBefore := func(end uint64) walSample {
-		start := end - min(end-first, sampleSize-walPageSize)
+	// The sample extends past the position, because a conflicting record may end there.
+	readAround := func(position uint64) walSample {
+		start := position - min(position-first, sampleSize/2)
 		start -= start % walPageSize
-		n, _ := f.ReadAt(buffer[:end-start], int64(start-first)) // a short read only has fewer records
-		return w.parseSample(start, buffer[:n])
+		n, _ := f.ReadAt(buffer, int64(start-first)) // a short read only has fewer records
+		s := w.parseSample(start, buffer[:n])
+		s.records = slices.DeleteFunc(s.records, func(r walRecord) bool { return r.start >= limit })
+		return s
 	}
 	pages := sort.Search(int(w.segmentSize/walPageSize), func(page int) bool {
 		_, err := f.ReadAt(buffer[:shortPageHeader], int64(page)*walPageSize)
 		return err != nil || pageAddress(buffer) != first+uint64(page)*walPageSize
 	})
 	for end := min(limit, first+uint64(pages)*walPageSize); end > first; end -= min(end-first, sampleSize/2) {
-		if s := readBefore(end); s.records != nil {
-			return readBefore(s.end())
+		if s := readAround(end); s.end() != 0 {
+			return s
 		}
 	}
 	return walSample{}

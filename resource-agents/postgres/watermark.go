@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,7 +18,7 @@ import (
 // far its WAL has reached in the cluster's state directory, which a restore of the database does not touch.
 
 // watermarkFormat has a fixed width, so that the file can be overwritten in place without waiting for a disk.
-const watermarkFormat = "%20s %10d %10d %20d %5t %5t %20d\n"
+const watermarkFormat = "%20s %10d %10d %20d %5t %5t %20d %5t\n"
 
 func (x watermarks) watermarkFile() string {
 	return filepath.Join(x.varDir, "postgres", x.rsc+".watermark")
@@ -42,7 +43,8 @@ func (x watermarks) readWatermark() arbitration.Watermark {
 func (x watermarks) parseWatermark() (w arbitration.Watermark, birth int64) {
 	raw, _ := os.ReadFile(x.watermarkFile())
 	var system string
-	n, _ := fmt.Sscan(string(raw), &system, &w.Generation, &w.Timeline, &w.Position, &w.Final, &w.Unbounded, &birth)
+	n, _ := fmt.Sscan(string(raw), &system, &w.Generation, &w.Timeline, &w.Position, &w.Final, &w.Unbounded, &birth,
+		&w.Diverged)
 	if n < 6 || system != x.dir().system() {
 		return arbitration.Watermark{}, 0
 	}
@@ -73,7 +75,7 @@ func (x watermarks) writeWatermark(w arbitration.Watermark) error {
 	}
 	if err := overwriteFile(x.watermarkFile(), func(f *os.File) error {
 		_, err := fmt.Fprintf(f, watermarkFormat, x.dir().system(), w.Generation, w.Timeline, w.Position, w.Final,
-			w.Unbounded, birthTime(f.Name()))
+			w.Unbounded, birthTime(f.Name()), w.Diverged)
 		return errors.Join(err, sync(f))
 	}); err != nil {
 		return fmt.Errorf("cannot store the WAL position: %w", err)
@@ -99,6 +101,9 @@ func (x watermarks) prepareWatermark(r arbitration.Record) error {
 	switch {
 	case x.restorer().isBackup():
 		return x.writeWatermark(w.AfterRestore(r))
+	case x.hasWrittenForeignTerm(r):
+		x.call.Logf("the data was last used by a primary on the timeline of %s; treating it as restored", r.Primary)
+		return x.writeWatermark(arbitration.NewDivergedWatermark(r))
 	case !x.restorer().isRestoring():
 		w.Final = false // the server may get more WAL from now on
 		if err := x.writeWatermark(w); err != nil {
@@ -106,6 +111,14 @@ func (x watermarks) prepareWatermark(r arbitration.Record) error {
 		}
 	}
 	return nil
+}
+
+// hasWrittenForeignTerm recognizes a replica that was started without standby.signal. It has added its own WAL to the
+// primary's timeline, so its position says nothing about the commits that it has.
+func (x watermarks) hasWrittenForeignTerm(r arbitration.Record) bool {
+	c, err := x.dir().control()
+	return err == nil && c.wasPrimary() && r.Primary != x.node && slices.Contains(r.Members, x.node) &&
+		x.wal().newestTerm(false) == r.Term
 }
 
 // reachesWatermark reports whether the data has all WAL that acknowledged commits may rely on this node for.
@@ -196,7 +209,7 @@ func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member
 			m.Position = f.position // shown as replaying
 		}
 	case isJudged && !x.watermarks().reachesWatermark(r, f.position):
-		m = m.AsRestored()
+		m = x.readWatermark().Discount(m)
 	}
 	return m
 }
@@ -204,7 +217,9 @@ func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member
 // describeShortfall is the alarm of a member whose data does not reach the watermark.
 func (x watermarks) describeShortfall(m arbitration.Member) string {
 	cause := "its data is a backup, which may lack acknowledged commits"
-	if w := x.readWatermark(); !w.Unbounded {
+	if w := x.readWatermark(); w.Diverged {
+		cause = "it was reverted or started by hand, and may lack commits"
+	} else if !w.Unbounded {
 		cause = fmt.Sprintf("its WAL ends at %s, but had reached %s", formatLSN(m.Restored.Position),
 			formatLSN(w.Position))
 	}
