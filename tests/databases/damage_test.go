@@ -20,6 +20,7 @@ import (
 var damageFaults = []fault{
 	{name: "restored primary", prepare: copyDatabase, do: restorePrimary},
 	{name: "backup started by hand", prepare: copyDatabase, do: startBackupByHand},
+	{name: "replica started as a primary", do: startReplicaAsPrimary},
 	{name: "restored machine", prepare: snapshotMachine, do: restoreMachine},
 	{name: "missing tablespace", prepare: loseTablespace, do: cutPower, finish: func(w *world) {
 		w.sql(w.primary(), "drop tablespace space")
@@ -47,13 +48,22 @@ func copyDatabase(w *world, n *lab.Node) error {
 	return err
 }
 
-// startBackupByHand replaces the primary in maintenance mode, so that the backup continues its timeline.
-func startBackupByHand(w *world, n *lab.Node) error {
-	const replace = `pg_ctl -D "$1" -m immediate stop; cp -a "$1/pg_replslot" "$2"; rm -r "$1"/*; mv "$2"/* "$1"
-rmdir "$2"; pg_ctl -D "$1" -t 180 -l /tmp/by-hand.log start`
+func startBackupByHand(w *world, primary *lab.Node) error {
+	return restartByHand(w, primary, `cp -a "$1/pg_replslot" "$2"; rm -r "$1"/*; mv "$2"/* "$1"; rmdir "$2"`)
+}
+
+func startReplicaAsPrimary(w *world, primary *lab.Node) error {
+	return restartByHand(w, w.anyReplica(primary), `rm "$1/standby.signal"`)
+}
+
+// restartByHand changes a server's files in maintenance mode, and lets it write its own version of the timeline.
+// It does not archive that WAL, which only an administrator could remove from the archive again.
+func restartByHand(w *world, n *lab.Node, change string) error {
+	script := `pg_ctl -D "$1" -m immediate stop; ` + change +
+		`; pg_ctl -D "$1" -t 180 -l /tmp/by-hand.log -o '-c archive_mode=off' start`
 	w.hcs(n, "property", "set", "maintenance-mode=true")
 	w.Idle()
-	if _, err := postgres.Shell(w.Ctx, n, replace, w.pgdata, oldData); err != nil {
+	if _, err := postgres.Shell(w.Ctx, n, script, w.pgdata, oldData); err != nil {
 		return err
 	}
 	w.sql(n, "set synchronous_commit = local; create table ahead as select generate_series(1, 100000)")
