@@ -13,7 +13,7 @@ import (
 // The commits come after the last monitor, so the former primary cannot know that they were acknowledged.
 func TestRewind_SavesTheDivergedWAL(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
-	c.snapshot(nodeA)
+	c.snapshot(nodeB)
 	const rows = "50000" // several segments
 	c.ask(nodeA, "insert into t select generate_series(1, "+rows+")")
 	c.loseEvidence(nodeB)

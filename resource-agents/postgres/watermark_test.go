@@ -124,7 +124,7 @@ func TestRestoredMachine_OfTheReplicaIsNotPromoted(t *testing.T) {
 func TestRestoredMachine_AfterACrashIsNotPromoted(t *testing.T) {
 	for _, restored := range []string{nodeA, nodeB} {
 		c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
-		c.snapshot(nodeA)
+		c.snapshot(restored)
 		c.ask(nodeA, "insert into t values (1)")
 		c.must(nodeA, "monitor")
 		c.powerOff(nodeB)
@@ -148,8 +148,9 @@ func TestRestoredMachine_AfterACrashIsNotPromoted(t *testing.T) {
 // snapshot copies the data of a running server to c.other so that nothing marks it as a copy.
 func (c *testCluster) snapshot(node string) {
 	c.t.Helper()
+	c.awaitAnswer(node, "select count(*) from pg_tables where tablename = 't'", "1")
 	c.run("pg_basebackup", "-D", c.other, "-h", node, "-p", c.port, "-c", "fast", "--no-sync")
-	c.run("rm", c.other+"/backup_label")
+	c.run("rm", "-f", c.other+"/backup_label", c.other+"/standby.signal")
 }
 
 // loseEvidence cuts all power, and reverts a machine to the snapshot. The other nodes have no WAL position for it, as
@@ -174,7 +175,7 @@ func (c *testCluster) wantNoPromotion(node string) {
 // A reverted replica was promoted, and the former primary was rewound with the only copy of the commits.
 func TestRewind_KeepsAcknowledgedCommits(t *testing.T) {
 	c := newCluster(t, "restore_command=''\n", nodeA, nodeB)
-	c.snapshot(nodeA)
+	c.snapshot(nodeB)
 	c.ask(nodeA, "insert into t values (1)")
 	c.must(nodeA, "monitor")
 	c.must(nodeA, "monitor")
