@@ -49,7 +49,8 @@ func copyDatabase(w *world, n *lab.Node) error {
 }
 
 func startBackupByHand(w *world, primary *lab.Node) error {
-	return restartByHand(w, primary, `cp -a "$1/pg_replslot" "$2"; rm -r "$1"/*; mv "$2"/* "$1"; rmdir "$2"`)
+	return restartByHand(w, primary, `cp -a "$1/pg_replslot" "$2"; rm -r "$1"/*; mv "$2"/* "$1"; rmdir "$2"`,
+		trial.Others(w.Nodes(), primary)...)
 }
 
 func startReplicaAsPrimary(w *world, primary *lab.Node) error {
@@ -58,7 +59,7 @@ func startReplicaAsPrimary(w *world, primary *lab.Node) error {
 
 // restartByHand changes a server's files in maintenance mode, and lets it write its own version of the timeline.
 // It does not archive that WAL, which only an administrator could remove from the archive again.
-func restartByHand(w *world, n *lab.Node, change string) error {
+func restartByHand(w *world, n *lab.Node, change string, replicas ...*lab.Node) error {
 	script := `pg_ctl -D "$1" -m immediate stop; ` + change +
 		`; pg_ctl -D "$1" -t 180 -l /tmp/by-hand.log -o '-c archive_mode=off' start`
 	w.hcs(n, "property", "set", "maintenance-mode=true")
@@ -67,7 +68,12 @@ func restartByHand(w *world, n *lab.Node, change string) error {
 		return err
 	}
 	w.sql(n, "set synchronous_commit = local; create table ahead as select generate_series(1, 100000)")
-	time.Sleep(6 * time.Second) // replicas try to reconnect every 5 s
+	for _, replica := range replicas {
+		before := w.countMismatches(replica)
+		w.settles(replica.Name+" refuses to reconnect", func() (bool, error) {
+			return w.countMismatches(replica) > before, nil
+		})
+	}
 	w.hcs(n, "property", "set", "maintenance-mode=false")
 	w.after(func() error {
 		w.awaitStatus(n, "hcs database reinit db "+n.Name)
@@ -75,6 +81,12 @@ func restartByHand(w *world, n *lab.Node, change string) error {
 		return nil
 	})
 	return nil
+}
+
+func (w *world) countMismatches(n *lab.Node) int {
+	log, err := n.Exec(w.Ctx, "sed", "-n", "/cannot reconnect/p", "/var/log/postgresql/db.log")
+	w.Must(err)
+	return strings.Count(log, "WAL mismatch")
 }
 
 // restorePrimary stops all servers, and puts the primary back to its backup.
