@@ -77,6 +77,8 @@ func (e *Engine) detectOwnDuplicate(l *link, b *frame.Heartbeat) {
 	switch {
 	case b.ToIncarnation == e.cfg.Incarnation && e.duplicate != "":
 		e.duplicate = ""
+	case e.checkpoint != nil: // a slow path still echoes the previous daemon of this machine
+		return
 	case b.ToIncarnation != e.cfg.Incarnation && advanced && !e.shared && e.duplicate == "":
 		e.duplicate = fmt.Sprintf("%s hears another machine as %s: power off this clone, or restart its corosyncd "+
 			"once the other machine is off", b.Name, e.name)

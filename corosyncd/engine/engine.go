@@ -124,6 +124,7 @@ type peer struct {
 	succession  succession
 	grace       time.Duration // the longest that it accepts
 	evidence    evidence
+	path        pathHistory
 }
 
 // link is the numbering of heartbeats to and from a peer on one link.

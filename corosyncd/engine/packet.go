@@ -97,6 +97,7 @@ func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 		p.grace = grace
 		e.agreeOnGrace(now)
 	}
+	e.trackPath(now, i, b.Incarnation)
 	rtt := time.Duration(0)
 	if b.EchoSent != 0 && b.EchoSent <= e.stamp(now) {
 		p.links[in.Link].echoed = b.EchoSent
@@ -122,6 +123,7 @@ func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 	e.learnEvidence(now, i, b)
 	e.read(i, b)
 	e.report.HasSuccessor = in.HasSuccessor
+	e.report.Grace, e.report.Path = e.suspicion.grace, e.ratePath(now, i)
 	e.membership(now, &e.report)
 	if !e.late.paused.IsZero() {
 		if b.Ring == e.member.Ring() && b.EchoSent >= e.stamp(e.late.paused) {

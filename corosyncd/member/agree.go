@@ -116,62 +116,6 @@ func (m *Machine) indexOf(p *peer) int {
 	return -1
 }
 
-// insist leaves out those who do not agree for too long: first those who miss heartbeats, then those who would
-// be new, then members.
-func (m *Machine) insist(now time.Time) {
-	if m.unsettled.IsZero() {
-		return
-	}
-	if m.awaitsSuspect() {
-		m.unsettled = now
-		return
-	}
-	due := m.unsettled.Add(m.cfg.Timing.Consensus)
-	if due.After(now) {
-		m.wakeAt(due)
-		return
-	}
-	var against, missing Set
-	for j := range m.proposal.All() {
-		if p := &m.peers[j]; j != m.self && p.said.Proposal != m.proposed {
-			against.Add(j)
-			if p.suspect {
-				missing.Add(j)
-			}
-		}
-	}
-	if joining := against.Without(m.view); !missing.Empty() {
-		against = missing
-	} else if !joining.Empty() {
-		against = joining
-	}
-	// All bans end together: otherwise this node would go on proposing views that lack the others in turn.
-	until := now.Add(m.cfg.Timing.Consensus)
-	for j := range m.peers {
-		if m.Banned(j) {
-			m.peers[j].banned = until
-		}
-	}
-	for j := range against.All() {
-		m.peers[j].banned = until
-		m.note(true, fmt.Sprintf("%s did not agree on a view within %d ms and is excluded for now",
-			m.name(j), m.cfg.Timing.Consensus.Milliseconds()))
-	}
-	m.unsettled = now
-	m.changed()
-	m.wakeAt(now)
-}
-
-// awaitsSuspect reports whether the proposal needs a member that is in its grace period. Only the detector ends that.
-func (m *Machine) awaitsSuspect() bool {
-	for j := range m.proposal.And(m.view).All() {
-		if m.peers[j].suspect && m.peers[j].hasGrace {
-			return true
-		}
-	}
-	return false
-}
-
 // farewell waits until no node has this one in its view any more.
 func (m *Machine) farewell(now time.Time) {
 	if m.gone {

@@ -17,7 +17,7 @@ func (m *Machine) decide(now time.Time) {
 		return
 	}
 	m.update(now)
-	m.alignReports()
+	m.alignReports(now)
 	if best := m.best(now); best != m.candidate {
 		if !m.unsettled.IsZero() && !m.candidate.Contains(best) {
 			m.unsettled = now // whoever comes now has had no time to agree
@@ -47,7 +47,7 @@ func (m *Machine) decide(now time.Time) {
 		m.changed()
 	}
 	m.agree(now)
-	m.insist(now)
+	m.enforceConsensus(now)
 }
 
 // update refreshes who accuses whom of the nodes that are heard here, and ends bans and exclusions.
@@ -83,7 +83,8 @@ func (m *Machine) update(now time.Time) {
 func (m *Machine) usable(i int) bool {
 	p := &m.peers[i]
 	incarnation := p.said.Incarnation
-	return p.alive && !p.said.Leaving && p.left != incarnation && p.banned.IsZero() && (m.view.Has(i) || !m.banning && !p.suspect) &&
+	return p.alive && !p.said.Leaving && p.left != incarnation && p.banned.IsZero() &&
+		(m.view.Has(i) || p.awaited != 0 || !m.banning && !p.suspect) &&
 		!(p.gone.incarnation == incarnation && m.shutOut(p)) && p.said.mark(m.self, m.cfg.Incarnation) != frame.MarkOut
 }
 
@@ -138,6 +139,19 @@ func (m *Machine) awaitFormerMembers(now time.Time) (until time.Time) {
 		}
 	}
 	return until
+}
+
+// listMembers returns the view, or until there is one, the members from before the restart.
+func (m *Machine) listMembers() Set {
+	members := m.view
+	if members.Empty() {
+		for j := range m.peers {
+			if m.peers[j].awaited != 0 {
+				members.Add(j)
+			}
+		}
+	}
+	return members
 }
 
 // reborn reports whether a member of the view is heard in another incarnation now.

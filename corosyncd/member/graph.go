@@ -27,9 +27,25 @@ func (m *Machine) best(now time.Time) Set {
 		if clique.Has(m.self) {
 			return clique
 		}
+		if m.isKeptBy(clique) {
+			nodes = nodes.And(m.adjacent[m.self])
+			nodes.Add(m.self)
+			continue
+		}
 		// The others will go together without this node; what remains may form a view with it.
 		nodes = nodes.Without(clique)
 	}
+}
+
+// isKeptBy reports whether one of these nodes still shares a quorate view with this one. It may know more, so this node
+// does not give up its quorum on its own forecast.
+func (m *Machine) isKeptBy(nodes Set) bool {
+	for i := range nodes.And(m.listMembers()).And(m.adjacent[m.self]).All() {
+		if r := &m.peers[i].said; (m.quorate || r.Quorate) && r.View.Has(m.self) {
+			return true
+		}
+	}
+	return false
 }
 
 // connect enters into the graph which of the usable nodes can be in a view together: those that accept each
@@ -41,10 +57,11 @@ func (m *Machine) connect(now time.Time, nodes Set) {
 		m.adjacent[i].Remove(i)
 	}
 	for i := range nodes.All() {
-		if i == m.self {
-			continue // whoever is usable is heard here
+		refused := nodes.And(m.seconded)
+		if i != m.self {
+			refused = nodes.Without(m.accepts(now, i, nodes))
 		}
-		for j := range nodes.Without(m.accepts(now, i, nodes)).All() {
+		for j := range refused.All() {
 			if i != j {
 				m.adjacent[i].Remove(j)
 				m.adjacent[j].Remove(i)
@@ -68,12 +85,17 @@ func (m *Machine) accepts(now time.Time, i int, nodes Set) Set {
 		ok.Remove(j)
 		m.notePartial(now, i, j)
 	}
-	for _, k := range p.said.Marks {
+	return ok.Without(m.listKeptOut(i))
+}
+
+// listKeptOut returns the other nodes that a node keeps out of its view.
+func (m *Machine) listKeptOut(i int) (out Set) {
+	for _, k := range m.peers[i].said.Marks {
 		if k.Mark == frame.MarkOut && k.Node != m.self && k.Incarnation == m.peers[k.Node].said.Incarnation {
-			ok.Remove(k.Node)
+			out.Add(k.Node)
 		}
 	}
-	return ok
+	return out
 }
 
 // believed are the accused of a node whose accusation counts: it has stood long enough, or the accused misses

@@ -64,6 +64,9 @@ type Report struct {
 	Hears       Set
 	Silent      Set
 	Marks       []MarkedNode // by ascending index
+	// Grace is the node's grace period here.
+	Grace time.Duration
+	Path  PathState
 	// HasSuccessor leaves the decision to the next Wake, which is due at once.
 	HasSuccessor bool
 }
@@ -172,7 +175,7 @@ type Machine struct {
 	// banning tells that somebody is left out for now. Nobody is taken in meanwhile: the others would not
 	// agree to a view without those who are left out.
 	banning bool
-	// withheld are silent members that are not reported yet, and seconded are suspects that already are.
+	// withheld are silent members that are not reported yet, and seconded are heard but reported.
 	withheld, seconded Set
 	told               map[[2]int]time.Time // when a pair that does not hear each other was noted
 

@@ -14,6 +14,8 @@ type peer struct {
 	alive   bool
 	suspect bool // missed heartbeats
 	said    Report
+	// aliveSince is when this incarnation was first heard, or heard again after its silence.
+	aliveSince time.Time
 	// hasGrace is that of the last Suspect.
 	hasGrace bool
 	// accusing is since when the node has accused somebody who is heard here, and accusedLately when that
@@ -79,7 +81,7 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 		m.changed()
 	}
 	if fresh {
-		p.banned = time.Time{}
+		p.banned, p.aliveSince = time.Time{}, now
 		p.accusing, p.accused = time.Time{}, Set{}
 		m.changed() // others wait to see that it is heard here
 	}
@@ -97,7 +99,7 @@ func (m *Machine) report(now time.Time, r *Report) bool {
 func (r *Report) same(s *Report) bool {
 	return r.Incarnation == s.Incarnation && r.Leaving == s.Leaving && r.Quorate == s.Quorate && r.Ring == s.Ring &&
 		r.View == s.View && r.ProposalSeq == s.ProposalSeq && r.Proposal == s.Proposal && r.Hears == s.Hears &&
-		r.Silent == s.Silent && slices.Equal(r.Marks, s.Marks)
+		r.Silent == s.Silent && r.Grace == s.Grace && r.Path == s.Path && slices.Equal(r.Marks, s.Marks)
 }
 
 // copy keeps what s says; s may be reused.

@@ -14,6 +14,21 @@ func (w *World) Cut(a, b int) {
 	w.trace("cut n%d > n%d", a+1, b+1)
 }
 
+// Degradation is the packet loss and the additional latency of one direction.
+type Degradation struct {
+	Loss  float64
+	Delay time.Duration
+}
+
+// Degrade sets what happens to packets from a to b.
+func (w *World) Degrade(a, b int, how Degradation) {
+	if w.Faults.degraded == nil {
+		w.Faults.degraded = make(map[[2]int]Degradation)
+	}
+	w.Faults.degraded[[2]int{a, b}] = how
+	w.trace("degrade n%d > n%d: %+v", a+1, b+1, how)
+}
+
 // Reaches reports whether packets from a arrive at b, apart from those that are lost at random.
 func (w *World) Reaches(a, b int) bool { return !w.Faults.cut[[2]int{a, b}] }
 
@@ -32,6 +47,7 @@ func (w *World) Partition(group ...int) {
 // Heal makes the network whole.
 func (w *World) Heal() {
 	clear(w.Faults.cut)
+	clear(w.Faults.degraded)
 	w.Faults.Loss, w.Faults.Duplicate, w.Faults.Jitter = 0, 0, 0
 	w.trace("heal")
 }

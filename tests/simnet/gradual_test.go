@@ -48,6 +48,12 @@ func (g gradualFailure) cutSomePaths(isInbound, isOutbound bool) {
 	}
 }
 
+// cutOppositeDirections makes the victim deaf for one peer, and mute for another.
+func (g gradualFailure) cutOppositeDirections() {
+	g.within(grace-time.Second, func() { g.Cut(g.peers[0], g.victim.Index) })
+	g.within(grace-time.Second, func() { g.Cut(g.victim.Index, g.peers[1]) })
+}
+
 // crashBesideAPause makes one observer's grace period end later than the others'.
 func (g gradualFailure) crashBesideAPause() {
 	g.victim.Crash()
@@ -82,6 +88,7 @@ func TestGradualFailure_CostsNoOtherNodeItsQuorum(t *testing.T) {
 		"both directions":   func(g gradualFailure) { g.cutSomePaths(true, true) },
 		"inbound":           func(g gradualFailure) { g.cutSomePaths(true, false) },
 		"outbound":          func(g gradualFailure) { g.cutSomePaths(false, true) },
+		"opposite":          gradualFailure.cutOppositeDirections,
 		"crash and pause":   gradualFailure.crashBesideAPause,
 		"restart and pause": gradualFailure.restartBesideAPause,
 		"leave":             gradualFailure.leaveUnheard,

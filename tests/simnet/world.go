@@ -63,6 +63,8 @@ type Faults struct {
 	MTU int
 	// dead links carry nothing.
 	dead map[int]bool
+	// degraded are the faults of single directions, by the indexes of sender and receiver.
+	degraded map[[2]int]Degradation
 }
 
 // Node is one simulated host.
@@ -314,6 +316,10 @@ func (n *Node) sendPadded(to, link, size int) {
 	if w.Faults.MTU > 0 && size > w.Faults.MTU || w.Faults.cut[[2]int{n.Index, to}] || w.Faults.dead[link] || w.Faults.Loss > 0 && w.rng.Float64() < w.Faults.Loss {
 		return
 	}
+	path := w.Faults.degraded[[2]int{n.Index, to}]
+	if path.Loss > 0 && w.rng.Float64() < path.Loss {
+		return
+	}
 	a := arrival{from: n.Index, link: link, size: size, raw: raw}
 	copies := 1
 	if w.Faults.Duplicate > 0 && w.rng.Float64() < w.Faults.Duplicate {
@@ -324,7 +330,7 @@ func (n *Node) sendPadded(to, link, size int) {
 		if w.Faults.Jitter > 0 {
 			d += time.Duration(w.rng.Int64N(int64(w.Faults.Jitter)))
 		}
-		w.schedule(w.Now.Add(d), func() { w.Nodes[to].receive(a) })
+		w.schedule(w.Now.Add(d+path.Delay), func() { w.Nodes[to].receive(a) })
 	}
 }
 
