@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/corosyncd/frame"
+	"github.com/holdfast-ha/holdfast/corosyncd/member"
 )
 
 // pathMTU finds out how large a packet may be to reach a peer on a link: padded heartbeats that must not be
@@ -35,6 +36,8 @@ const (
 const (
 	// probeTries is how often a size is tried before it counts as too large: packets are lost for other reasons too.
 	probeTries = 4
+	// lossyTries replaces it on a slow or lossy path, before the size is lowered: that resets the TCP connections.
+	lossyTries = 20
 	// probeEvery is the time between two searches for a larger size; knet_pmtud_interval's default.
 	probeEvery = 30 * time.Second
 	// verifyEvery is the time between two checks of the known size. TCP connections hang until a smaller one is found,
@@ -75,14 +78,18 @@ func (m *pathMTU) arrived(size int) {
 
 // step returns the size to try now, 0 for none, and whether a search has ended. limit is the largest packet that
 // leaves this host.
-func (m *pathMTU) step(now time.Time, limit int, interval time.Duration) (size int, found bool) {
+func (m *pathMTU) step(now time.Time, limit int, interval time.Duration, isLossy bool) (size int, found bool) {
 	if limit != m.limit {
 		*m = pathMTU{limit: limit, largest: m.largest, since: m.since, told: m.told}
 	}
 	if limit <= leastPacket || now.Before(m.next) {
 		return 0, false
 	}
-	if m.probe > 0 && m.tries >= probeTries {
+	tries := probeTries
+	if isLossy && (m.probe <= m.good || m.probe == m.limit) {
+		tries = lossyTries
+	}
+	if m.probe > 0 && m.tries >= tries {
 		if m.probe <= m.good { // what has worked does not any more
 			m.good = 0
 		}
@@ -130,6 +137,7 @@ func (e *Engine) discover(now time.Time) {
 		if i == e.self {
 			continue
 		}
+		isLossy := e.ratePath(now, i) != member.HealthyPath
 		states := e.detector.Links(e.cfg.Nodes[i].ID)
 		for k := range e.peers[i].links {
 			m := &e.peers[i].links[k].mtu
@@ -137,7 +145,7 @@ func (e *Engine) discover(now time.Time) {
 			if k >= len(states) || !states[k].Up || now.Sub(states[k].Heard) > 2*e.cfg.Timing.Interval {
 				continue
 			}
-			size, found := m.step(now, e.cfg.link(k).MaxPacket, e.cfg.Timing.Interval)
+			size, found := m.step(now, e.cfg.link(k).MaxPacket, e.cfg.Timing.Interval, isLossy)
 			if size > 0 {
 				e.out = append(e.out, Probe{Peer: i, Link: k, Size: size})
 			}

@@ -58,3 +58,19 @@ func TestPathMTU_IsFoundFollowedAndCostsNoMember(t *testing.T) {
 	}
 	expectSound(t, w)
 }
+
+// A lower MTU resets the TCP connections, which are hard to set up again on such a path.
+func TestPathMTU_IsNotLoweredByLossOrLatency(t *testing.T) {
+	for _, how := range []Degradation{{Loss: 0.4}, {Delay: time.Second}} {
+		w := formed(t, Options{Nodes: 2, Seed: 3, MaxPacket: 1472, Suspicion: grace})
+		w.Degrade(0, 1, how)
+		w.Degrade(1, 0, how)
+		isLowered := func() bool { return w.Nodes[1].Engine.Links()[0].PathMTU != 0 }
+		if w.RunUntil(w.Now.Add(10*time.Minute), isLowered) {
+			t.Errorf("%+v: the MTU was lowered after %v", how, w.Since())
+		}
+		if w.Faults.MTU = 1172; !w.RunUntil(w.Now.Add(20*time.Second), isLowered) {
+			t.Errorf("%+v: a narrower path was not found", how)
+		}
+	}
+}
