@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/realtime"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
 
@@ -47,6 +48,7 @@ func run() int {
 		fmt.Fprintln(queue, err)
 		return exitConfig
 	}
+	reserve.Open(paths.FromEnv().Run, "corosyncd", log)
 	if err := crashlog.Track(paths.FromEnv().Run, "corosyncd", log, func() error { return d.Run(ctx) }); err != nil {
 		log.Error("corosyncd is exiting", "err", err)
 		return 1

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/crashlog"
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
 
@@ -45,6 +46,7 @@ func run(level string) (code int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	reserve.Open(paths.FromEnv().Run, "crmd", log)
 	err = crashlog.Track(paths.FromEnv().Run, "crmd", log, func() error { return d.Run(ctx) })
 	select {
 	case <-d.Left():

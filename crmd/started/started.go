@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
 // Files are one file for each resource. They hold secrets. One goroutine uses them.
@@ -99,6 +100,7 @@ func (f *Files) Keep(s worker.Started) {
 
 // Drop forgets a resource.
 func (f *Files) Drop(rsc string) {
+	defer reserve.Refill()
 	if err := os.Remove(f.path(rsc)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		f.Log.Warn("cannot remove the state file of a stopped resource; after a restart crmd will assume that it is "+
 			"started", "rsc", rsc, "err", err)

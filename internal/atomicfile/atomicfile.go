@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
 // Write replaces the file with data. The directory must exist. On an error the old file is untouched.
@@ -23,7 +25,11 @@ func Replace(path string, data []byte, mode os.FileMode) error {
 	return replace(path, data, mode, func(*os.File) error { return nil })
 }
 
-func replace(path string, data []byte, mode os.FileMode, sync func(*os.File) error) (err error) {
+func replace(path string, data []byte, mode os.FileMode, sync func(*os.File) error) error {
+	return reserve.Write(path, len(data), func() error { return writeAndRename(path, data, mode, sync) })
+}
+
+func writeAndRename(path string, data []byte, mode os.FileMode, sync func(*os.File) error) (err error) {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")
 	if err != nil {

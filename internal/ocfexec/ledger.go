@@ -1,6 +1,7 @@
 package ocfexec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
 // markVariable is a variable in the environment of every child that has a note. It contains the name of the note.
@@ -50,7 +52,7 @@ func newLedger(dir string) (*ledger, error) {
 	return &ledger{dir: dir, boot: proc.BootID(), life: fmt.Sprintf("%d-%d", self.PID, self.Start)}, nil
 }
 
-// open writes a note that a command is about to start.
+// open writes a note that a command is about to start. An error beside a note says that it has needed the reserve.
 func (l *ledger) open(label, path string) (note, error) {
 	if l.dir == "" {
 		return note{}, nil
@@ -59,11 +61,17 @@ func (l *ledger) open(label, path string) (note, error) {
 	n.path = filepath.Join(l.dir, n.mark)
 	oneLine := strings.NewReplacer("\n", " ")
 	text := l.boot + "\n" + oneLine.Replace(label) + "\n" + oneLine.Replace(path) + "\n"
-	if err := os.WriteFile(n.path, []byte(text), 0o600); err != nil {
+	var shortage error
+	err := reserve.Write(n.path, len(text), func() error {
+		err := os.WriteFile(n.path, []byte(text), 0o600)
+		shortage = cmp.Or(shortage, err)
+		return err
+	})
+	if err != nil {
 		n.close() // it may exist, and be empty
 		return note{}, fmt.Errorf("cannot record the start of %s: %w", label, err)
 	}
-	return n, nil
+	return n, shortage
 }
 
 // record adds the pid and start time of the command's process.
@@ -87,6 +95,7 @@ func (n note) record(pid int) error {
 func (n note) close() {
 	if n.path != "" {
 		_ = os.Remove(n.path) // if the note stays, it names a process that no longer exists
+		reserve.Refill()
 	}
 }
 

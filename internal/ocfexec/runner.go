@@ -141,7 +141,9 @@ func (r *Runner) execOnce(ctx context.Context, c Command) (Exit, error) {
 // daemon leaves no agent without a note. If there is no space for it, the agent runs all the same.
 func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *output) (*child, note, error) {
 	n, err := r.ledger.open(c.Label, c.Path)
-	if err != nil {
+	if err != nil && n.path != "" {
+		r.noteShortage("the runtime directory is full; using reserved space", err)
+	} else if err != nil {
 		r.noteShortage("cannot track running agents; they could be left behind if this daemon restarts", err)
 	}
 	env := c.Env

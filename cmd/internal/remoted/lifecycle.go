@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
 )
 
@@ -77,6 +78,7 @@ func serve(listen, level string) error {
 	} else if err != nil {
 		return err
 	}
+	reserve.Open(dirs.Run, "remote", log)
 	d.expectLinkIfBusy()
 	ctx, restart := context.WithCancel(context.Background())
 	defer restart()
