@@ -46,6 +46,8 @@ type Executor struct {
 	cache   metadataCache
 	repeats repeatFilter
 	fetches singleflight.Group
+	// activeAgents has the agent type of each resource that was started or is monitored here.
+	activeAgents sync.Map
 
 	triggers  *trigger.Set
 	addresses trigger.Addresses

@@ -66,7 +66,11 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 	if e.cfg.Connect != nil && lrm.IsConnectionAgent(op.Class, op.Provider, op.Type) {
 		return e.cfg.Connect(ctx, op), remains{}
 	}
-	path, err := e.agentPath(op.Provider, op.Type)
+	var path string
+	err := e.awaitAgent(ctx, op, func() (err error) {
+		path, err = e.agentPath(op.Provider, op.Type)
+		return err
+	})
 	if err != nil {
 		return notStarted(op.Type, err), remains{}
 	}
@@ -128,7 +132,11 @@ func (e *Executor) exec(
 ) (ocfexec.Exit, error) {
 	c := ocfexec.Command{Path: path, Args: []string{task}, Env: env, StderrLine: e.agentLogger(op, secrets),
 		Timeout: time.Duration(op.TimeoutMs) * time.Millisecond, LeaderOnly: op.BlockOnFail, Label: op.Key()}
-	x, err := e.runner.Exec(ctx, c)
+	var x ocfexec.Exit
+	err := e.awaitAgent(ctx, op, func() (err error) {
+		x, err = e.runner.Exec(ctx, c)
+		return err
+	})
 	if errors.Is(err, syscall.ENOEXEC) {
 		c.Path, c.Args = "/bin/sh", []string{path, task}
 		x, err = e.runner.Exec(ctx, c)
@@ -136,6 +144,9 @@ func (e *Executor) exec(
 	// A monitor that could not be started says nothing about the resource, and its recovery could not be run either.
 	for op.IntervalMs > 0 && c.Timeout > 0 && errors.Is(err, ocfexec.ErrExhausted) {
 		x, err = e.runner.Exec(ctx, c)
+	}
+	if err == nil {
+		e.trackAgent(op)
 	}
 	return x, err
 }
