@@ -142,7 +142,7 @@ func tryOnDC[T any](t toDC, r *http.Request, s *snapshot, body any,
 	if t.forwarded {
 		return zero, undone, fmt.Errorf("%s is no longer the DC", t.node)
 	}
-	ctx, cancel := t.snaps.whileMember(r.Context(), s.dc)
+	ctx, cancel := t.snaps.whileDC(r.Context(), s.dc)
 	defer cancel()
 	var out any = &v
 	if _, none := out.(*noReply); none {

@@ -52,6 +52,7 @@ func (e *enlistment) enlist(o controller.Enlist) {
 		result, refusal := answer.Result(o.Node, err), (*ipc.Error)(nil)
 		result.IsRefusal = errors.As(err, &refusal) &&
 			refusal.Code != api.CodeNotConnected && refusal.Code != api.CodeTimeout
+		result.IsTimeout = errors.Is(err, context.DeadlineExceeded)
 		e.control.report(result)
 		if err == nil {
 			e.mirrors.Expect(daemon, o.Node, answer.Session)

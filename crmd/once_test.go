@@ -159,3 +159,29 @@ func TestChange_OutlastsATemporaryRefusal(t *testing.T) {
 		})
 	}
 }
+
+// hungDC accepts a request, and never answers.
+type hungDC struct{ accepted func() }
+
+func (h hungDC) RoundTrip(r *http.Request) (*http.Response, error) {
+	h.accepted()
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
+func TestChange_GoesToTheSuccessorOfAHungDC(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		commits := 0
+		n2 := twoNodes(&doubtful{}, &lossy{}, func(context.Context, string) (any, error) { commits++; return nil, nil })
+		var status api.CRMStatus
+		status.View.Members = []api.Member{{Name: "n1", Incarnation: 1}, {Name: "n3", Incarnation: 1}}
+		n2.snaps.latest.Store(&snapshot{dc: "n3", status: status, next: make(chan struct{})})
+		elect := func() { close(n2.snaps.latest.Swap(&snapshot{dc: "n1", status: status}).next) }
+		clients := map[string]*ipc.Client{"n1": n2.client("n1"), "n3": ipc.NewClientOn("n3", hungDC{elect})}
+		n2.client = func(node string) *ipc.Client { return clients[node] }
+		err := commitOnDC(n2, httptest.NewRequest(http.MethodPost, api.PathCIB, nil), nil)
+		if err != nil || commits != 1 {
+			t.Errorf("%d commits: %v", commits, err)
+		}
+	})
+}

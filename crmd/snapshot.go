@@ -90,11 +90,29 @@ const lastWord = time.Second
 // whileMember is the context for a call to a node that may take any time. It ends when that incarnation of the node is no member any more, because a
 // machine without power closes no connection.
 func (s *snapshots) whileMember(ctx context.Context, node string) (context.Context, context.CancelFunc) {
+	called := s.load().incarnation(node)
+	return s.whileTrue(ctx, fmt.Errorf("%s is no longer a member", node), func(now *snapshot) bool {
+		return now.status.View.Stale || called != 0 && now.incarnation(node) == called
+	})
+}
+
+// whileDC is like whileMember, and also ends when the DC has a successor: a hung crmd stays a member.
+func (s *snapshots) whileDC(ctx context.Context, dc string) (context.Context, context.CancelFunc) {
+	ctx, cancel := s.whileTrue(ctx, fmt.Errorf("%s is no longer the DC", dc), func(now *snapshot) bool {
+		return now.dc == dc || now.dc == "" || now.status.Acting // that cannot tell what became of a write
+	})
+	ctx, _ = s.whileMember(ctx, dc) // it ends with its parent
+	return ctx, cancel
+}
+
+// whileTrue returns a context that ends shortly after the first snapshot for which a condition is false.
+func (s *snapshots) whileTrue(
+	ctx context.Context, cause error, holds func(*snapshot) bool,
+) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	now := s.load()
-	called := now.incarnation(node)
 	go func() {
-		for ; now.status.View.Stale || called != 0 && now.incarnation(node) == called; now = s.load() {
+		for ; holds(now); now = s.load() {
 			select {
 			case <-now.next:
 			case <-ctx.Done():
@@ -103,7 +121,7 @@ func (s *snapshots) whileMember(ctx context.Context, node string) (context.Conte
 		}
 		select {
 		case <-time.After(lastWord):
-			cancel(fmt.Errorf("%s is no longer a member", node))
+			cancel(cause)
 		case <-ctx.Done():
 		}
 	}()

@@ -102,6 +102,8 @@ type EnlistResult struct {
 	Err              error
 	// IsRefusal says that Err is the answer of the node's crmd, and no failure to reach it.
 	IsRefusal bool
+	// IsTimeout says that the request got no answer in time.
+	IsTimeout bool
 }
 
 // NodeReported contains updates from an enlisted node.

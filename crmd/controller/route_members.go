@@ -97,7 +97,7 @@ func listRecordHolders(members *join.Machine) []string {
 func (m *Machine) routeJoinResult(in EnlistResult) {
 	if in.Err != nil {
 		tell[join.Input](m, m.members, join.Refused{Node: in.Node, Err: in.Err,
-			IsRunning: in.IsRefusal || in.Node == m.cluster.Node})
+			IsRunning: in.IsRefusal || in.Node == m.cluster.Node, IsTimeout: in.IsTimeout})
 		return
 	}
 	answered := join.Answered{Node: in.Node, Session: in.Answer.Session, Remembered: toKnown(in.Met),

@@ -24,6 +24,7 @@ func (d *crm) enlist(o controller.Enlist) {
 	callCRM(d, o.Node, func(o *crm, reply func(enlisted, error)) { o.join(in, reply) }, func(a enlisted, err error) {
 		result := a.Result(o.Node, err)
 		result.IsRefusal = err != nil && !errors.Is(err, errTimeout) && !errors.Is(err, errRefused)
+		result.IsTimeout = errors.Is(err, errTimeout)
 		d.step(result)
 		if err == nil {
 			d.expect(o.Node, a.Session)

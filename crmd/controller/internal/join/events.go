@@ -37,6 +37,7 @@ type (
 		Err  error
 		// IsRunning says that Err comes from the node's crmd.
 		IsRunning bool
+		IsTimeout bool
 	}
 	// Answered is a successful Request. Accepted follows if the answer still counts.
 	Answered struct {

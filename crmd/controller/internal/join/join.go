@@ -62,6 +62,7 @@ type Member struct {
 	generation     api.Generation // of the last Request
 	sequence       uint64         // of the last update that the status contains
 	suspect        bool           // it may have followed another DC, and has not answered since
+	isStalled      bool           // a Request has timed out since its last join
 	inherited      bool           // it was a member before this node became the DC, and has not answered since
 }
 
@@ -168,7 +169,7 @@ func (m *Machine) Deadline() time.Time {
 			next = deadline.Earliest(next, x.nextTry)
 		}
 		if m.isTimed(x) {
-			next = deadline.Earliest(next, x.since.Add(m.grace()))
+			next = deadline.Earliest(next, x.since.Add(m.grace(x)))
 		}
 	}
 	return next
@@ -212,7 +213,7 @@ func (m *Machine) supervise(now time.Time, x *Member) {
 		x.asked, x.generation = true, m.role.Generation()
 		m.out.Add(Request{x.Name})
 	}
-	switch grace := m.grace(); {
+	switch grace := m.grace(x); {
 	case !m.isTimed(x) || now.Before(x.since.Add(grace)):
 	case !m.mayFail(x):
 		m.c.EditStatus(x.Name).Update(livestatus.State{Join: livestatus.TimedOut, Origin: "join_timeout"})

@@ -1,6 +1,7 @@
 package join_test
 
 import (
+	"io"
 	"testing"
 	"time"
 
@@ -26,6 +27,22 @@ func TestSilentMember_FailsAfterTheGracePeriod(t *testing.T) {
 	}
 	if st := c.StatusOf("n2").State(); st.Controller != livestatus.Offline || st.Expected != livestatus.Member {
 		t.Errorf("n2 is not unclean: %+v", st)
+	}
+}
+
+func TestStalledMember_HasTimeToBeRestartedByItsSupervisor(t *testing.T) {
+	c := fixture.NewLed()
+	c.Members.Step(fixture.Now, join.Disconnected{Node: "n2", Session: "s"})
+	for _, x := range []struct {
+		after     time.Duration
+		isTimeout bool
+		lost      int
+	}{{0, true, 0}, {30 * time.Second, false, 0}, {39 * time.Second, false, 0}, {40 * time.Second, false, 1}} {
+		now := fixture.Now.Add(x.after)
+		if out := c.Members.Step(now, join.Wake{}); len(effect.Of[effect.NodeLost](out)) != x.lost {
+			t.Errorf("after %s: %v", x.after, out)
+		}
+		c.Members.Step(now, join.Refused{Node: "n2", Err: io.EOF, IsTimeout: x.isTimeout})
 	}
 }
 

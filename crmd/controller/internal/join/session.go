@@ -33,6 +33,7 @@ func (m *Machine) takeRefusal(now time.Time, in Refused) {
 		}
 		return
 	}
+	x.isStalled = x.isStalled || in.IsTimeout
 	// A crmd that answers may follow another DC, so only silence leads to a join timeout.
 	if in.IsRunning && !m.mayRunResources(x) && !m.isBack(x) {
 		if x.since = now; m.c.StatusOf(x.Name).HasTimedOut() {
@@ -69,7 +70,7 @@ func (m *Machine) takeAnswer(in Answered) {
 
 func (m *Machine) markJoined(now time.Time, in Joined) {
 	x, a := m.Member(in.Node), in.Answer
-	x.phase, x.since, x.Problem, x.suspect, x.inherited = ready, now, "", false, false
+	x.phase, x.since, x.Problem, x.suspect, x.inherited, x.isStalled = ready, now, "", false, false, false
 	x.HasJoined, x.JoinedAt, x.Session, x.sequence = true, now, a.Session, a.Seq
 	x.Mode, x.Cores, x.Jobs = throttle.ParseMode(a.Mode), a.Cores, a.Jobs
 	x.LostLog = a.Fresh && m.c.IsVoter(in.Node)

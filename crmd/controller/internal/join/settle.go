@@ -120,18 +120,25 @@ func (m *Machine) HasUnheard() bool {
 // the one that is cut off, and the others have to fence first.
 const minorityFactor = 3
 
+// stallFactor lengthens the grace period of a crmd that times out instead of refusing connections. It may be slow or
+// hung, and its supervisor restarts it only after 30 s.
+const stallFactor = 2
+
 // grace is how long a member's crmd may be silent.
-func (m *Machine) grace() time.Duration {
-	reached := 0
+func (m *Machine) grace(silent *Member) time.Duration {
+	grace, reached := m.timeouts.Grace, 0
+	if silent.isStalled && m.mayFail(silent) {
+		grace *= stallFactor
+	}
 	for _, x := range m.members {
 		if x.phase == ready {
 			reached++
 		}
 	}
 	if m.role.IsActing() && 2*reached < len(m.members) {
-		return minorityFactor * m.timeouts.Grace
+		return minorityFactor * grace
 	}
-	return m.timeouts.Grace
+	return grace
 }
 
 // IsSettled reports whether a plan could be made since this node became the DC.
