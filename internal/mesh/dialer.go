@@ -25,6 +25,8 @@ const (
 	patience = 300 * time.Millisecond
 	// connectTimeout bounds what the kernels do between them, which takes no time on a LAN, however busy the nodes are.
 	connectTimeout = time.Second
+	// slowConnectTimeout replaces it after it has expired on a link that still carries heartbeats.
+	slowConnectTimeout = 3500 * time.Millisecond
 )
 
 // keepAlive ends a connection within half a minute whose link or machine has died while an answer is awaited. Nothing else would be sent on it.
@@ -38,6 +40,8 @@ type Dialer struct {
 	pool    *Pool
 	// clockProblems has a text for each node, see ClockProblem.
 	clockProblems sync.Map
+	// slowAddresses are those whose last connection attempt has exceeded connectTimeout.
+	slowAddresses sync.Map
 }
 
 // NewDialer makes a dialer that identifies itself by the certificate of self.
@@ -83,7 +87,7 @@ func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.C
 func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (net.Conn, *session, error) {
 	node := config.ServerName
 	// Not by a tls.Dialer, whose timeout is for the handshake too.
-	raw, err := d.links.dialer(addr, d.ownAddress(node, addr)).DialContext(ctx, "tcp", addr)
+	raw, err := d.dialTCP(ctx, node, addr)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -110,6 +114,22 @@ func (d *Dialer) connect(ctx context.Context, addr string, config *tls.Config) (
 	s := newSession(c, clockConn{c, d, node}, node, addr, true)
 	d.pool.add(s)
 	return nil, s, nil
+}
+
+// dialTCP gives up quickly on a dead machine, but not on a slow or lossy link.
+func (d *Dialer) dialTCP(ctx context.Context, node, addr string) (net.Conn, error) {
+	dialer := d.links.dialer(addr, d.ownAddress(node, addr))
+	if _, isSlow := d.slowAddresses.Load(addr); isSlow && d.links.lookUp(addr).Up {
+		dialer.Timeout = slowConnectTimeout
+	}
+	began := time.Now()
+	c, err := dialer.DialContext(ctx, "tcp", addr)
+	if time.Since(began) >= connectTimeout && d.links.lookUp(addr).Up {
+		d.slowAddresses.Store(addr, true)
+	} else if ctx.Err() == nil {
+		d.slowAddresses.Delete(addr)
+	}
+	return c, err
 }
 
 // race tries the addresses in their order, each one when the one before has failed or is slow, and returns the first

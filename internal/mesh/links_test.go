@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -156,5 +157,29 @@ func TestDial_UsesTheConfiguredAddressBeforeLinksAreKnown(t *testing.T) {
 	p.dialer.resolve = func(node string) []string { return addrs[node] }
 	if got := p.dial().LocalAddr().(*net.TCPAddr).IP.String(); got != "127.0.0.7" {
 		t.Errorf("the connection comes from %s", got)
+	}
+}
+
+// A listener with a full backlog drops SYNs. A loaded machine can only make the attempts longer.
+func TestDial_WaitsLongerOnALinkThatIsUpButSlow(t *testing.T) {
+	t.Parallel()
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	raw, _ := l.SyscallConn()
+	_ = raw.Control(func(fd uintptr) { err = syscall.Listen(int(fd), 0) })
+	p, addr := newPair(t), l.Addr().String()
+	p.client.Update(links(func([]Link) {}))
+	for err == nil {
+		var c net.Conn
+		if c, err = p.dialer.dialTCP(t.Context(), "n2", addr); err == nil {
+			defer c.Close()
+		}
+	}
+	began := time.Now()
+	if _, err := p.dialer.dialTCP(t.Context(), "n2", addr); time.Since(began) < slowConnectTimeout {
+		t.Errorf("the attempt after a timeout ended after %v: %v", time.Since(began), err)
 	}
 }
