@@ -14,9 +14,10 @@ func (m *Machine) enforceConsensus(now time.Time) {
 		m.unsettled = now
 		return
 	}
-	excluded := m.pickExcluded()
+	incumbents := m.listIncumbents()
+	excluded := m.pickExcluded(incumbents)
 	timeout := m.cfg.Timing.Consensus
-	if j := excluded.And(m.listMembers()).First(); j >= 0 {
+	if j := excluded.union(m.listDegraded()).And(incumbents).First(); j >= 0 {
 		timeout += m.peers[j].said.Grace // a slow member has as much time as a silent one
 	}
 	if due := m.unsettled.Add(timeout); due.After(now) {
@@ -48,25 +49,34 @@ func (m *Machine) awaitsSuspect() bool {
 	return false
 }
 
+// listIncumbents returns the members, and those of the quorate partition that this node is joining.
+func (m *Machine) listIncumbents() Set { return m.listMembers().union(m.anchor(m.proposal)) }
+
+// listDegraded returns the proposed nodes that are on a degraded path.
+func (m *Machine) listDegraded() (degraded Set) {
+	for j := range m.proposal.All() {
+		if m.peers[j].suspect || m.peers[j].said.Path == DegradedPath {
+			degraded.Add(j)
+		}
+	}
+	return degraded
+}
+
 // pickExcluded returns the likeliest cause of a disagreement. Members that hear each other well can only disagree about
 // a third node, so they come last.
-func (m *Machine) pickExcluded() Set {
-	var dissenting, degraded Set
-	others := m.proposal
+func (m *Machine) pickExcluded(incumbents Set) Set {
+	var dissenting Set
+	others, degraded := m.proposal, m.listDegraded()
 	others.Remove(m.self)
 	for j := range others.All() {
-		p := &m.peers[j]
-		if p.said.Proposal != m.proposed {
+		if m.peers[j].said.Proposal != m.proposed {
 			dissenting.Add(j)
-		}
-		if p.suspect || p.said.Path == DegradedPath {
-			degraded.Add(j)
 		}
 	}
 	if dissenting.Empty() {
 		return Set{}
 	}
-	joining := others.Without(m.listMembers())
+	joining := others.Without(incumbents)
 	for _, nodes := range [...]Set{joining.And(degraded), dissenting.And(degraded), joining.And(dissenting), joining} {
 		if !nodes.Empty() {
 			return nodes

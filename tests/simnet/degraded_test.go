@@ -4,6 +4,9 @@ import (
 	"math"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/corosyncd/engine"
 )
 
 // degradedFor is how long the victim's paths stay degraded.
@@ -92,6 +95,31 @@ func TestSlowMember_StaysWhileAnotherRestarts(t *testing.T) {
 		g.Run(degradedFor)
 		if disturbed != nil {
 			t.Errorf("seed %d: n%d lost a member, or doubted its view", seed, disturbed.ID)
+		}
+	}
+}
+
+// The members may adopt the view first. If the joining node then excluded the slow one, they would have to fence it.
+func TestJoiningNode_WaitsForASlowMember(t *testing.T) {
+	for seed := range countRuns() / 2 {
+		g := newGradualFailure(seed, grace)
+		joining := g.Nodes[g.peers[0]]
+		joining.Do(engine.Leave{})
+		g.At(time.Second, joining.Crash)
+		g.Run(2 * time.Second)
+		var lost api.Departed
+		g.Published = func(n *Node) {
+			for _, d := range n.View.Departed {
+				if d.How == api.DepartureLost && n.View.Quorum.Quorate {
+					lost = d
+				}
+			}
+		}
+		g.degradePaths(gradualFailure.pickDelay)
+		g.At(grace, joining.Start)
+		g.Run(degradedFor)
+		if lost.ID != 0 || !g.Agreed(g.All()...) {
+			t.Errorf("seed %d: n%d could not join beside n%d; lost: %+v", seed, joining.ID, g.victim.ID, lost)
 		}
 	}
 }
