@@ -180,8 +180,9 @@ func (m *Machine) judge(now time.Time, n *node) {
 	switch silent := m.isSilent(now, n); {
 	case silent && n.hasGrace(&m.Cluster.View):
 		return
-	case silent && n.silence.down == "" && m.Members.HasUnheard() && now.Sub(n.silence.since) < m.grace:
-		return // that member may reach it
+	case silent && n.silence.down == "" && m.Members.HasUnheard() &&
+		(now.Sub(n.silence.since) < m.grace || len(m.Members.ListSilent()) > 0):
+		return // that member may reach it, and this DC may be the one that is cut off
 	case silent && len(p.listFailures()) > 0 && p.coversAll(m.Members) && !n.isAlive():
 		length := n.silence.length().Truncate(m.token())
 		if loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", length, p.describe()); n.silence.down != "" {
