@@ -17,10 +17,12 @@ import (
 // apply changes the filters and relays of all nodes that are plugged in, so that they match the rules.
 func (f *Fabric) apply() error {
 	var errs []error
-	for node := range f.plugged {
-		for link := range f.links {
-			at := cable{node, link}
-			errs = append(errs, f.unlessDead(node, errors.Join(f.disableOffloads(at), f.filter(at), f.tendRelay(at))))
+	// A filter must not drop the frames of a relay that is not open yet.
+	for _, step := range []func(cable) error{f.disableOffloads, f.tendRelay, f.filter} {
+		for node := range f.plugged {
+			for link := range f.links {
+				errs = append(errs, f.unlessDead(node, step(cable{node, link})))
+			}
 		}
 	}
 	return errors.Join(errs...)
@@ -42,7 +44,7 @@ func (f *Fabric) filter(at cable) error {
 		if d.to != at.node || d.link != at.link {
 			continue
 		}
-		if how.Delay > 0 || how.Jitter > 0 {
+		if how.delays() {
 			how.Loss = 1 // the relay passes on the frames that are not lost
 		}
 		if how.Loss > 0 || how.MTU > 0 {

@@ -2,6 +2,7 @@ package fabric
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -19,14 +20,17 @@ const relayQueue = 8192
 // relay delays the frames of one sender. The filters drop these frames. The relay takes a copy where they come in, and
 // sends it to the receiver later.
 type relay struct {
-	in    *packet.Conn
+	in   *packet.Conn
+	work sync.WaitGroup
+
+	mu    sync.Mutex    // guards the lanes, and their fields how and last
 	lanes map[int]*lane // by receiver
-	work  sync.WaitGroup
 }
 
 // lane is the way to one receiver.
 type lane struct {
 	out   *packet.Conn
+	pid   int // of the receiver, which gets a new port at each boot
 	mac   net.HardwareAddr
 	how   Impairment
 	queue chan late
@@ -38,75 +42,75 @@ type late struct {
 	frame []byte
 }
 
-// tendRelay starts, changes or ends the relay for the frames that a node sends on a link.
+// tendRelay adapts the relay for the frames that a node sends on a link. Closing a packet socket can take a second,
+// which would be an outage, so the relay and its lanes stay open until their nodes are unplugged.
 func (f *Fabric) tendRelay(at cable) error {
-	f.stopRelay(at)
-	r := &relay{lanes: map[int]*lane{}}
-	for d, how := range f.rules {
-		_, there := f.plugged[d.to]
-		if d.from == at.node && d.link == at.link && there && (how.Delay > 0 || how.Jitter > 0) {
-			r.lanes[d.to] = &lane{mac: f.mac(d.to, d.link), how: how, queue: make(chan late, relayQueue)}
+	var errs []error
+	for to, pid := range f.plugged {
+		how := f.rules[direction{at.node, to, at.link}]
+		if f.relays[at] == nil && how.delays() {
+			in, err := listen(f.port(at.node, at.link))
+			if err != nil {
+				return err
+			}
+			r, own := &relay{in: in, lanes: map[int]*lane{}}, f.mac(at.node, at.link)
+			f.relays[at] = r
+			r.work.Go(func() { r.run(own) })
+		}
+		if r := f.relays[at]; r != nil {
+			l := &lane{pid: pid, mac: f.mac(to, at.link), how: how}
+			errs = append(errs, f.unlessDead(to, r.setLane(to, f.port(to, at.link), l)))
 		}
 	}
-	if len(r.lanes) == 0 {
+	return errors.Join(errs...)
+}
+
+func (how Impairment) delays() bool { return how.Delay > 0 || how.Jitter > 0 }
+
+// setLane changes the lane to a receiver, or opens a new one on its port.
+func (r *relay) setLane(to int, port string, l *lane) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	old := r.lanes[to]
+	if old != nil {
+		old.how = l.how
+	}
+	if old != nil && old.pid == l.pid || !l.how.delays() {
 		return nil
 	}
-	if err := r.open(f, at); err != nil {
-		r.close()
+	if l.out, err = listen(port); err != nil {
 		return err
 	}
-	f.relays[at] = r
-	for _, l := range r.lanes {
-		r.work.Go(l.run)
+	if old != nil {
+		close(old.queue)
 	}
-	own := f.mac(at.node, at.link)
-	r.work.Go(func() { r.run(own) })
+	r.lanes[to], l.queue = l, make(chan late, relayQueue)
+	r.work.Go(l.run)
 	return nil
-}
-
-// open opens the sender's port and the receivers' ports.
-func (r *relay) open(f *Fabric, at cable) (err error) {
-	if r.in, err = listen(f.port(at.node, at.link)); err != nil {
-		return err
-	}
-	for to, l := range r.lanes {
-		if l.out, err = listen(f.port(to, at.link)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *relay) close() {
-	if r.in != nil {
-		r.in.Close()
-	}
-	for _, l := range r.lanes {
-		if l.out != nil {
-			l.out.Close()
-		}
-	}
 }
 
 func (f *Fabric) stopRelay(at cable) {
 	if r := f.relays[at]; r != nil {
 		delete(f.relays, at)
-		r.close()
+		r.in.Close()
+		r.mu.Lock()
+		for _, l := range r.lanes {
+			close(l.queue)
+		}
+		clear(r.lanes)
+		r.mu.Unlock()
 		r.work.Wait()
 	}
 }
 
 // run reads until the connection is closed.
 func (r *relay) run(own net.HardwareAddr) {
-	defer func() {
-		for _, l := range r.lanes {
-			close(l.queue)
-		}
-	}()
 	buf := make([]byte, 1<<16)
 	for {
 		n, _, err := r.in.ReadFrom(buf)
-		if err != nil {
+		if errors.Is(err, unix.ENETDOWN) { // the cable was pulled
+			continue
+		} else if err != nil {
 			return
 		}
 		frame := buf[:n]
@@ -114,11 +118,13 @@ func (r *relay) run(own net.HardwareAddr) {
 		if n < 14 || !bytes.Equal(frame[6:12], own) {
 			continue
 		}
+		r.mu.Lock()
 		for _, l := range r.lanes {
-			if frame[0]&1 == 1 || bytes.Equal(frame[:6], l.mac) {
+			if l.how.delays() && (frame[0]&1 == 1 || bytes.Equal(frame[:6], l.mac)) {
 				l.put(bytes.Clone(frame))
 			}
 		}
+		r.mu.Unlock()
 	}
 }
 
@@ -142,6 +148,7 @@ func (l *lane) put(frame []byte) {
 
 // run sends the frames when they are due, until the queue is closed.
 func (l *lane) run() {
+	defer l.out.Close()
 	for f := range l.queue {
 		time.Sleep(time.Until(f.due))
 		// An error means that the cable is out, or that the relay is ending.
