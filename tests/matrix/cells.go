@@ -49,7 +49,7 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
 		return false
-	case c.event.has(onRemote) && !c.cluster.remote:
+	case c.event.has(onRemote) && !c.cluster.remote, c.event.has(needsArbiter) && !c.cluster.qdevice:
 		return false
 	case (c.cluster.unfencing || c.cluster.sbd != noSBD) && c.event.has(slowBMCs):
 		return false

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 )
 
 // event is a row of the third table. Its name is the family followed by the variant.
@@ -31,6 +32,7 @@ const (
 	onRemote                       // acts on the remote node
 	snapshots                      // needs a snapshot of each state disk
 	needsSBD                       // acts on the sbd watcher
+	needsArbiter                   // acts on the quorum device
 	withoutSBD                     // would let every watchdog expire
 	losesPower                     // is the failure that hcs doctor forecasts
 )
@@ -69,6 +71,21 @@ var events = append(expandTargets([]event{
 	{"partition", "-outbound", isolateNode(long, outbound), needsPair},
 	{"partition", "-gradual", isolateGradually, needsPair},
 	{"partition", "-flapping", flapLink, needsPair},
+	{"hang", "-corosyncd-3s", hangDaemon(corosyncd, short), holdfastOnly},
+	{"hang", "-corosyncd-15s", hangDaemon(corosyncd, long), holdfastOnly},
+	{"hang", "-crmd-15s", hangDaemon(crmd, long), 0},
+	{"hang", "-crmd-45s", hangDaemon(crmd, 3*long), 0},
+	{"hang", "-fenced-45s", hangDaemon(fenced, 3*long), 0},
+	{"network", "-loss", degradeNetwork(fabric.Impairment{Loss: 0.4}, 4*long), needsPair},
+	{"network", "-latency", degradeNetwork(highLatency, 4*long), needsPair},
+	{"network", "-mtu", degradeNetwork(fabric.Impairment{MTU: 1200}, 4*long), needsPair},
+	{"network", "-firewall-15s", degradeNetwork(firewall, long), needsPair},
+	{"network", "-firewall-60s", blockTCP, needsPair},
+	{"network", "-one-path", cutOnePath, needsPair},
+	{"network", "-restart", restartNetwork, 0},
+	{"host", "-descriptors", exhaustDescriptors, 0},
+	{"host", "-agents", replaceAgents, 0},
+	{"arbiter", "-path", cutArbiterPath, needsArbiter},
 	{"clock", "-back", stepClock(-time.Hour), holdfastOnly},
 	{"clock", "-forward", stepClock(time.Hour), holdfastOnly},
 	{"restore", "", restoreNode, snapshots | needsPair},
@@ -79,6 +96,8 @@ var events = append(expandTargets([]event{
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
+	{"upgrade", "-parallel", upgradeInParallel, holdfastOnly | needsPair},
+	{"arbiter", "-pause", pauseArbiter, needsArbiter},
 	{"blackout", "-together", cycleAllPower(func(_, _ *lab.Node) bool { return true }), 0},
 	{"blackout", "-dc-first", cycleAllPower(func(n, dc *lab.Node) bool { return n == dc }), needsPair},
 	{"blackout", "-dc-last", cycleAllPower(func(n, dc *lab.Node) bool { return n != dc }), needsPair},

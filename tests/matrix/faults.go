@@ -79,8 +79,11 @@ func (r *rig) terminateDaemons(n *lab.Node) {
 
 // replaceDaemon ends a daemon and waits for its successor. If none comes, the judge sees the consequences.
 func (r *rig) replaceDaemon(n *lab.Node, d daemon, signal syscall.Signal) {
+	r.awaitSuccessor(n, d, r.signalProcess(n, r.stack.processes[d], signal))
+}
+
+func (r *rig) awaitSuccessor(n *lab.Node, d daemon, old int) {
 	name := r.stack.processes[d]
-	old := r.signalProcess(n, name, signal)
 	restarted := r.poll(restartLimit, func() bool {
 		pid := findProcess(n, name)
 		return pid != 0 && pid != old && (r.stack.peer || r.isListening(n, d))

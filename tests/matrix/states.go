@@ -55,6 +55,11 @@ var states = []state{
 	{name: "disk-readonly-dc", enter: func(r *rig) { r.writeProtectDisk(r.dc) }, volume: true},
 	{name: "disk-hung", enter: func(r *rig) { r.hangDisk(r.owner) }, volume: true},
 	{name: "disk-hung-dc", enter: func(r *rig) { r.hangDisk(r.dc) }, volume: true},
+	{name: "run-full", enter: func(r *rig) { fillRunDirectories(r); r.moveServices(r.dc) }},
+	{name: "slow-stop-run-full", enter: func(r *rig) { fillRunDirectories(r); holdStop(r) }},
+	{name: "lossy", enter: losePackets, dwell: longDwell},
+	{name: "laggy", enter: func(r *rig) { lagNode(r, r.owner) }, dwell: longDwell},
+	{name: "laggy-dc", enter: func(r *rig) { lagNode(r, r.dc) }, dwell: longDwell},
 	{name: "survivor", enter: leaveSurvivor, down: func(nodes int) int { return nodes - 1 }},
 }
 

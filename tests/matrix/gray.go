@@ -1,0 +1,147 @@
+package matrix
+
+import (
+	"fmt"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
+)
+
+// These events are gray failures: a part of a node or of the network fails for a while, and the rest keeps working.
+
+var (
+	highLatency = fabric.Impairment{Delay: blip, Jitter: blip / 5}
+	firewall    = fabric.Impairment{Loss: 1, OnlyTCP: true}
+)
+
+// hangDaemon stops one process, as a deadlock or a page fault on a hung disk does.
+func hangDaemon(d daemon, span time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		if (d == corosyncd || r.sbd != noSBD) && r.justifiesFence(span) { // the sbd watcher needs all daemons
+			r.takeOut(n)
+		}
+		pid := r.signalProcess(n, r.stack.processes[d], syscall.SIGSTOP)
+		r.sleep(span)
+		_ = syscall.Kill(pid, syscall.SIGCONT) // its supervisor may have replaced it
+	}
+}
+
+func degradeNetwork(how fabric.Impairment, span time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		r.impairPaths(n, how)
+		r.sleep(span)
+		r.must(r.lab.Net.Heal())
+	}
+}
+
+// blockTCP passes only heartbeats, for longer than a crmd may be silent.
+func blockTCP(r *rig, n *lab.Node) {
+	if r.takeOut(n); len(r.listRunning()) == 2 { // the fault is symmetric
+		r.takeOut(r.nodes...)
+	}
+	degradeNetwork(firewall, 4*long)(r, n)
+}
+
+// cutOnePath separates two nodes that all others still reach. One of the two has to leave.
+func cutOnePath(r *rig, n *lab.Node) {
+	peer := r.findPeer(n)
+	r.takeOut(n)
+	r.takeOut(peer)
+	if r.remote != nil {
+		r.disrupt(r.remote) // a host that loses quorum applies no-quorum-policy there
+	}
+	r.dropTrafficBetween(n, peer, inbound|outbound)
+	r.sleep(2 * long)
+	r.must(r.lab.Net.Heal())
+}
+
+// restartNetwork takes the interface down and removes its addresses, including the service's.
+func restartNetwork(r *rig, n *lab.Node) {
+	r.disrupt(n)
+	nic := r.lab.Net.NIC(0)
+	r.tryRun(n, fmt.Sprintf("ip addr flush %[1]s; ip link set %[1]s down; sleep 2; "+
+		"ip link set %[1]s up; ip addr add %[2]s/%[3]d dev %[1]s", nic, n.Addr(0), r.lab.Net.Bits()))
+}
+
+// exhaustDescriptors lets a node's daemons open no file or socket, as a full file table does.
+func exhaustDescriptors(r *rig, n *lab.Node) {
+	for _, name := range r.stack.processes {
+		var limit unix.Rlimit
+		pid := r.signalProcess(n, name, 0)
+		r.must(unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &limit))
+		r.must(unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: limit.Max}, nil))
+		defer func() { _ = unix.Prlimit(pid, unix.RLIMIT_NOFILE, &limit, nil) }() // it may have exited
+	}
+	r.sleep(2 * long)
+}
+
+// replaceAgents removes the agents for longer than a monitor's interval, as a slow deployment does.
+func replaceAgents(r *rig, n *lab.Node) {
+	const provider = "/usr/lib/ocf/resource.d/lab"
+	r.mustRun(n, "mount -t tmpfs none "+provider)
+	r.sleep(monitorInterval + time.Second)
+	r.tryRun(n, "umount "+provider)
+}
+
+// upgradeInParallel restarts each daemon on all nodes at once, as configuration management does by default.
+func upgradeInParallel(r *rig, _ *lab.Node) {
+	for _, d := range []daemon{corosyncd, fenced, crmd} {
+		old := map[*lab.Node]int{}
+		for _, n := range r.listRunning() {
+			old[n] = r.signalProcess(n, r.stack.processes[d], syscall.SIGTERM)
+		}
+		for n, pid := range old {
+			r.awaitSuccessor(n, d, pid)
+		}
+	}
+}
+
+// fillRunDirectories lets a runaway writer take all space in /run. The workload keeps its files elsewhere.
+func fillRunDirectories(r *rig) {
+	for _, n := range r.nodes {
+		r.mustRun(n, `set -e; cp -a /run/matrix /var; mount --bind /var/matrix /run/matrix
+			mount -o remount,size=16M /run; ! cat /dev/zero >/run/ballast
+			setsid sh -c 'while [ -s /run/ballast ]; do cat /dev/zero; sleep 0.1; done' >>/run/ballast 2>&- &`)
+		r.atRepair(func() { r.tryRun(n, "rm -f /run/ballast") })
+	}
+}
+
+func pauseArbiter(r *rig, _ *lab.Node) {
+	r.must(r.arbiter.Freeze())
+	r.sleep(2 * long)
+	r.must(r.arbiter.Thaw())
+}
+
+func cutArbiterPath(r *rig, n *lab.Node) {
+	r.dropTrafficBetween(n, r.arbiter, inbound|outbound)
+	r.sleep(2 * long)
+	r.must(r.lab.Net.Heal())
+}
+
+// losePackets drops a fifth of the frames on every path, until the repair or the end of a network event.
+func losePackets(r *rig) {
+	for _, n := range r.lab.Nodes() {
+		r.impairPaths(n, fabric.Impairment{Loss: 0.2})
+	}
+	r.atRepair(func() { r.must(r.lab.Net.Heal()) })
+}
+
+// impairPaths impairs both directions between a node and all other machines.
+func (r *rig) impairPaths(n *lab.Node, how fabric.Impairment) {
+	for _, peer := range r.lab.Nodes() {
+		if peer != n {
+			r.must(r.lab.Net.Impair(n.ID, peer.ID, 0, how))
+			r.must(r.lab.Net.Impair(peer.ID, n.ID, 0, how))
+		}
+	}
+}
+
+// lagNode gives a node's paths a round-trip time just above the token, until the repair or the end of a network event.
+func lagNode(r *rig, n *lab.Node) {
+	r.impairPaths(n, highLatency)
+	r.atRepair(func() { r.must(r.lab.Net.Heal()) })
+}
