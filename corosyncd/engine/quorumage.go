@@ -6,10 +6,19 @@ import (
 	"time"
 )
 
-// QuorumAge returns for how long the other members may have had a quorum without this node. They cannot have one
-// before one of them has missed it for the token and the grace period, nor while a quorum of them answers it. The view
-// may change later than that, because it waits for the last suspect.
+// QuorumAge returns for how long the other members may have had a quorum without this node. The view may change later
+// than that, because it waits for the last suspect, and for the members that still keep this node.
 func (e *Engine) QuorumAge(now time.Time) time.Duration {
+	age := e.measureIsolation(now)
+	if since := e.member.OutvotedSince(); !since.IsZero() {
+		age = max(age, now.Sub(since))
+	}
+	return age
+}
+
+// measureIsolation counts neither the time before a member has missed this node for the token and the grace period, nor
+// the time in which a quorum has answered it.
+func (e *Engine) measureIsolation(now time.Time) time.Duration {
 	type vote struct {
 		age   time.Duration
 		count int

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -22,12 +23,15 @@ func (m *Machine) best(now time.Time) Set {
 	for i := range m.beyond(now, nodes).All() {
 		nodes.Add(i)
 	}
+	outvoted := cmp.Or(m.outvoted, now)
+	m.outvoted = time.Time{}
 	for {
 		clique := heaviest(nodes, m.adjacent, m.weights)
 		if clique.Has(m.self) {
 			return clique
 		}
 		if m.isKeptBy(clique) {
+			m.outvoted = outvoted
 			nodes = nodes.And(m.adjacent[m.self])
 			nodes.Add(m.self)
 			continue

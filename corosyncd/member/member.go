@@ -171,6 +171,7 @@ type Machine struct {
 	// since is when the candidate became what it is, unsettled when the machine began to want another view.
 	since     time.Time
 	unsettled time.Time
+	outvoted  time.Time // see OutvotedSince
 	expelled  bool
 	// banning tells that somebody is left out for now. Nobody is taken in meanwhile: the others would not
 	// agree to a view without those who are left out.
@@ -292,6 +293,9 @@ func (m *Machine) Incarnation(i int) api.Incarnation { return m.incarnations[i] 
 
 // Settled reports whether the machine is content with its view.
 func (m *Machine) Settled() bool { return m.unsettled.IsZero() }
+
+// OutvotedSince returns since when this node has expected the others to go on without it, zero if it does not.
+func (m *Machine) OutvotedSince() time.Time { return m.outvoted }
 
 // Expelled reports whether another node, which this one hears, has declared it lost.
 func (m *Machine) Expelled() bool { return m.expelled }

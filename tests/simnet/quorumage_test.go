@@ -54,3 +54,21 @@ func TestQuorumAge_StaysShortWhileAMajorityAnswers(t *testing.T) {
 		}
 	}
 }
+
+// n4 cannot know whether n1 has adopted a view without it: n2 and n3 keep it only until they hear each other again.
+func TestQuorumAge_GrowsWhileANodeExpectsToBeDropped(t *testing.T) {
+	w := formedWithGrace(t, 4)
+	n4 := w.Nodes[3]
+	w.Cut(0, 3)
+	w.Cut(3, 0)
+	w.Run(grace + 1100*ms)
+	w.Cut(2, 1)
+	w.Cut(1, 2)
+	w.Run(3 * time.Second)
+	if w.Nodes[0].View.Has(n4.ID) || !n4.View.Quorum.Quorate {
+		t.Fatalf("n1 has the view %+v, and n4 %+v", w.Nodes[0].View, n4.View)
+	}
+	if age := n4.Engine.QuorumAge(w.Now); age < 2*time.Second {
+		t.Errorf("the quorum of n4 is only %v old", age)
+	}
+}
