@@ -110,13 +110,22 @@ func fillRunDirectories(r *rig) {
 	}
 }
 
+// loseArbiterVote costs quorum if a node is down.
+func (r *rig) loseArbiterVote() {
+	if len(r.listRunning()) < len(r.nodes) {
+		r.disruptByLeaving(r.arbiter)
+	}
+}
+
 func pauseArbiter(r *rig, _ *lab.Node) {
+	r.loseArbiterVote()
 	r.must(r.arbiter.Freeze())
 	r.sleep(2 * long)
 	r.must(r.arbiter.Thaw())
 }
 
 func cutArbiterPath(r *rig, n *lab.Node) {
+	r.loseArbiterVote()
 	r.dropTrafficBetween(n, r.arbiter, inbound|outbound)
 	r.sleep(2 * long)
 	r.must(r.lab.Net.Heal())
