@@ -43,7 +43,7 @@ var guards = []guard{
 		"tests/simnet", "TestQuorumAge_GrowsWhileANodeExpectsToBeDropped"},
 	{"members side with the healthy end of a broken path",
 		"corosyncd/member/accuse.go", "s == DegradedPath && other == HealthyPath", "false",
-		"tests/simnet", "TestDegradedNode_CostsNoOtherNodeItsQuorum"},
+		"tests/simnet", "TestBrokenPath_CostsTheDegradedEndItsPlace"},
 	{"a DC that is cut off does not fence a remote node",
 		"crmd/controller/internal/remote/heartbeat.go", " || len(m.Members.ListSilent()) > 0", "",
 		"crmd/controller/internal/remote", "TestSilence_IsNoFailureUntilEveryMemberHasAnswered"},

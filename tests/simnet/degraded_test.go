@@ -81,6 +81,15 @@ func TestDegradedNode_CostsNoOtherNodeItsQuorum(t *testing.T) {
 	}
 }
 
+func TestBrokenPath_CostsTheDegradedEndItsPlace(t *testing.T) {
+	for _, cut := range [][2]int{{0, 2}, {2, 0}} {
+		w := formedWithGrace(t, 3)
+		w.Degrade(0, 1, Degradation{Delay: 1100 * ms})
+		w.Cut(cut[0], cut[1])
+		within(t, w, 2*grace, "a view without n1, despite its lower id", func() bool { return w.Agreed(1, 2) })
+	}
+}
+
 func TestSlowMember_StaysWhileAnotherRestarts(t *testing.T) {
 	for seed := range countRuns() / 2 {
 		g := newGradualFailure(seed, grace)
