@@ -13,18 +13,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// pages is the size of the reserve. A new record takes about one, and replacing a record takes none.
-	pages = 256
-	// attempts allows for other writers that take the released space first.
-	attempts = 8
-)
+// pages is the size of the reserve. A new record takes about one, and replacing a record takes none.
+const pages = 256
 
 // file is the reserve of this process, nil if it has none.
 var file atomic.Pointer[os.File]
 
 // isDrawn is set while the reserve is incomplete.
 var isDrawn atomic.Bool
+
+// writers counts the calls of Write that may need released space. The last one refills the reserve.
+var writers atomic.Int32
 
 // Open creates a daemon's reserve for the files below dir, or takes over that of its predecessor.
 func Open(dir, daemon string, log *slog.Logger) {
@@ -41,12 +40,14 @@ func Open(dir, daemon string, log *slog.Logger) {
 // Write calls write, which stores size bytes at path or cleans up after itself. If the file system is full, Write
 // releases space and retries.
 func Write(path string, size int, write func() error) error {
-	defer Refill()
-	err, f := write(), file.Load()
+	f := file.Load()
 	if f == nil || !strings.HasPrefix(path, filepath.Dir(f.Name())+"/") {
-		return err
+		return write()
 	}
-	for i := 0; i < attempts && errors.Is(err, unix.ENOSPC) && release(f, size); i++ {
+	writers.Add(1)
+	defer func() { writers.Add(-1); Refill() }()
+	err := write()
+	for errors.Is(err, unix.ENOSPC) && release(f, size) { // another writer may take the space first
 		err = write()
 	}
 	return err
@@ -67,6 +68,10 @@ func Refill() {
 	f, page := file.Load(), int64(os.Getpagesize())
 	info, err := f.Stat()
 	for size := int64(0); err == nil && info.Size()+size < pages*page; size += page {
+		if writers.Load() > 0 {
+			isDrawn.Store(true)
+			return
+		}
 		err = unix.Fallocate(int(f.Fd()), 0, info.Size()+size, page)
 	}
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"sync"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -67,4 +68,21 @@ func TestReserve_IsLimitedToItsSizeAndDirectory(t *testing.T) {
 	if written != 256 {
 		t.Errorf("the reserve held %d records", written)
 	}
+}
+
+func TestConcurrentWriters_DoNotTakeEachOthersSpace(t *testing.T) {
+	dir, fill := createRunDir(t)
+	fill()
+	var writers sync.WaitGroup
+	for w := range 16 {
+		writers.Go(func() {
+			for range 200 {
+				if err := atomicfile.Replace(fmt.Sprint(dir, "/", w), make([]byte, 9000), 0o600); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	writers.Wait()
 }
