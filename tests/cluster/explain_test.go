@@ -119,8 +119,9 @@ var knownFaults = []knownFault{
 		return n.name
 	}},
 	{"firewall", "crmd-unreachable", func(c *Cluster, n *node, r *resource) string {
-		n.filtered = c.now().Add(reaction)
-		c.disturb(wire{}, reaction)
+		const span = reaction + 20*time.Second // a crmd that times out has a second grace period
+		n.filtered = c.now().Add(span)
+		c.disturb(wire{}, span)
 		return n.name
 	}},
 	{"crmd stays down", "crmd-unreachable", func(_ *Cluster, n *node, _ *resource) string {
