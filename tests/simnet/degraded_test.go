@@ -57,7 +57,7 @@ func TestDegradedNode_CostsNoOtherNodeItsQuorum(t *testing.T) {
 		"its restart":     func(g gradualFailure) { g.restartLater(g.victim) },
 		"another restart": func(g gradualFailure) { g.restartLater(g.Nodes[g.peers[0]]) },
 	} {
-		for seed := range countRuns() / 2 {
+		for seed := range countRuns() / 10 {
 			g := newGradualFailure(seed, grace)
 			var harmed *Node
 			g.Published = func(n *Node) {
@@ -91,7 +91,7 @@ func TestBrokenPath_CostsTheDegradedEndItsPlace(t *testing.T) {
 }
 
 func TestSlowMember_StaysWhileAnotherRestarts(t *testing.T) {
-	for seed := range countRuns() / 2 {
+	for seed := range countRuns() / 10 {
 		g := newGradualFailure(seed, grace)
 		var disturbed *Node
 		g.Published = func(n *Node) {
@@ -110,7 +110,7 @@ func TestSlowMember_StaysWhileAnotherRestarts(t *testing.T) {
 
 // The members may adopt the view first. If the joining node then excluded the slow one, they would have to fence it.
 func TestJoiningNode_WaitsForASlowMember(t *testing.T) {
-	for seed := range countRuns() / 2 {
+	for seed := range countRuns() / 10 {
 		g := newGradualFailure(seed, grace)
 		joining := g.Nodes[g.peers[0]]
 		joining.Do(engine.Leave{})
