@@ -17,7 +17,7 @@ type cell struct {
 }
 
 func (c cell) String() string {
-	return c.cluster.name + "/" + c.state.name + "/" + c.event.family + c.event.variant
+	return c.cluster.name + "/" + c.state.name + "/" + c.event.String()
 }
 
 // sample is what make test-all runs. No verdict in it depends on a race or on the speed of the machine.
@@ -115,13 +115,23 @@ func listStandardNames(peer bool) []string {
 	return names
 }
 
-// selectCells returns the cells that match one of the space-separated patterns: "standard", "sample" or a glob.
+// selectCells returns the cells that match one of the space-separated patterns: "standard", "sample", a glob, or
+// one that selectOverlaps takes.
 func selectCells(patterns string, peer bool) ([]cell, error) {
 	all := listCells(peer)
 	sets := map[string][]string{"standard": listStandardNames(peer), "sample": sample}
-	selected := map[string]bool{}
+	selected, byName := map[string]bool{}, map[string]cell{}
+	for _, c := range all {
+		byName[c.String()] = c
+	}
 	for _, pattern := range strings.Fields(patterns) {
 		found := false
+		for _, c := range selectOverlaps(pattern, byName) {
+			if !selected[c.String()] {
+				all = append(all, c)
+			}
+			selected[c.String()], found = true, true
+		}
 		for _, c := range all {
 			// A malformed glob matches nothing.
 			if ok, _ := path.Match(pattern, c.String()); ok || slices.Contains(sets[pattern], c.String()) {

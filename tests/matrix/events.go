@@ -37,6 +37,7 @@ const (
 	losesPower                     // is the failure that hcs doctor forecasts
 )
 
+func (e event) String() string   { return e.family + e.variant }
 func (e event) has(t trait) bool { return e.traits&t != 0 }
 
 const (

@@ -42,6 +42,10 @@ func (r *rig) takeOut(nodes ...*lab.Node) {
 func (r *rig) disruptByLeaving(nodes ...*lab.Node) {
 	r.disrupt(nodes...)
 	left := slices.DeleteFunc(r.listRunning(), func(n *lab.Node) bool { return slices.Contains(nodes, n) })
+	if r.departed != nil {
+		r.departed.add(nodes...)
+		left = slices.DeleteFunc(left, r.departed.has)
+	}
 	if r.isFencingBroken && r.remote != nil && slices.Contains(nodes, r.owner) {
 		r.disrupt(r.remote) // its connection cannot be taken over, so its host applies no-quorum-policy
 	}
@@ -89,7 +93,7 @@ func (r *rig) awaitSuccessor(n *lab.Node, d daemon, old int) {
 		return pid != 0 && pid != old && (r.stack.peer || r.isListening(n, d))
 	})
 	if !restarted {
-		r.result.addNote(name + " did not restart in time on " + n.Name)
+		r.addNote(name + " did not restart in time on " + n.Name)
 	}
 }
 

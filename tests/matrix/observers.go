@@ -130,7 +130,7 @@ func (r *rig) evaluateEvidence() (verdict judge.Verdict) {
 			}
 		}
 		for _, o := range outages {
-			if !slices.Contains(r.powerCuts, boot{o.Node, o.Boot}) {
+			if _, isCut := r.powerCuts.Load(boot{o.Node, o.Boot}); !isCut {
 				e.Fences = append(e.Fences, judge.NodeEvent{At: o.At - r.began, Node: o.Node})
 			}
 		}

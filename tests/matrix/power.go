@@ -29,7 +29,7 @@ func (r *rig) cutPower(nodes ...*lab.Node) {
 		r.logf("cut the power of %s", n.Name)
 		r.configureFenceDevice(n)
 		if n.Powered() {
-			r.powerCuts = append(r.powerCuts, boot{n.Name, n.Boot()})
+			r.powerCuts.Store(boot{n.Name, n.Boot()}, true)
 		}
 		cuts.Go(n.PowerOff)
 	}

@@ -18,7 +18,7 @@ const remoteXML = `<configuration><nodes><node id="%[1]s" uname="%[1]s" type="re
 // joinRemoteNode sets the lab's last machine up as the remote node.
 func (r *rig) joinRemoteNode() {
 	r.remote = r.lab.Nodes()[len(r.nodes)]
-	r.powerCuts = append(r.powerCuts, boot{r.remote.Name, r.remote.Boot()})
+	r.powerCuts.Store(boot{r.remote.Name, r.remote.Boot()}, true)
 	r.must(holdfast.JoinRemote(r.ctx, r.dc, r.remote))
 }
 

@@ -26,7 +26,8 @@ const (
 	monitorInterval = judge.MonitorInterval
 )
 
-// rig is the cluster of one cell. Methods that can abort the cell belong to the goroutine of its test.
+// rig is the cluster of one cell. Methods that can abort the cell belong to the goroutine of its test, or to
+// that of an overlap's second event.
 type rig struct {
 	t     *testing.T
 	ctx   context.Context
@@ -47,6 +48,7 @@ type rig struct {
 	lost      nodeSet // destroyed or removed, and never returns
 	unfenced  nodeSet // has a broken fence device
 	paused    nodeSet
+	departed  *nodeSet // has left in either event of an overlap; nil in other cells
 
 	isInMaintenance bool
 	isOwnerPending  bool
@@ -55,7 +57,7 @@ type rig struct {
 	gates      []string
 	repairs    []func()
 	reverts    []string
-	powerCuts  []boot
+	powerCuts  sync.Map // the boots that the test has ended
 	remedies   sync.Map // those that the operator has run
 	markers    atomic.Int32
 	result     result
@@ -93,7 +95,17 @@ func (s *nodeSet) has(n *lab.Node) bool {
 func (r *rig) atRepair(repair func()) { r.repairs = append(r.repairs, repair) }
 
 // atRecovery registers the command that reverts an administrator's own setting. It is retried until it succeeds.
-func (r *rig) atRecovery(script string) { r.reverts = append(r.reverts, script) }
+func (r *rig) atRecovery(script string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reverts = append(r.reverts, script)
+}
+
+func (r *rig) addNote(note string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.result.addNote(note)
+}
 
 func (r *rig) readClock() time.Duration { return journal.Now() - r.began }
 
@@ -134,7 +146,9 @@ func (r *rig) logf(format string, args ...any) {
 // must aborts the cell with an error, which is never a verdict.
 func (r *rig) must(err error) {
 	if err != nil {
+		r.mu.Lock()
 		r.result.err = err
+		r.mu.Unlock()
 		r.t.FailNow()
 	}
 }
@@ -214,7 +228,7 @@ func (r *rig) tryRun(n *lab.Node, script string) bool {
 func (r *rig) administer(n *lab.Node, command string) bool {
 	ok := r.tryRun(n, r.stack.cli+" "+command)
 	if !ok {
-		r.result.addNote("refused or timed out: " + command)
+		r.addNote("refused or timed out: " + command)
 	}
 	return ok
 }

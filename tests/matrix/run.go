@@ -67,7 +67,9 @@ func runCell(ctx context.Context, t *testing.T, c cell, s stack, to *report) {
 	}
 	r.result.verdict = r.awaitVerdict()
 	if !r.stack.peer {
-		r.judgeCause(c, target, append(leads, r.askExplain(target)...))
+		if leads = append(leads, r.askExplain(target)...); r.departed == nil { // an overlap has no single cause
+			r.judgeCause(c, target, leads)
+		}
 		r.collectRecoveries()
 		r.result.verdict[judge.Recovered] = r.evaluateEvidence()[judge.Recovered]
 		maps.DeleteFunc(r.result.verdict, func(_ judge.Check, reason string) bool { return reason == "" })
