@@ -4,6 +4,8 @@ package sdnotify
 
 import (
 	"context"
+	"net"
+	"os"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -33,6 +35,11 @@ func Report(ctx context.Context, alive func(context.Context) bool) {
 	if !alive(ctx) {
 		return
 	}
+	// This socket stays open: a daemon that has run out of file descriptors is alive, and could not be restarted.
+	socket, dialErr := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
+	if dialErr == nil {
+		defer socket.Close()
+	}
 	Notify(Ready)
 	timeout, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || timeout <= 0 {
@@ -44,11 +51,16 @@ func Report(ctx context.Context, alive func(context.Context) bool) {
 	for {
 		select {
 		case <-tick.C:
-			if alive(ctx) {
-				Notify(daemon.SdNotifyWatchdog)
+			if alive(ctx) && (dialErr != nil || sendKeepalive(socket) != nil) {
+				Notify(daemon.SdNotifyWatchdog) // the supervisor may have a new socket
 			}
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+func sendKeepalive(socket net.Conn) error {
+	_, err := socket.Write([]byte(daemon.SdNotifyWatchdog))
+	return err
 }

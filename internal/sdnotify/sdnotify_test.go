@@ -5,6 +5,7 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -58,5 +59,27 @@ func TestReport_ALoopThatHangsIsNotReadyAndNotAlive(t *testing.T) {
 	})
 	if got, want := states(), []string{"READY=1", "WATCHDOG=1", "WATCHDOG=1", "STOPPING=1"}; !slices.Equal(got, want) {
 		t.Errorf("the supervisor heard %q, want %q", got, want)
+	}
+}
+
+func TestReport_NeedsNoFreeFileDescriptor(t *testing.T) {
+	states := supervisor(t)
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+		defer cancel()
+		go Report(ctx, func(context.Context) bool { return true })
+		synctest.Wait()
+		if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}); err != nil {
+			t.Fatal(err)
+		}
+		defer syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit)
+		<-ctx.Done()
+	})
+	if got := states(); !slices.Contains(got, "WATCHDOG=1") {
+		t.Errorf("the supervisor heard only %q", got)
 	}
 }
