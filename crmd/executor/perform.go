@@ -131,7 +131,8 @@ func (e *Executor) exec(
 	ctx context.Context, op Op, path, task string, env []string, secrets map[string]string,
 ) (ocfexec.Exit, error) {
 	c := ocfexec.Command{Path: path, Args: []string{task}, Env: env, StderrLine: e.agentLogger(op, secrets),
-		Timeout: time.Duration(op.TimeoutMs) * time.Millisecond, LeaderOnly: op.BlockOnFail, Label: op.Key()}
+		Timeout: time.Duration(op.TimeoutMs) * time.Millisecond, LeaderOnly: op.BlockOnFail, Label: op.Key(),
+		ChangesState: !onlyLooks(task)}
 	var x ocfexec.Exit
 	err := e.awaitAgent(ctx, op, func() (err error) {
 		x, err = e.runner.Exec(ctx, c)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
+	"github.com/holdfast-ha/holdfast/internal/unrecorded"
 )
 
 // Files are one file for each resource. They hold secrets. One goroutine uses them.
@@ -96,11 +97,13 @@ func (f *Files) Keep(s worker.Started) {
 		f.Log.Warn("cannot save the start parameters of a resource; after a crmd restart it will be stopped with "+
 			"the parameters configured then", "rsc", s.Resource, "err", err)
 	}
+	unrecorded.Set(f.path(s.Resource), err != nil && s.Unfinished != "")
 }
 
 // Drop forgets a resource.
 func (f *Files) Drop(rsc string) {
 	defer reserve.Refill()
+	defer unrecorded.Set(f.path(rsc), false)
 	if err := os.Remove(f.path(rsc)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		f.Log.Warn("cannot remove the state file of a stopped resource; after a restart crmd will assume that it is "+
 			"started", "rsc", rsc, "err", err)

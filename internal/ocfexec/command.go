@@ -31,6 +31,8 @@ type Command struct {
 	StderrLine func(line string)
 	// As is the user as whom the child runs; nil means the user of this process.
 	As *syscall.Credential
+	// ChangesState says that the child must not outlive this process unnoticed, as a monitor may.
+	ChangesState bool
 	// Label is stored in the note and says for whom the command runs.
 	Label string
 }

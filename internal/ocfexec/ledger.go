@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
+	"github.com/holdfast-ha/holdfast/internal/unrecorded"
 )
 
 // markVariable is a variable in the environment of every child that has a note. It contains the name of the note.
@@ -35,7 +36,7 @@ type ledger struct {
 
 // note is one entry of the ledger. The zero value stands for no note.
 type note struct {
-	path, mark string
+	path, mark string // a note that could not be written has only a mark
 }
 
 func newLedger(dir string) (*ledger, error) {
@@ -69,7 +70,7 @@ func (l *ledger) open(label, path string) (note, error) {
 	})
 	if err != nil {
 		n.close() // it may exist, and be empty
-		return note{}, fmt.Errorf("cannot record the start of %s: %w", label, err)
+		return note{mark: n.mark}, fmt.Errorf("cannot record the start of %s: %w", label, err)
 	}
 	return n, shortage
 }
@@ -93,6 +94,7 @@ func (n note) record(pid int) error {
 
 // close deletes the note of a command.
 func (n note) close() {
+	unrecorded.Set(n.mark, false)
 	if n.path != "" {
 		_ = os.Remove(n.path) // if the note stays, it names a process that no longer exists
 		reserve.Refill()

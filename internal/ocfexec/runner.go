@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/unrecorded"
 )
 
 // holdTime is how long after the end of the child its output may still be open. After that, another process must be holding
@@ -145,6 +146,7 @@ func (r *Runner) start(ctx context.Context, c Command, in *input, out, errs *out
 		r.noteShortage("the runtime directory is full; using reserved space", err)
 	} else if err != nil {
 		r.noteShortage("cannot track running agents; they could be left behind if this daemon restarts", err)
+		unrecorded.Set(n.mark, c.ChangesState)
 	}
 	env := c.Env
 	if n.path != "" {

@@ -110,6 +110,15 @@ func fillRunDirectories(r *rig) {
 	}
 }
 
+// failRecords makes crmd's records of operations unwritable, as a /run without inodes does. If crmd then exits during
+// an operation, only a fence is safe.
+func failRecords(r *rig, n *lab.Node) {
+	const dir = "/run/holdfast/crmd/started"
+	r.harm(n)
+	r.mustRun(n, fmt.Sprintf("mkdir -p %s && mount --bind -o ro %[1]s %[1]s", dir))
+	r.atRepair(func() { r.tryRun(n, "umount "+dir) })
+}
+
 // loseArbiterVote costs quorum if a node is down.
 func (r *rig) loseArbiterVote() {
 	if len(r.listRunning()) < len(r.nodes) {

@@ -57,6 +57,7 @@ var states = []state{
 	{name: "disk-hung-dc", enter: func(r *rig) { r.hangDisk(r.dc) }, volume: true},
 	{name: "run-full", enter: func(r *rig) { fillRunDirectories(r); r.moveServices(r.dc) }},
 	{name: "slow-stop-run-full", enter: func(r *rig) { fillRunDirectories(r); holdStop(r) }},
+	{name: "slow-stop-unrecorded", enter: func(r *rig) { failRecords(r, r.owner); holdStop(r) }},
 	{name: "lossy", enter: losePackets, dwell: longDwell},
 	{name: "laggy", enter: func(r *rig) { lagNode(r, r.owner) }, dwell: longDwell},
 	{name: "laggy-dc", enter: func(r *rig) { lagNode(r, r.dc) }, dwell: longDwell},

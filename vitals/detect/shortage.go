@@ -6,6 +6,7 @@ var agentShortage = Rule{
 	Name:  "agents.shortage",
 	Title: "crmd lacks space, descriptors or processes to run agents",
 	Doc: "Without space in the run directory, agents run but crmd cannot record them for its next start. " +
+		"If it restarts during such an operation, the node is fenced. " +
 		"Without file descriptors, processes or memory, agents wait, and a failure of a resource may go unnoticed.",
 	Advice: []string{"Check df /run, df -i /run, /proc/sys/fs/file-nr and the number of processes (ps -eL | wc -l)."},
 	look: func(l *look) []Finding {

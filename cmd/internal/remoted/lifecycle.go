@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
+	"github.com/holdfast-ha/holdfast/internal/unrecorded"
 )
 
 // configError is a reason not to start that a restart does not fix.
@@ -76,6 +77,9 @@ func serve(listen, level string) error {
 	if errors.Is(err, ErrNotJoined) {
 		return configError{err}
 	} else if err != nil {
+		return err
+	}
+	if err := unrecorded.Open(dirs.Run, "remote", log); err != nil {
 		return err
 	}
 	reserve.Open(dirs.Run, "remote", log)
