@@ -25,6 +25,9 @@ func (s *Store) Bootstrap(ctx context.Context, voters ...string) error {
 			voters, MaxVoters, s.cfg.Node)
 	}
 	err := s.perform(ctx, func(context.Context) error {
+		if s.storage.disk == nil {
+			return s.storage.explainFallback()
+		}
 		if fresh, err := s.storage.disk.Fresh(); err != nil || !fresh {
 			return errors.Join(err, errors.New("this node already has a raft log"))
 		}

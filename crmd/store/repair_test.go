@@ -188,6 +188,28 @@ func TestFallback_OneFailedDiskOfTwoBlocksNoChange(t *testing.T) {
 	}
 }
 
+func TestFallback_StoreOutlastsTheFailureOfBothDirectories(t *testing.T) {
+	for _, fault := range []error{unix.ENOSPC, errStuck} {
+		for _, name := range []string{"n1", "n2"} { // the leader, the follower
+			t.Run(fmt.Sprint(name, " ", fault), func(t *testing.T) {
+				inWorld(t, 2, func(w *world) {
+					h := w.find(name)
+					w.must(h.Store.perform(w.t.Context(), func(context.Context) error {
+						h.Store.cfg.FallbackDir = "/dev/null/raft"
+						return nil
+					}))
+					h.diskError.Store(&fault)
+					w.awaitWrite()
+					if st := h.Status(); st.Role == Stopped || st.Disk == "" || h.Document() == nil {
+						w.t.Fatalf("%s is %+v", name, st)
+					}
+					w.judge()
+				})
+			})
+		}
+	}
+}
+
 func TestFallback_SurvivorLeadsAndWritesWhenItsDiskIsBack(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		n2 := w.hosts[1]

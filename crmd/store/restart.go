@@ -2,7 +2,6 @@ package store
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/holdfast-ha/holdfast/crmd/store/disk"
 )
@@ -22,14 +21,17 @@ func (s *Store) restart(change func(*disk.Disk) error, succeeded func()) error {
 // restartDurably is restart for a change that makes this node a voter, and so must be on its disk.
 func (s *Store) restartDurably(change func(*disk.Disk) error, succeeded func()) error {
 	if s.storage.fallback != nil {
-		return fmt.Errorf("%w: %w", ErrDisk, s.storage.fallback.cause)
+		return s.storage.explainFallback()
 	}
 	return s.tryRestart(change, succeeded)
 }
 
-// tryRestart ends Run if raft cannot be started in any directory.
+// tryRestart leaves a directory that cannot be opened again, and the raft directory after any error.
 func (s *Store) tryRestart(change func(*disk.Disk) error, succeeded func()) error {
 	d, pending := s.storage.disk, s.inst.Load().halted
+	if d == nil {
+		return s.storage.explainFallback()
+	}
 	run := func(step func(*disk.Disk) error) error {
 		if !s.storage.canFallBack() {
 			return step(d)
@@ -42,8 +44,8 @@ func (s *Store) tryRestart(change func(*disk.Disk) error, succeeded func()) erro
 	if err == nil {
 		err = run((*disk.Disk).Reopen)
 	}
-	fatal := err
-	if err == nil {
+	isOpen := err == nil
+	if isOpen {
 		if d.Health.Mended(); change != nil {
 			err = run(change)
 		}
@@ -51,13 +53,10 @@ func (s *Store) tryRestart(change func(*disk.Disk) error, succeeded func()) erro
 	switch {
 	case err == nil && succeeded != nil:
 		succeeded()
-	case err != nil && s.storage.canFallBack():
-		fatal = s.storage.fallBack(s.inst.Load(), err, pending)
+	case !isOpen, err != nil && s.storage.canFallBack():
+		s.storage.leaveDir(err, pending)
 	}
-	if fatal == nil {
-		fatal = s.start()
-	}
-	if fatal != nil {
+	if fatal := s.resume(); fatal != nil {
 		return s.fsm.fail(errors.Join(err, fatal))
 	}
 	return err
@@ -68,16 +67,27 @@ func (s *Store) checkDisk() error {
 	i := s.inst.Load()
 	if cause := i.diskError(); cause != nil && s.storage.canFallBack() {
 		_ = s.stop() // raft may hang in a write
-		if err := s.storage.fallBack(i, cause, i.halted); err != nil {
-			return err
-		}
+		s.storage.leaveDir(cause, i.halted)
 	} else if primary, ok := s.storage.pollPrimary(); ok {
 		if err := s.stop(); err != nil {
 			return err
 		}
 		s.storage.returnToPrimary(i, primary)
-	} else {
-		return nil
 	}
-	return s.start()
+	return s.resume()
+}
+
+// resume starts raft if it is stopped. While no directory works, it stays stopped, and the loop retries: the node's
+// resources do not need raft, and would be fenced if crmd exited.
+func (s *Store) resume() error {
+	switch i := s.inst.Load(); {
+	case !i.stopped:
+	case s.storage.disk != nil:
+		return s.start()
+	case s.storage.openFallback(i):
+		if err := s.start(); err != nil {
+			s.storage.leaveDir(err, nil)
+		}
+	}
+	return nil
 }

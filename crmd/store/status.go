@@ -106,13 +106,16 @@ func (s *Store) refresh(ctx context.Context) {
 	if status.Volatile = i.gate.listVolatile(); s.storage.fallback != nil {
 		status.Disk, status.Volatile = s.storage.fallback.cause.Error(), append(status.Volatile, i.node)
 	}
+	if i.stopped && status.Role == Leader { // it is still in a write
+		status.Role, status.Leader = Follower, ""
+	}
 	i.pace(status.Role == Leader)
 	if status.Role == Leader {
 		s.initialize(i, status.Term)
 		status.Ready = i.opened(status.Term)
 	}
 	before := s.publish(status)
-	if status.Disk != "" && before.Role == Leader && before.Disk == "" {
+	if status.Disk != "" && before.Role == Leader && before.Disk == "" && !i.stopped {
 		i.wg.Go(func() { i.nominate(ctx) })
 	}
 	if (status.Disk == "") != (before.Disk == "") {
@@ -262,7 +265,7 @@ const compactRetry = 30 * time.Second
 // compact takes a snapshot when the entries since the last one have become too large. Raft itself counts only their number.
 func (s *Store) compact() {
 	i := s.inst.Load()
-	if s.fsm.bytes.Load() <= compactBytes || !i.compacting.CompareAndSwap(false, true) {
+	if i.stopped || s.fsm.bytes.Load() <= compactBytes || !i.compacting.CompareAndSwap(false, true) {
 		return
 	}
 	i.wg.Go(func() {
@@ -281,10 +284,10 @@ func (s *Store) compact() {
 
 // mendDisk opens the raft directory again after an error that left its state in doubt, as soon as it can be written to.
 // Only the goroutine of Run calls it.
-func (s *Store) mendDisk() error {
-	if s.storage.canFallBack() || !s.storage.disk.Health.Broken() || s.storage.disk.Probe() != nil {
-		return nil // it is tried again at the next tick
+func (s *Store) mendDisk() {
+	if d := s.storage.disk; d == nil || s.storage.canFallBack() || !d.Health.Broken() || d.Probe() != nil {
+		return // it is tried again at the next tick
 	}
 	s.cfg.Log.Info("the raft directory can be written again; restarting raft on it", "dir", s.cfg.Dir)
-	return s.restart(nil, nil)
+	_ = s.restart(nil, nil) // checkDisk retries
 }

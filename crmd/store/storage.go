@@ -15,8 +15,8 @@ import (
 type storage struct {
 	cfg      *Config
 	fsm      *machine
-	disk     *disk.Disk
-	fallback *fallback // nil while disk is Config.Dir
+	disk     *disk.Disk // nil while neither directory works
+	fallback *fallback  // nil while disk is Config.Dir
 }
 
 // fallback is the state of a store whose raft directory is full, read-only, hung or damaged. The store continues in
@@ -24,9 +24,10 @@ type storage struct {
 type fallback struct {
 	cause error
 	// release waits until nothing uses the raft directory, and closes it. It is nil once it was called.
-	release func()
-	retryAt time.Time
-	attempt *diskCall[openDir] // to open the raft directory again; nil between attempts
+	release  func()
+	createAt time.Time // the next attempt to create the fallback directory; zero unless one has failed
+	retryAt  time.Time
+	attempt  *diskCall[openDir] // to open the raft directory again; nil between attempts
 }
 
 // fallbackMinimum is how long a store stays volatile at least, so that a disk that fails at times cannot flap faster.
@@ -149,21 +150,43 @@ func (s *storage) removeFallback() {
 
 func (s *storage) canFallBack() bool { return s.cfg.FallbackDir != "" && s.fallback == nil }
 
-// fallBack moves the content to the fallback directory. pending is closed when the last call that
-// uses the raft directory has ended.
-func (s *storage) fallBack(stopped *instance, cause error, pending <-chan struct{}) error {
+func (s *storage) explainFallback() error { return fmt.Errorf("%w: %w", ErrDisk, s.fallback.cause) }
+
+// leaveDir gives up the present directory. pending is closed when the last call that uses it has ended.
+func (s *storage) leaveDir(cause error, pending <-chan struct{}) {
 	failed := s.disk
-	d, err := s.createFallback()
+	s.disk = nil
+	if s.fallback == nil {
+		s.fallback = &fallback{cause: cause, retryAt: time.Now().Add(fallbackMinimum),
+			release: func() { <-pending; failed.Close() }}
+		return
+	}
+	if s.fallback.createAt.IsZero() {
+		s.cfg.Log.Error("cannot keep the raft log in memory either; this node gets no configuration changes",
+			"dir", s.cfg.FallbackDir, "err", cause)
+	}
+	s.fallback.createAt = time.Now().Add(diskInterval)
+	openDir{Disk: failed}.close()
+	s.removeFallback()
+}
+
+// openFallback copies the content to the fallback directory, and reports whether raft can run there.
+func (s *storage) openFallback(stopped *instance) bool {
+	if s.cfg.FallbackDir == "" || time.Now().Before(s.fallback.createAt) {
+		return false
+	}
+	var err error
+	if s.disk, err = s.createFallback(); err == nil {
+		if meta, c := stopped.makeSnapshot(); meta.Index > 0 {
+			err = s.disk.Replace(meta, c.Encode())
+		} else {
+			s.fsm.reset()
+		}
+	}
 	if err != nil {
-		return errors.Join(cause, err)
+		s.leaveDir(err, nil)
 	}
-	s.disk, s.fallback = d, &fallback{cause: cause, retryAt: time.Now().Add(fallbackMinimum),
-		release: func() { <-pending; failed.Close() }}
-	if meta, c := stopped.makeSnapshot(); meta.Index > 0 {
-		return d.Replace(meta, c.Encode())
-	}
-	s.fsm.reset()
-	return nil
+	return err == nil
 }
 
 // pollPrimary tries to open the raft directory again, without waiting. It returns it when that has succeeded.
@@ -238,7 +261,7 @@ func (s *storage) returnToPrimary(stopped *instance, d openDir) {
 		_, id := stopped.readApplied()
 		s.fsm.current.Store(&applied{c, id})
 	}
-	s.disk.Close()
+	openDir{Disk: s.disk}.close()
 	s.removeFallback()
 	s.disk, s.fallback = d.Disk, nil
 }
@@ -246,8 +269,10 @@ func (s *storage) returnToPrimary(stopped *instance, d openDir) {
 // closeDirs ends the use of both directories. It leaves a hung disk to the end of the process.
 func (s *storage) closeDirs() error {
 	d, f := s.disk, s.fallback
-	return beginDiskCall(func() (bool, error) {
-		err := d.Close()
+	return beginDiskCall(func() (_ bool, err error) {
+		if d != nil {
+			err = d.Close()
+		}
 		if f != nil && f.release != nil {
 			f.release()
 		}

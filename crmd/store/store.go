@@ -160,7 +160,7 @@ func (s *Store) File() content.File { return s.fsm.content().File }
 func (s *Store) Epoch() uint64 { return s.fsm.content().Epoch }
 
 // Run takes part in the cluster until ctx ends. It returns an error when this node cannot continue, because a newer version
-// wrote its log or because no directory can be used.
+// wrote its log or because raft does not start in a directory that is open.
 func (s *Store) Run(ctx context.Context) error {
 	defer close(s.ended)
 	ctx, cancel := context.WithCancel(ctx)
@@ -216,9 +216,7 @@ func (s *Store) loop(ctx context.Context) error {
 			s.refresh(ctx) // whoever waits for the result must not see the status from before it
 			r.reply <- err
 		case <-tick.C:
-			if err := s.mendDisk(); err != nil {
-				return err
-			}
+			s.mendDisk()
 		}
 		if err := s.fsm.failed(); err != nil {
 			return err
@@ -227,9 +225,7 @@ func (s *Store) loop(ctx context.Context) error {
 			return err
 		}
 		if s.inst.Load().outdated.Load() {
-			if err := s.restart(nil, nil); err != nil {
-				return err
-			}
+			_ = s.restart(nil, nil) // checkDisk retries
 		}
 		s.refresh(ctx)
 		s.compact()

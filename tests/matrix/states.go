@@ -56,6 +56,8 @@ var states = []state{
 	{name: "disk-hung", enter: func(r *rig) { r.hangDisk(r.owner) }, volume: true},
 	{name: "disk-hung-dc", enter: func(r *rig) { r.hangDisk(r.dc) }, volume: true},
 	{name: "run-full", enter: func(r *rig) { fillRunDirectories(r); r.moveServices(r.dc) }},
+	{name: "disk-run-full", enter: func(r *rig) { fillRunDirectories(r); r.fillDisk(r.owner) }, volume: true},
+	{name: "disk-run-full-dc", enter: func(r *rig) { fillRunDirectories(r); r.fillDisk(r.dc) }, volume: true},
 	{name: "slow-stop-run-full", enter: func(r *rig) { fillRunDirectories(r); holdStop(r) }},
 	{name: "slow-stop-unrecorded", enter: func(r *rig) { failRecords(r, r.owner); holdStop(r) }},
 	{name: "lossy", enter: losePackets, dwell: longDwell},
