@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/incarnation"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/status"
 )
 
@@ -90,10 +91,12 @@ func (Share) Effect()  {}
 func (Answer) Effect() {}
 
 // inherited are the attributes that a node had before its corosyncd restarted. They hold if only daemons have
-// restarted, and end if the node was fenced. It can be back before that is confirmed, and before it was missed.
+// restarted, and end if the node was fenced or has shut down. It can be back before that is confirmed, and before it
+// was missed.
 type inherited struct {
 	incarnation api.Incarnation
 	entries     []attrs.Entry
+	hasShutDown bool
 }
 
 // Machine owns this node's copy of the attributes.
@@ -199,7 +202,9 @@ func (m *Machine) forgetDeparted(in ViewChanged) {
 func (m *Machine) noteRestarts(old api.View) {
 	for _, was := range old.Members {
 		if x := m.c.Member(was.Name); x != nil && x.Name != m.c.Node && x.Incarnation != was.Incarnation {
-			m.inherited[x.Name] = inherited{was.Incarnation, m.Store.Of(x.Name)}
+			requested, _ := m.Store.Get("shutdown", x.Name)
+			m.inherited[x.Name] = inherited{was.Incarnation, m.Store.Of(x.Name),
+				requested != "" && requested != "0" && m.c.StatusOf(x.Name).State().Expected == livestatus.Down}
 			m.returnUnfencing(x.Name)
 		}
 	}
@@ -213,11 +218,11 @@ func (m *Machine) returnUnfencing(node string) {
 	}
 }
 
-// endInherited deletes the attributes of fenced incarnations on all nodes. The DC may be the node that was fenced, and
+// endInherited deletes the attributes of ended incarnations on all nodes. The DC may be the node that was fenced, and
 // have received them again.
 func (m *Machine) endInherited(now time.Time) {
 	for node, old := range m.inherited {
-		if m.incarnations.FenceOf(node, old.incarnation) != nil {
+		if old.hasShutDown || m.incarnations.FenceOf(node, old.incarnation) != nil {
 			delete(m.inherited, node)
 			m.publish(m.Store.End(now, old.entries))
 		}

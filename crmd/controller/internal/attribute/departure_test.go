@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 )
 
 // node is a member that watches n3 come and go.
@@ -86,6 +87,15 @@ func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
 			n3.admitN3(2)
 			n1.receive(n3.Store.Own())
 		}, true},
+		{"before a restart of corosyncd", func(n1, _, n3 node) {
+			n1.receive(n3.requestShutdown())
+			n1.admitN3(2)
+		}, true},
+		{"before a shutdown and start that no view has shown", func(n1, _, n3 node) {
+			n1.receive(n3.requestShutdown())
+			n1.cluster.EditStatus("n3").Update(livestatus.State{Expected: livestatus.Down})
+			n1.admitN3(2)
+		}, false},
 		{"set for an offline node", func(n1, n2, _ node) {
 			n1.loseN3()
 			n2.loseN3()
