@@ -24,6 +24,9 @@ func (r *rig) saveArtifacts(dir string) error {
 		for _, n := range r.lab.Nodes() {
 			log, _ := n.ReadFile(r.stack.logFile)
 			files[n.Name+".log"] = n.Console() + string(log)
+			if log, err := n.ReadFile(databaseLog); err == nil {
+				files[n.Name+".postgres.txt"] = string(log)
+			}
 		}
 		for _, n := range r.listPowered() {
 			files[n.Name+".status.txt"], _ = r.runScript(n, r.stack.cli+" status 2>&1", commandTimeout)

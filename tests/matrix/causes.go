@@ -47,6 +47,8 @@ var causes = []struct{ prefix, names string }{
 	{"stop-units", "corosyncd-down crmd-unreachable"},
 	{"maintenance-stop", "asked node-left fence-required unclean-boot"},
 	{"unmanaged-stop", "asked node-left fence-required unclean-boot"},
+	{"database", "agent"},
+	{"switchover", "asked"},
 	{"standby", "asked"},
 	{"refresh", "asked"},
 	{"configure", "asked"},

@@ -52,6 +52,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(onRemote) && !c.cluster.remote, c.event.has(needsArbiter) && !c.cluster.qdevice:
 		return false
+	case c.event.has(needsDatabase) && !c.cluster.database, c.cluster.database && peer:
+		return false
 	case (c.cluster.unfencing || c.cluster.sbd != noSBD) && c.event.has(slowBMCs):
 		return false
 	case c.event.has(needsSBD) && c.cluster.sbd == noSBD, c.event.has(withoutSBD) && c.cluster.sbd != noSBD:

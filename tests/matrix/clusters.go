@@ -11,6 +11,8 @@ type cluster struct {
 	// unfencing gives the fence device provides=unfencing, as fence_scsi has.
 	unfencing bool
 	sbd       sbdMode
+	// database adds PostgreSQL, with its primary on the owner.
+	database bool
 	// large clusters get a smaller share of the standard selection.
 	large bool
 }
@@ -24,6 +26,8 @@ var clusters = []cluster{
 	{name: "watchdog", nodes: 3, sbd: disklessSBD},
 	{name: "watchdog-qdevice", nodes: 2, qdevice: true, sbd: disklessSBD},
 	{name: "sbd", nodes: 2, sbd: sharedDiskSBD},
+	{name: "postgres-two", nodes: 2, database: true},
+	{name: "postgres-three", nodes: 3, database: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -108,7 +108,7 @@ func (r *rig) askExplain(target *lab.Node) (leads []lead) {
 
 // failures say how the client notices the outage of each resource.
 var failures = map[string]string{"service": applicationDown, "app": applicationDown, "vip": applicationDown,
-	"db-clone": primaryDown, "db": primaryDown}
+	"db-clone": primaryDown, "db": primaryDown, "shop-clone": databaseDown, "shop": databaseDown}
 
 // collectRecoveries records the incidents that say "recovered".
 func (r *rig) collectRecoveries() {

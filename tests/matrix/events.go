@@ -24,17 +24,18 @@ type action func(*rig, *lab.Node)
 type trait uint
 
 const (
-	onOther      trait = 1 << iota // acts on a node that is not the DC
-	needsPair                      // needs two nodes that run the daemons
-	needsAll                       // needs all nodes to run the daemons
-	holdfastOnly                   // has no counterpart in the lab's Pacemaker
-	slowBMCs                       // fencing goes through slow Redfish BMCs on the cluster network
-	onRemote                       // acts on the remote node
-	snapshots                      // needs a snapshot of each state disk
-	needsSBD                       // acts on the sbd watcher
-	needsArbiter                   // acts on the quorum device
-	withoutSBD                     // would let every watchdog expire
-	losesPower                     // is the failure that hcs doctor forecasts
+	onOther       trait = 1 << iota // acts on a node that is not the DC
+	needsPair                       // needs two nodes that run the daemons
+	needsAll                        // needs all nodes to run the daemons
+	holdfastOnly                    // has no counterpart in the lab's Pacemaker
+	slowBMCs                        // fencing goes through slow Redfish BMCs on the cluster network
+	onRemote                        // acts on the remote node
+	snapshots                       // needs a snapshot of each state disk
+	needsSBD                        // acts on the sbd watcher
+	needsArbiter                    // acts on the quorum device
+	needsDatabase                   // acts on PostgreSQL
+	withoutSBD                      // would let every watchdog expire
+	losesPower                      // is the failure that hcs doctor forecasts
 )
 
 func (e event) String() string   { return e.family + e.variant }
@@ -94,6 +95,7 @@ var events = append(expandTargets([]event{
 	{"stop-units", "", stopUnits, needsSBD},
 	{"maintenance-stop", "", stopInMaintenance, needsPair | holdfastOnly},
 	{"unmanaged-stop", "", stopAllUnmanaged, needsSBD | needsAll},
+	{"database", "-crash", crashDatabase, needsDatabase},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -123,6 +125,7 @@ var events = append(expandTargets([]event{
 	{"connection", "-disable", disableConnection, onRemote},
 	{"connection", "-delete-blackout", deleteConnectionInBlackout, onRemote},
 	{"refresh", "", func(r *rig, n *lab.Node) { r.administer(n, "resource refresh") }, 0},
+	{"switchover", "", switchOver, needsDatabase | needsPair},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},
 	{"configure", "", changeParameter, 0},

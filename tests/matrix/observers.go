@@ -90,17 +90,20 @@ func (r *rig) runClient() {
 	}
 }
 
-// requestService uses the application through its address, and the primary. It returns what failed, or "".
+// requestService uses the application through its address, the primary and the database. It returns what failed.
 func (r *rig) requestService() string {
 	if !isAnswering(r.lab.Net.Float(0), listenerPort) {
 		return applicationDown
 	}
-	for _, name := range r.witness.listHolders(primaryRole) {
-		if isAnswering(r.lab.Node(name).Addr(0), primaryPort) {
-			return ""
-		}
+	if !slices.ContainsFunc(r.witness.listHolders(primaryRole), func(name string) bool {
+		return isAnswering(r.lab.Node(name).Addr(0), primaryPort)
+	}) {
+		return primaryDown
 	}
-	return primaryDown
+	if r.hasDatabase && !r.isCommitting() {
+		return databaseDown
+	}
+	return ""
 }
 
 func isAnswering(addr netip.Addr, port uint16) bool {

@@ -3,6 +3,7 @@ package matrix
 import (
 	"fmt"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ var overlapDelays = []string{"100ms", "500ms", "1.2s", "2s", "3s", "5s", "7.5s",
 // overlappingFamilies have events that make no assumption about the rest of the cluster.
 var overlappingFamilies = strings.Fields(`kill-crmd kill-fenced kill-corosyncd restart-crmd restart-corosyncd
 	power pause partition hang network arbiter restart-stack standby upgrade mutual-fence stop-failure remote refresh
-	cleanup configure`)
+	cleanup configure database switchover`)
 
 // overlapStates leave all nodes running, so that every event has a target.
 var overlapStates = []string{"healthy", "all-on-dc", "freeze", "slow-start", "slow-promote", "slow-stop", "slow-probe"}
@@ -60,7 +61,7 @@ func parseOverlap(name string, applicable map[string]cell) (cell, bool) {
 }
 
 // drawOverlap returns the cell of a seed. Families are equally likely, however many variants they have.
-func drawOverlap(seed uint64, applicable map[string]cell) cell {
+func drawOverlap(seed uint64, among []cluster, applicable map[string]cell) cell {
 	random := rand.New(rand.NewPCG(seed, 0))
 	draw := func(names []string) string { return names[random.IntN(len(names))] }
 	drawEvent := func() event {
@@ -69,27 +70,32 @@ func drawOverlap(seed uint64, applicable map[string]cell) cell {
 		return variants[random.IntN(len(variants))]
 	}
 	for {
-		cl, first, second := clusters[random.IntN(len(clusters))], drawEvent(), drawEvent()
+		cl, first, second := among[random.IntN(len(among))], drawEvent(), drawEvent()
 		name := fmt.Sprintf("%s/%s/%s+%s+%s", cl.name, draw(overlapStates), first, draw(overlapDelays), second)
 		// Events that need all nodes destroy one, which can be no later target.
 		lacksTarget := first.has(needsAll) || second.has(needsAll) && first.family == "upgrade"
-		if c, ok := parseOverlap(name, applicable); ok && !cl.large && !lacksTarget {
+		if c, ok := parseOverlap(name, applicable); ok && !lacksTarget {
 			return c
 		}
 	}
 }
 
-// selectOverlaps returns the cells of a pattern that is an overlap's name, or overlaps:FIRST-LAST for a range of seeds.
+// selectOverlaps returns the cells of a pattern that is an overlap's name, or CLUSTER-GLOB/overlaps/SEED-SEED.
 func selectOverlaps(pattern string, applicable map[string]cell) (cells []cell) {
 	if c, ok := parseOverlap(pattern, applicable); ok {
 		return []cell{c}
 	}
-	seeds, isRange := strings.CutPrefix(pattern, "overlaps:")
+	glob, seeds, _ := strings.Cut(pattern, "/overlaps/")
+	among := slices.DeleteFunc(slices.Clone(clusters), func(cl cluster) bool {
+		isSelected, _ := path.Match(glob, cl.name) // a malformed glob matches nothing
+		_, isApplicable := applicable[cl.name+"/healthy/refresh"]
+		return !isSelected || !isApplicable
+	})
 	from, to, _ := strings.Cut(seeds, "-")
 	first, firstErr := strconv.ParseUint(from, 10, 16)
 	last, lastErr := strconv.ParseUint(to, 10, 16)
-	for seed := first; isRange && firstErr == nil && lastErr == nil && seed <= last; seed++ {
-		cells = append(cells, drawOverlap(seed, applicable))
+	for seed := first; len(among) > 0 && firstErr == nil && lastErr == nil && seed <= last; seed++ {
+		cells = append(cells, drawOverlap(seed, among, applicable))
 	}
 	return cells
 }

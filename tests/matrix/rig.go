@@ -50,6 +50,7 @@ type rig struct {
 	paused    nodeSet
 	departed  *nodeSet // has left in either event of an overlap; nil in other cells
 
+	hasDatabase     bool
 	isInMaintenance bool
 	isOwnerPending  bool
 	isFencingBroken bool
@@ -60,6 +61,7 @@ type rig struct {
 	powerCuts  sync.Map // the boots that the test has ended
 	remedies   sync.Map // those that the operator has run
 	markers    atomic.Int32
+	lastCommit atomic.Int64 // when the database has last acknowledged one through its address
 	result     result
 	witness    witness
 	background sync.WaitGroup

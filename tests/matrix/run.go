@@ -140,7 +140,8 @@ func (r *rig) awaitVerdict() judge.Verdict {
 		// One more change shows whether all nodes still follow the same raft log.
 		written = written || r.tryOnAnyNode(r.writeMarker)
 		r.collectConfigurations()
-		if v := r.evaluateEvidence(); v[judge.Durable] == "" && v[judge.Recovery] == "" {
+		r.collectDatabase()
+		if v := r.evaluateEvidence(); v[judge.Durable] == "" && v[judge.Recovery] == "" && v[judge.Replicated] == "" {
 			if !written {
 				r.result.addNote("the last configuration change was refused")
 			}
@@ -150,6 +151,7 @@ func (r *rig) awaitVerdict() judge.Verdict {
 	}
 	r.result.addNote("not settled in time")
 	r.collectConfigurations()
+	r.collectDatabase()
 	return r.evaluateEvidence()
 }
 

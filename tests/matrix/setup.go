@@ -126,6 +126,9 @@ func (r *rig) formCluster(c cell) {
 		r.mustRun(r.dc, r.formatAddRemote())
 	}
 	r.awaitServicesOn(r.owner)
+	if c.cluster.database {
+		r.createDatabase()
+	}
 }
 
 func (r *rig) connectQuorumDevice() {

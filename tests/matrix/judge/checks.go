@@ -20,9 +20,10 @@ const (
 	Recovered
 	Forecast
 	Continuity
+	Replicated
 
 	// LastCheck has the highest number.
-	LastCheck = Continuity
+	LastCheck = Replicated
 )
 
 const (
@@ -42,13 +43,14 @@ var checks = [...]struct {
 	run   func(Evidence) string
 }{
 	Exclusive:  {"nothing ran or was promoted twice", checkExclusive},
-	Durable:    {"no configuration was lost or diverged", checkDurable},
+	Durable:    {"no change or commit was lost or diverged", checkDurable},
 	Fencing:    {"no unharmed node was fenced, nor all nodes", checkFencing},
 	Recovery:   {"the service answers again", checkRecovery},
 	Truthful:   {"the status was not healthy in an outage", checkTruthful},
 	Recovered:  {"nothing was called recovered in an outage", checkRecovered},
 	Forecast:   {"what doctor had promised was recovered", checkForecast},
 	Continuity: {"no unaffected service was restarted or moved", checkContinuity},
+	Replicated: {"the database replicates to all nodes again", checkReplicated},
 }
 
 // Title says what the check requires.
@@ -85,10 +87,13 @@ func checkExclusive(e Evidence) string {
 			return fmt.Sprintf("the %s was on %s at %.1f s", s.Subject, strings.Join(s.Nodes, " and "), s.At.Seconds())
 		}
 	}
-	return ""
+	return findSecondPrimary(e)
 }
 
 func checkDurable(e Evidence) string {
+	if lost := findLostCommit(e); lost != "" {
+		return lost
+	}
 	if len(e.Configurations) == 0 {
 		return "no node is online to show the configuration"
 	}

@@ -18,6 +18,8 @@ func makeFailover() Evidence {
 		Harms:          []NodeEvent{{10 * s, "n2"}},
 		Disruptions:    []NodeEvent{{10 * s, "n2"}},
 		Fences:         []NodeEvent{{29 * s, "n2"}},
+		Commits:        []Commit{{"a", "n2", "00000002", 8 * s, 9 * s}, {"b", "n1", "00000003", 30 * s, 31 * s}},
+		Table:          &Table{At: 40 * s, IDs: []string{"a", "b"}},
 		Injected:       10 * s,
 		FaultsEnded:    28 * s,
 	}
@@ -46,6 +48,11 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 	}{
 		{"correct failover", none, func(*Evidence) {}},
 		{"two writers", Exclusive, func(e *Evidence) { e.Sightings[0].Nodes = e.Nodes }},
+		{"two databases", Exclusive, func(e *Evidence) { e.Commits[1].Timeline = "00000001" }},
+		{"lost commit", Durable, func(e *Evidence) { e.Table.IDs = []string{"b"} }},
+		{"commit after the read", none, func(e *Evidence) { e.Table = &Table{At: 30 * s, IDs: []string{"a"}} }},
+		{"unreadable database", Replicated, func(e *Evidence) { e.Table = &Table{At: 40 * s, Error: "down"} }},
+		{"missing replica", Replicated, func(e *Evidence) { e.Table.MissingReplicas = 1 }},
 		{"lost change", Durable, func(e *Evidence) { e.Acknowledged[0] = "change-002" }},
 		{"announced loss", none, func(e *Evidence) {
 			e.Acknowledged[0], e.Announcements = "change-002", []string{"discarded change-002"}

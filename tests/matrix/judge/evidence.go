@@ -32,6 +32,9 @@ type Evidence struct {
 	Recoveries []RecoveryClaim
 	// Promises are the forecasts of hcs doctor that a power loss has put to the test.
 	Promises []Promise
+	// Commits, in the order of their acknowledgement, and Table are only set for a cluster with a database.
+	Commits []Commit
+	Table   *Table
 	// Injected is when the event began.
 	Injected    time.Duration
 	FaultsEnded time.Duration

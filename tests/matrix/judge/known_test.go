@@ -3,7 +3,7 @@ package judge
 import "testing"
 
 func TestParseKnownFailures_RejectsInvalidLines(t *testing.T) {
-	for _, text := range []string{"a/b/c 1", "a/b/c 4 1", "a/b/c 9", "a/b/c x", "a/b/c", "a/b/c 2\na/b/c 3"} {
+	for _, text := range []string{"a/b/c 1", "a/b/c 4 1", "a/b/c 10", "a/b/c x", "a/b/c", "a/b/c 2\na/b/c 3"} {
 		if _, err := ParseKnownFailures(text); err == nil {
 			t.Errorf("%q was accepted", text)
 		}
