@@ -164,6 +164,16 @@ func (e *Engine) Leave(outdated func(a *graph.Action) bool) {
 	}
 }
 
+// ListWaiting returns the actions that have not begun.
+func (e *Engine) ListWaiting() (actions []*graph.Action) {
+	for _, s := range e.synapses {
+		if s.state == waiting {
+			actions = append(actions, s.Action)
+		}
+	}
+	return actions
+}
+
 // Yield ends a transition for which another one is planned. Only the notifications still start that what is in flight, or has just
 // ended, has to be followed by; no limit keeps them back.
 func (e *Engine) Yield() {

@@ -80,6 +80,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Done:
 		m.advanceSuperseded(now, transition.Done(in))
 	case Planned:
+		m.keepFenceNotices()
 		if m.superseded = nil; !in.AwaitsProbes {
 			m.sendInherited(in.Graph)
 		}
@@ -98,6 +99,25 @@ func (m *Machine) advanceSuperseded(now time.Time, in transition.Input) {
 			m.out.Add(l)
 		}
 	}
+}
+
+// keepFenceNotices takes over the superseded transition's unsent notifications of instances that a fence has stopped.
+// Unlike any other stop, a fence does not wait for the pre-notifications, so the next plan may lack both.
+func (m *Machine) keepFenceNotices() {
+	if m.superseded == nil {
+		return
+	}
+	for _, a := range m.superseded.ListWaiting() {
+		if a.Kind != graph.Pseudo && a.Meta("notify_type") == "post" && a.Meta("notify_operation") == "stop" &&
+			slices.ContainsFunc(strings.Fields(a.Meta("notify_stop_uname")), m.isDown) {
+			m.inherited[a.Node] = append(m.inherited[a.Node], inflight.NewOrder(m.c, a, 0))
+		}
+	}
+}
+
+// isDown reports whether a node was fenced or has shut down, and has not joined since.
+func (m *Machine) isDown(node string) bool {
+	return m.c.StatusOf(node).State().Expected == livestatus.Down
 }
 
 // outcomes have, for each operation, its name in a post-notification's key, and what a probe answers afterwards.
@@ -126,7 +146,7 @@ func (m *Machine) sendInherited(g *graph.Graph) {
 			o.Meta["notify_key_operation"] = outcomes[task].name
 			m.out.Add(inflight.Launch{Action: inflight.Unplanned(node, o),
 				Text: lrm.OpKey(o.Rsc, "post_notify_"+task, 0) + " on " + node +
-					", a notification that the previous DC did not send"})
+					", a notification that an earlier transition did not send"})
 		}
 	}
 	clear(m.inherited)
@@ -141,7 +161,7 @@ func isPlanned(g *graph.Graph, node string, pre api.Order) bool {
 }
 
 // wasPerformed reports whether the announced operation is the last thing that has happened to its instances, or a probe
-// has found them as it leaves them.
+// has found them as it leaves them. A fence counts as a stop.
 func (m *Machine) wasPerformed(pre api.Order) bool {
 	task := pre.Meta["notify_operation"]
 	names := strings.Fields(pre.Meta["notify_"+task+"_resource"])
@@ -152,6 +172,9 @@ func (m *Machine) wasPerformed(pre api.Order) bool {
 			name = names[i]
 		}
 		last := m.c.StatusOf(node).Resource(name).Last()
+		if task == "stop" && last == nil && m.isDown(node) {
+			continue
+		}
 		if last == nil ||
 			!(last.Task == task && last.RC == lrm.RCOK || last.Task == "monitor" && last.RC == outcomes[task].probe) {
 			return false

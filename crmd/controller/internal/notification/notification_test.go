@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/notification"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -26,6 +27,35 @@ func TestInherited_IsSentOnlyAfterItsOperation(t *testing.T) {
 		sent := effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: &graph.Graph{}}))
 		if len(sent) != want || want == 1 && sent[0].Action.Order.Meta["notify_type"] != "post" {
 			t.Errorf("after a %s: %+v", task, sent)
+		}
+	}
+}
+
+func TestSuperseded_StillAnnouncesTheStopByAFence(t *testing.T) {
+	notify := func(id int, when string) *graph.Action {
+		return &graph.Action{ID: id, Kind: graph.Resource, Task: graph.TaskNotify, Node: "n2",
+			Resource: &graph.Primitive{ID: "db"}, Attrs: []cibxml.Attr{{Name: "CRM_meta_notify_type", Value: when},
+				{Name: "CRM_meta_notify_operation", Value: "stop"}, {Name: "CRM_meta_notify_stop_uname", Value: "n3"}}}
+	}
+	pre := notify(1, "pre")
+	plan := &graph.Graph{Synapses: []*graph.Synapse{{Action: pre},
+		{ID: 1, Action: notify(2, "post"), Inputs: []*graph.Action{pre}}}}
+	for name, tc := range map[string]struct {
+		state livestatus.State
+		next  *graph.Graph
+		want  int
+	}{
+		"fenced":         {livestatus.Stopped("fenced"), &graph.Graph{}, 1},
+		"planned again":  {livestatus.Stopped("fenced"), plan, 0},
+		"not fenced yet": {livestatus.Lost("node_lost"), &graph.Graph{}, 0},
+	} {
+		c := fixture.NewLed()
+		c.EditStatus("n3").Update(tc.state)
+		m := notification.New(c.State, c.Members)
+		m.Step(fixture.Now, notification.Superseded{Engine: transition.New(plan, transition.Limits{}, nil, fixture.Now)})
+		sent := effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: tc.next}))
+		if len(sent) != tc.want || tc.want == 1 && sent[0].Action.Order.Meta["notify_type"] != "post" {
+			t.Errorf("%s: %+v", name, sent)
 		}
 	}
 }
