@@ -14,6 +14,7 @@ type cell struct {
 	cluster cluster
 	state   state
 	event   event
+	hash    [sha256.Size]byte // of its name
 }
 
 func (c cell) String() string {
@@ -54,6 +55,10 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(needsDatabase) && !c.cluster.database, c.cluster.database && peer:
 		return false
+	case c.cluster.database && c.cluster.nodes > 2 && c.state.name == "survivor": // it may lack commits
+		return false
+	case c.cluster.database && strings.Contains(c.state.name, "run-full"): // a server cannot start
+		return false
 	case (c.cluster.unfencing || c.cluster.sbd != noSBD) && c.event.has(slowBMCs):
 		return false
 	case c.event.has(needsSBD) && c.cluster.sbd == noSBD, c.event.has(withoutSBD) && c.cluster.sbd != noSBD:
@@ -77,16 +82,14 @@ func listCells(peer bool) []cell {
 	for _, cl := range clusters {
 		for _, s := range states {
 			for _, e := range events {
-				if c := (cell{cl, s, e}); c.isApplicable(peer) {
+				if c := (cell{cluster: cl, state: s, event: e}); c.isApplicable(peer) {
+					c.hash = sha256.Sum256([]byte(c.String()))
 					all = append(all, c)
 				}
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b cell) int {
-		x, y := sha256.Sum256([]byte(a.String())), sha256.Sum256([]byte(b.String()))
-		return bytes.Compare(x[:], y[:])
-	})
+	slices.SortFunc(all, func(a, b cell) int { return bytes.Compare(a.hash[:], b.hash[:]) })
 	return all
 }
 

@@ -33,9 +33,21 @@ func TestListedCells_Exist(t *testing.T) {
 }
 
 func TestSelectCells_RejectsPatternsWithoutCells(t *testing.T) {
-	for _, pattern := range []string{"", "two/healthy/* two/typo/*", "two/survivor/*-other"} {
+	for _, pattern := range []string{"", "two/healthy/* two/typo/*", "two/survivor/*-other",
+		"typo/overlaps/1-2", "two/overlaps/2", "two/healthy/refresh+soon+refresh", "two/healthy/refresh+1s+switchover"} {
 		if cells, err := selectCells(pattern, false); err == nil {
 			t.Errorf("%q selected %d cells", pattern, len(cells))
 		}
+	}
+}
+
+func TestRandomOverlap_CanBeSelectedByItsName(t *testing.T) {
+	drawn, err := selectCells("two/overlaps/7-7", false)
+	if err != nil || len(drawn) != 1 {
+		t.Fatal(drawn, err)
+	}
+	name := drawn[0].String()
+	if named, err := selectCells(name, false); err != nil || len(named) != 1 || named[0].String() != name {
+		t.Errorf("%s selects %v: %v", name, named, err)
 	}
 }

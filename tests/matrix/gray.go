@@ -110,6 +110,13 @@ func fillRunDirectories(r *rig) {
 	}
 }
 
+// fillAllStorage leaves a node no place for its raft log. It cannot follow a re-bootstrap, and is then fenced.
+func fillAllStorage(r *rig, n *lab.Node) {
+	r.disrupt(n)
+	fillRunDirectories(r)
+	r.fillDisk(n)
+}
+
 // failRecords makes crmd's records of operations unwritable, as a /run without inodes does. If crmd then exits during
 // an operation, only a fence is safe.
 func failRecords(r *rig, n *lab.Node) {
