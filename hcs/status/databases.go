@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -32,6 +33,8 @@ type Database struct {
 	Lag      uint64 `json:"lag"`
 	// ReadOnly is set while a disk has reached disk_limit.
 	ReadOnly bool `json:"read_only,omitempty"`
+	// Commits is set while too few replicas confirm them.
+	Commits arbitration.Commits `json:"commits,omitempty"`
 }
 
 // fetchDatabases reads what the agents of the databases have published.
@@ -50,6 +53,11 @@ func fetchDatabases(ctx context.Context, s *session.Session, doc *cibxml.Element
 			}
 		}
 		d := summarizeDatabase(r.ID, members)
+		for _, v := range fetchAttribute(ctx, crm, arbitration.HealthAttribute(r.ID)) {
+			if h, _ := arbitration.ParseHealth(v.Value); v.Node == d.Primary && h.Login == "" { // or it is outdated
+				d.Commits = h.Commits
+			}
+		}
 		if limit, _ := strconv.Atoi(r.Param("disk_limit")); limit > 0 {
 			disks := fetchAttribute(ctx, crm, arbitration.DiskAttribute(r.ID))
 			d.ReadOnly = slices.ContainsFunc(disks, func(v api.AttrValue) bool {
@@ -60,6 +68,21 @@ func fetchDatabases(ctx context.Context, s *session.Session, doc *cibxml.Element
 		list = append(list, d)
 	}
 	return list
+}
+
+// addDatabases gives the verdict what only the databases' agents know.
+func addDatabases(in *verdict.Input, list []Database) {
+	in.Unconfirmed = map[string]verdict.State{}
+	for _, d := range list {
+		switch {
+		case d.ReadOnly:
+			in.ReadOnly = append(in.ReadOnly, d.Name)
+		case d.Commits == arbitration.CommitsBlocked:
+			in.Unconfirmed[d.Name] = verdict.Down
+		case d.Commits != "":
+			in.Unconfirmed[d.Name] = verdict.Unknown
+		}
+	}
 }
 
 // fetchAttribute returns the values of a node attribute, none if it cannot be read.
@@ -108,6 +131,8 @@ func printDatabases(s *session.Session, list []Database) {
 		}
 		if d.ReadOnly {
 			remark = render.T(render.Bad, "read-only")
+		} else if d.Commits == arbitration.CommitsBlocked {
+			remark = render.T(render.Bad, "commits hang")
 		}
 		t.Row(render.C(d.Name), primary, render.C(cmp.Or(d.Site, "-")), render.C(strconv.Itoa(d.Replicas)),
 			render.C(lag), remark)

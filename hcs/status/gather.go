@@ -110,11 +110,7 @@ func observe(ctx context.Context, s *session.Session) (*Overview, error) {
 		o.facts.Throttled = fetchWaiters(ctx, s, diagnosis)
 	}
 	in.Hidden = s.HidesServices()
-	for _, d := range o.Databases {
-		if d.ReadOnly {
-			in.ReadOnly = append(in.ReadOnly, d.Name)
-		}
-	}
+	addDatabases(&in, o.Databases)
 	o.Verdict = verdict.Judge(in)
 	return o, nil
 }

@@ -62,6 +62,8 @@ func (j *judge) judgeService(instances []*model.Resource) Service {
 		s.State, s.Why = Down, "it takes no writes, because a disk has reached disk_limit"
 	case promotions > 0 && primary.state == Unknown:
 		s.State, s.Why = Unknown, primary.why
+	case j.Unconfirmed[s.ID] != "":
+		s.State, s.Why = j.Unconfirmed[s.ID], "too few replicas confirm its commits"
 	case best.state == Running && isDuplicated:
 		s.State, s.Why = Duplicated, "it is active on "+strings.Join(s.On, " and ")
 	case promotions > 0 && len(promotedOn) > promotions:

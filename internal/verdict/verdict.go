@@ -28,6 +28,8 @@ type Input struct {
 	Hidden bool
 	// ReadOnly lists the databases that take no writes.
 	ReadOnly []string
+	// Unconfirmed has the databases whose commits wait for a replica: Down, or Unknown if that is not certain yet.
+	Unconfirmed map[string]State
 }
 
 // Causes are the scheduler's reasons for the state of the resources.

@@ -50,6 +50,7 @@ type Health struct {
 	Probes   []Probe `json:"probes,omitempty"`
 
 	Senders []Sender `json:"senders,omitempty"`
+	Commits Commits  `json:"commits,omitempty"`
 	// Unsafe says why the primary may acknowledge commits that no replica has, whatever the record says.
 	Unsafe string `json:"unsafe,omitempty"`
 	// HoldsQuorum is set when the other nodes would have no quorum without the primary's.
@@ -62,6 +63,15 @@ type Health struct {
 	Alarms []string `json:"alarms,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
 }
+
+// Commits is empty while enough replicas confirm those of a primary.
+type Commits string
+
+// The other states.
+const (
+	CommitsUncertain Commits = "uncertain" // the next monitor decides
+	CommitsBlocked   Commits = "blocked"
+)
 
 // Login says why a running server refuses the agent's connection.
 type Login string

@@ -44,16 +44,29 @@ func TestCheckOverwrite_KeepsADelayedReplica(t *testing.T) {
 	}
 }
 
-func TestStallAlarms(t *testing.T) {
-	rule := arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}
+func TestJudgeCommits(t *testing.T) {
+	const uncertain, blocked = arbitration.CommitsUncertain, arbitration.CommitsBlocked
+	type senders = []arbitration.Sender
+	record := arbitration.Record{Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}
 	stalled := func(node string) arbitration.Sender { return arbitration.Sender{Node: node, BehindSince: time.Second} }
-	for want, senders := range map[string][]arbitration.Sender{
-		"":                          {{Node: "n2"}, stalled("n4")},
-		"n3 stopped confirming WAL": {{Node: "n2"}, stalled("n3")},
-		"commits hang: n2 and n3 stopped confirming WAL": {stalled("n2"), stalled("n3")},
+	probes := []arbitration.Probe{{Node: "n2", Result: arbitration.ProbeOK},
+		{Node: "n3", Result: arbitration.ProbeSuspect}}
+	for _, c := range []struct {
+		senders        senders
+		previous, want arbitration.Commits
+		alarm          string
+	}{
+		{senders{{Node: "n2"}, stalled("n4")}, blocked, "", ""},
+		{senders{{Node: "n2"}, stalled("n3")}, "", "", "n3 stopped confirming WAL"},
+		{senders{stalled("n2"), stalled("n3")}, "", blocked, "commits hang: n2 and n3 stopped confirming WAL"},
+		{senders{{Node: "n2", BehindSince: time.Minute}}, "", "", ""},
+		{senders{{Node: "n3", BehindSince: time.Minute}}, "", uncertain, ""},
+		{nil, "", uncertain, ""},
+		{nil, uncertain, blocked, "commits hang: 0 of 1 required replicas are connected"},
 	} {
-		if got := strings.Join(stallAlarms(time.Minute, rule, senders), ";"); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		got, alarms := judgeCommits(time.Minute, record, arbitration.Health{Senders: c.senders, Probes: probes}, c.previous)
+		if got != c.want || strings.Join(alarms, ";") != c.alarm {
+			t.Errorf("%+v: got %q and %q", c, got, alarms)
 		}
 	}
 }

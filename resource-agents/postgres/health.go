@@ -209,12 +209,16 @@ func (x inspector) reportPrimary(ctx context.Context, c configuration, h arbitra
 	}
 	now := monotonic()
 	for _, r := range list {
-		if at(all, r.node) >= 0 && !x.quorum().isImpostor(r, r.node) {
+		if (at(all, r.node) >= 0 || slices.Contains(c.record.Members, r.node)) && !x.quorum().isImpostor(r, r.node) {
 			s := arbitration.Sender{Node: r.node, Flushed: r.flushed, Replayed: r.replayed}
 			h.Senders = append(h.Senders, s.Track(now, own, x.reports[x.node].Senders))
 		}
 	}
-	h.Alarms = append(stallAlarms(now, c.record.Rule, h.Senders), h.Alarms...)
+	if enforced := c.record; err == nil {
+		enforced.Copies = max(enforced.Copies, x.call.Int("min_standbys")+1)
+		commits, alarms := judgeCommits(now, enforced, h, x.reports[x.node].Commits)
+		h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
+	}
 	x.reports[x.node] = h
 	readiness := x.snapshot(c, all).Readiness()
 	for _, m := range all {
@@ -240,30 +244,6 @@ func (x inspector) reportPrimary(ctx context.Context, c configuration, h arbitra
 	}
 	// The cause of a "no" comes first, if it is known.
 	return append(h.Alarms, "cannot fail over without loss: "+why)
-}
-
-// stallAlarms names the synchronous replicas that are connected but confirm nothing. They stay in the quorum until
-// wal_sender_timeout: if the primary's own network is at fault, removing them would rule out the failover.
-func stallAlarms(now time.Duration, rule arbitration.Rule, senders []arbitration.Sender) []string {
-	var stalled []string
-	confirming := 1
-	for _, s := range senders {
-		switch {
-		case !slices.Contains(rule.Members, s.Node):
-		case s.IsStalled(now):
-			stalled = append(stalled, s.Node)
-		default:
-			confirming++
-		}
-	}
-	switch text := strings.Join(stalled, " and ") + " stopped confirming WAL"; {
-	case stalled == nil:
-		return nil
-	case confirming < rule.Copies:
-		return []string{"commits hang: " + text}
-	default:
-		return []string{text}
-	}
 }
 
 // degraded is the result of a monitor of a working server with these alarms.
