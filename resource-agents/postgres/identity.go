@@ -104,7 +104,7 @@ func (x quorum) evictImpostors(ctx context.Context, rule arbitration.Rule, all [
 ) (alarms []string) {
 	for _, m := range all {
 		for _, r := range list {
-			stopped := m.Dead && r.pid != 0 && strings.EqualFold(r.node, m.Node)
+			stopped := m.Dead && r.pid != 0 && strings.EqualFold(r.node, m.Node) && !x.hasStarted(ctx, m.Node)
 			if m.Node == x.node || !stopped && !x.isImpostor(r, m.Node) {
 				continue
 			}
@@ -118,6 +118,12 @@ func (x quorum) evictImpostors(ctx context.Context, rule arbitration.Rule, all [
 		}
 	}
 	return alarms
+}
+
+// hasStarted reads the report of a stopped member again, because its server may have connected during this monitor.
+func (x quorum) hasStarted(ctx context.Context, node string) bool {
+	all, _ := x.peers().members(ctx) // after an error, the earlier report stands
+	return slices.Contains(others(all, x.node), node)
 }
 
 // readKinds returns the restrictions that the parameters put on nodes, by lower-case name. The strictest one wins.

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -99,4 +100,28 @@ func TestMembers_AsynchronousDelayedAndNeverPromoted(t *testing.T) {
 	c.promote(nodeB)
 	c.expect(nodeB, "select count(*) from t", "1")
 	c.expect(nodeC, "select count(*) from t", "0")
+}
+
+func TestImpostor_IsNoServerThatHasStartedDuringTheMonitor(t *testing.T) {
+	for report, want := range map[string]int{"standby 0 7 50 n1 - 0": 0, "stopped 0 0 0 - - 0": 1} {
+		x := bare(instance{stack: notes{"n2 replication-db": report}, node: "n1", rsc: "db"})
+		terminated := 0
+		x.engine = countingEngine{x.engine, &terminated}
+		alarms := x.quorum().evictImpostors(t.Context(), arbitration.Rule{},
+			[]arbitration.Member{{Node: "n2", Dead: true}}, []receiver{{node: "n2", pid: 7, slot: slot("n2")}})
+		if len(alarms) != want || terminated != want {
+			t.Errorf("n2 is now %q: %d connections ended, alarms %q", report, terminated, alarms)
+		}
+	}
+}
+
+// countingEngine counts statements instead of running them.
+type countingEngine struct {
+	engine
+	statements *int
+}
+
+func (e countingEngine) sql(context.Context, ...string) (string, error) {
+	*e.statements++
+	return "", nil
 }
