@@ -41,7 +41,8 @@ database switchover still works. hcs database resume ends the pause.`,
 				if m.Node == x.record.Primary {
 					continue
 				}
-				err := crm.Call(ctx, http.MethodPost, api.PathAttrs, api.AttrUpdate{Op: "delete", Name: "master-" + x.name, Node: m.Node, Dampen: -1}, nil)
+				err := crm.Call(ctx, http.MethodPost, api.PathAttrs, api.AttrUpdate{Op: "update",
+					Name: "master-" + x.name, Value: arbitration.NoPromotion, Node: m.Node, Dampen: -1}, nil)
 				if err != nil {
 					return err
 				}

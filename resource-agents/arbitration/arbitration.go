@@ -72,6 +72,8 @@ type Member struct {
 	Renew    bool   // somebody wants its data to be copied anew
 	// Restored is where the data of a member ends that may lack commits which it has confirmed. Its Term is 0 then.
 	Restored Horizon
+	// Stopped is where the WAL of a dead member ends, and in which generation it was locked (AsStopped).
+	Stopped Watermark
 }
 
 // Input is what an arbiter sees.
@@ -234,10 +236,8 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 		}
 	}
 	if why := m.rules.enough(in, names); why != "" {
-		if in.Choice != "" && slices.ContainsFunc(in.Members, Member.IsRestored) &&
-			Awaited(in.Record, in.Members) != nil {
-			return append(out, Output{Do: Yield, Node: in.Choice,
-				Why: "a restored server may lack acknowledged commits"})
+		if futility := in.explainFutility(!now.Before(m.Deadline())); futility != "" {
+			return append(out, Output{Do: Yield, Node: in.Choice, Why: futility})
 		}
 		return append(out, Output{Do: Wait, Why: why})
 	}
@@ -251,7 +251,7 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 // enough says why the locked members are too few, "" if they are not.
 func enough(in Input, locked []string) string {
 	r := in.Record.Rule
-	if !r.Covers(locked) && !(slices.Contains(locked, in.Record.Primary) && intact(in)) {
+	if !r.Covers(locked) && !(slices.Contains(locked, in.Record.Primary) && intact(in)) && !in.isHandedOver(locked) {
 		return "too few members have stopped replicating to guarantee every acknowledged write: " + list(locked) +
 			" of " + list(r.Members)
 	}

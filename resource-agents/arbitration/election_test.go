@@ -196,6 +196,8 @@ func (w *world) disturbElection() {
 	case s.busy || s.primary && len(w.late) == 0 && w.rng.IntN(4) == 0:
 		w.say("%s is isolated", s.name)
 		w.isolate(s)
+	case s.locked != 0 && s.name == w.record.Primary && s.defect == "":
+		w.damage(s, volumeMissing) // it is stopped after its demotion
 	case s.locked != 0 && len(w.late) > 0:
 		w.say("%s restarts", s.name)
 		w.crash(s)

@@ -30,6 +30,9 @@ func (s *server) isManaged() bool {
 
 func (w *world) damage(s *server, d defect) {
 	w.say("%s: %s", s.name, d)
+	if s.stopped = (Watermark{}); s.published != nil {
+		s.stopped = s.published.AsStopped().Stopped
+	}
 	if up := s.up; d == volumeMissing || s.defect == volumeMissing {
 		w.crash(s)
 		s.up = up
@@ -42,7 +45,7 @@ func (w *world) verified(s *server) Member {
 	m := s.report()
 	switch {
 	case s.defect == volumeMissing:
-		return Member{Node: s.name, Dead: true}
+		return Member{Node: s.name, Dead: true, Stopped: s.stopped}
 	case m.Term != 0 && !w.reachesWatermark(s):
 		return m.AsRestored()
 	}

@@ -37,6 +37,10 @@ func FlushAttribute(set string) string { return Property(set) + ".flush" }
 // while there is no primary.
 func CommitAttribute(set string) string { return Property(set) + ".commit" }
 
+// NoPromotion is the promotion score of a node that must not be promoted. Without any score, a location constraint for
+// the promoted role would still make it a candidate.
+const NoPromotion = "-INFINITY"
+
 // UnfitAttribute is set on a node whose replica should not have the read address.
 func UnfitAttribute(set string) string { return Property(set) + ".unfit" }
 
@@ -88,6 +92,9 @@ func (m Member) Text() string {
 		role = "renew"
 	case m.Dead:
 		role = "stopped"
+		if m.Stopped.Generation != 0 {
+			m.Locked, m.Term, m.Position = m.Stopped.Generation, m.Stopped.Timeline, m.Stopped.Position
+		}
 	case m.Primary:
 		role = "primary"
 	case m.IsRestored():
@@ -113,5 +120,8 @@ func ParseMember(node, text string) (m Member, ok bool) {
 	m.Term, errs[1] = strconv.ParseUint(f[2], 10, 64)
 	m.Position, errs[2] = strconv.ParseUint(f[3], 10, 64)
 	m.Priority, errs[3] = strconv.Atoi(f[6])
+	if m.Dead && m.Locked != 0 {
+		m = m.AsStopped()
+	}
 	return m, errors.Join(errs[:]...) == nil
 }

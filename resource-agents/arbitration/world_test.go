@@ -17,6 +17,7 @@ type write struct {
 
 // server is a member of a simulated set: a database and what looks after it.
 type server struct {
+	stopped Watermark // what it has published when it was last stopped
 	name    string
 	up      bool
 	side    int // members on the same side hear each other

@@ -172,21 +172,31 @@ func stop(ctx context.Context, x *instance) error {
 		}
 	}
 	// Whoever is promoted next may rely on it. Without this he has to find more members that are locked.
-	if err := x.peers().publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
+	if err := x.peers().publish(ctx, x.lifecycle().describeStopped(ctx)); err != nil {
 		x.call.Logf("cannot notify the other nodes that the server has stopped: %v", err)
 	}
 	return nil
 }
 
+// describeStopped tells a successor where the WAL of this server ends. Without one, the server may stay stopped for
+// long, and be started by hand meanwhile.
+func (x lifecycle) describeStopped(ctx context.Context) arbitration.Member {
+	var all []arbitration.Member
+	if x.isPostgres() && strings.TrimSpace(x.call.Meta("notify_promote_uname")) != "" {
+		all, _ = x.peers().members(ctx) // without its last report, the end is unknown
+	}
+	return arbitration.Snapshot{Members: all}.Member(x.node).AsStopped()
+}
+
 // demote makes the primary a replica that receives from nobody. The server can only do that with a restart, and the start can wait.
 func demote(ctx context.Context, x *instance) error {
-	if x.process().postmaster() == 0 {
-		return nil
+	isDown := x.process().postmaster() == 0
+	isReplica := !isDown && x.engine.standby()
+	if isReplica || x.scores().hasFailedPromotion(ctx) {
+		x.scores().withdraw(ctx)
 	}
-	if x.engine.standby() { // its promotion has failed, or has timed out
-		if x.scores().withdraw(ctx); !x.lifecycle().promised(ctx) {
-			return nil
-		}
+	if isDown || isReplica && !x.lifecycle().promised(ctx) {
+		return nil
 	}
 	// What the server would write at its end is written while it still works. Before a switchover that was done a moment ago.
 	if last, err := os.Stat(x.file("global/pg_control")); x.diskWatch().unanswered() == 0 &&
@@ -259,12 +269,17 @@ func monitor(ctx context.Context, x *instance) error {
 	return &ocf.Error{Code: ocf.RunningPromoted}
 }
 
-// publishStopped tells the others that a recorded member which has rejoined the cluster runs no server. They would wait
-// for it until it is started, which a node in standby never does.
+// publishStopped tells the others that a recorded member runs no server, as after a boot or a crash. They would wait
+// for it until it is started, which a node in standby never does. Nor may a constraint have the primary demoted for
+// such a node.
 func (x lifecycle) publishStopped(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	if c, err := x.peers().configured(ctx); err == nil && slices.Contains(c.record.Members, x.node) {
+	c, err := x.peers().configured(ctx)
+	if err != nil || c.record.Generation == 0 {
+		return
+	}
+	if x.scores().withdraw(ctx); slices.Contains(c.record.Members, x.node) {
 		if err := x.peers().publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
 			x.call.Logf("cannot publish that the server is stopped: %v", err)
 		}
@@ -320,6 +335,9 @@ func notify(ctx context.Context, x *instance) error {
 		return nil
 	}
 	if x.process().postmaster() == 0 {
+		if !after && what == "promote" && len(x.process().left()) == 0 { // the candidate would wait for its lock
+			x.lifecycle().publishStopped(ctx)
+		}
 		return nil
 	}
 	if !after {

@@ -245,7 +245,7 @@ func TestRate_ReplicaMayTakeOverAsSoonAsItCounts(t *testing.T) {
 		x := bare(instance{stack: known, node: "n1", rsc: "db"})
 		all := []arbitration.Member{{Node: "n1", Primary: true, Term: 2}, n2}
 		if err := x.quorum().rate(t.Context(), configuration{record: r}, all, r.Members); err != nil ||
-			(known["n2 master-db"] != "") != c.want || known["n1 master-db"] != "1000" {
+			(known["n2 master-db"] == "800") != c.want || known["n1 master-db"] != "1000" {
 			t.Errorf("%s: %v, %v", name, known, err)
 		}
 	}

@@ -64,7 +64,8 @@ func TestJudgeCommits(t *testing.T) {
 		{nil, "", uncertain, ""},
 		{nil, uncertain, blocked, "commits hang: 0 of 1 required replicas are connected"},
 	} {
-		got, alarms := judgeCommits(time.Minute, record, arbitration.Health{Senders: c.senders, Probes: probes}, c.previous)
+		h := arbitration.Health{Senders: c.senders, Probes: probes}
+		got, alarms := judgeCommits(time.Minute, record, h, c.previous)
 		if got != c.want || strings.Join(alarms, ";") != c.alarm {
 			t.Errorf("%+v: got %q and %q", c, got, alarms)
 		}

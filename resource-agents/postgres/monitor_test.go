@@ -52,7 +52,8 @@ func TestMonitor_AnotherDatabase(t *testing.T) {
 		if err := start(ctx, x.instance); err != nil {
 			return err
 		}
-		if e := (*ocf.Error)(nil); !errors.As(monitor(ctx, x.instance), &e) || e.Code != ocf.Degraded || known["n1 master-holdfast-test"] != "" {
+		if e := (*ocf.Error)(nil); !errors.As(monitor(ctx, x.instance), &e) || e.Code != ocf.Degraded ||
+			known["n1 master-holdfast-test"] != "-INFINITY" {
 			t.Errorf("%v, %v", e, known)
 		}
 		if m, _ := arbitration.ParseMember("n1", known["n1 replication-holdfast-test"]); m.Term != 0 || m.Position != 0 {

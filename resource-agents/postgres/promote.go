@@ -112,7 +112,9 @@ func (x election) elect(ctx context.Context) error {
 			}
 		}
 		if err != nil {
-			why = err.Error()
+			if why = err.Error(); x.process().postmaster() == 0 && !x.lifecycle().isParked() {
+				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is not running", x.name())
+			}
 		}
 		if !acted {
 			_ = pause(ctx, 200*time.Millisecond)

@@ -172,7 +172,7 @@ func TestFetch_EndsWhenNothingComes(t *testing.T) {
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n3", Term: 2, Rule: arbitration.Rule{Copies: 2, Members: []string{otherNode, "n1"}}}}
 		m := arbitration.Member{Node: "n1", Term: 1, Position: f.position}
 		if err := x.scores().rank(ctx, c, m, []arbitration.Member{{Node: otherNode, Term: 2}}); err != nil ||
-			known["n1 master-holdfast-test"] != "" {
+			known["n1 master-holdfast-test"] != "-INFINITY" {
 			t.Errorf("the cluster may choose it: %v, %v", known, err)
 		}
 		if err := x.repair(ctx, otherNode, ""); err != nil {

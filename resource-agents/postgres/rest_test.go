@@ -47,7 +47,8 @@ func TestStart_NobodyWaitsForALongRecovery(t *testing.T) {
 		if err := errors.Join(start(ctx, x.instance), monitor(ctx, x.instance)); err != nil {
 			return err
 		}
-		if m, _ := arbitration.ParseMember("n1", known[own]); m.Term != 0 || m.Position == 0 || known["n1 master-holdfast-test"] != "" {
+		if m, _ := arbitration.ParseMember("n1", known[own]); m.Term != 0 || m.Position == 0 ||
+			known["n1 master-holdfast-test"] != "-INFINITY" {
 			t.Errorf("the others are told %v", known)
 		}
 		if err := promote(ctx, x.instance); err == nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -25,11 +26,11 @@ func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member,
 	return x.prefer(ctx, x.node, score)
 }
 
-// withdraw removes the score after a failed promotion, so that the cluster chooses again. The restart that follows sets
+// withdraw rules this node out, so that the cluster chooses again after a failed promotion. The next start sets
 // a new score, which makes the cluster plan once more if there is no other candidate.
 func (x scores) withdraw(ctx context.Context) {
 	if err := x.prefer(ctx, x.node, 0); err != nil {
-		x.call.Logf("cannot remove the promotion score: %v", err)
+		x.call.Logf("cannot withdraw the promotion score: %v", err)
 	}
 }
 
@@ -119,9 +120,9 @@ func (x peers) hollow(ctx context.Context, m arbitration.Member) error {
 	return err
 }
 
-// prefer sets the promotion score of a node, from which the cluster chooses. With 0 there is none, and it is not chosen.
+// prefer sets the promotion score of a node, from which the cluster chooses. With 0 it is not chosen.
 func (x scores) prefer(ctx context.Context, node string, score int) error {
-	text := ""
+	text := arbitration.NoPromotion
 	if score != 0 {
 		text = strconv.Itoa(score)
 	}
@@ -131,7 +132,15 @@ func (x scores) prefer(ctx context.Context, node string, score int) error {
 // preferred is the promotion score that this node has.
 func (x scores) preferred(ctx context.Context) int {
 	list, _ := x.stack.attributes(ctx, "master-"+x.rsc)
-	return sumOf(list, x.node)
+	return findScore(list, x.node)
+}
+
+// findScore returns 0 for a node that must not be promoted, and -1 for one without a score, as the scheduler assumes.
+func findScore(scores []attribute, node string) int {
+	if !slices.ContainsFunc(scores, func(a attribute) bool { return a.node == node && a.value != "" }) {
+		return -1
+	}
+	return sumOf(scores, node)
 }
 
 // failures counts, by node, the promotions that have failed since the last successful one or since a cleanup.
@@ -152,6 +161,15 @@ func (x scores) failures(ctx context.Context, c configuration) map[string]int {
 		}
 	}
 	return failed
+}
+
+// hasFailedPromotion reports whether the cluster has counted one on this node since the last successful promotion. The
+// agent may have been killed in it.
+func (x scores) hasFailedPromotion(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	c, err := x.peers().configured(ctx)
+	return err == nil && x.failures(ctx, c)[x.node] > 0
 }
 
 // sumOf adds up an attribute of one node, or of all.

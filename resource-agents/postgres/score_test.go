@@ -16,11 +16,11 @@ import (
 func TestRank_NobodyIsPromotedInVain(t *testing.T) {
 	const without = `<nvpair name="stonith-enabled" value="false"/><nvpair name="replication-db" value="4 n2 - 7 2 n1,n2,n3 none"/>`
 	for other, want := range map[string]string{
-		"":                       "",
-		"standby 0 0 0 n2 - 0":   "",
+		"":                       "-INFINITY",
+		"standby 0 0 0 n2 - 0":   "-INFINITY",
 		"standby 0 7 50 - - 0":   "800",
 		"primary 0 7 50 - - 0":   "800",
-		"stopped 0 0 0 - - 0":    "",
+		"stopped 0 0 0 - - 0":    "-INFINITY",
 		"standby 4 7 50 n2 - 20": "800",
 	} {
 		known := notes{"properties": without, "n1 master-db": "500", "n2 replication-db": other}
@@ -66,7 +66,8 @@ func TestStart_WithoutDataNobodyIsPromoted(t *testing.T) {
 		if err := start(ctx, x.instance); err != nil {
 			return err
 		}
-		if m := known["n1 replication-holdfast-test"]; known["n1 master-holdfast-test"] != "" || !strings.HasPrefix(m, "standby 0 0 ") {
+		if m := known["n1 replication-holdfast-test"]; known["n1 master-holdfast-test"] != "-INFINITY" ||
+			!strings.HasPrefix(m, "standby 0 0 ") {
 			t.Errorf("%v", known)
 		}
 		if err := promote(ctx, x.instance); err == nil || !strings.Contains(err.Error(), "no database yet") {
@@ -117,7 +118,7 @@ func TestStranger_HasAnotherDatabase(t *testing.T) {
 			all, _ := x.peers().members(t.Context())
 			_, adopted := x.supervisor().adopt(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
 			err := x.scores().rank(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
-			if (adopted != nil) != refused || err != nil || refused && known["n1 master-db"] != "" {
+			if (adopted != nil) != refused || err != nil || refused && known["n1 master-db"] != "-INFINITY" {
 				t.Errorf("database %s, n2 is %q: %v, %v, score %q", system, other, adopted, err, known["n1 master-db"])
 			}
 		}

@@ -134,9 +134,16 @@ func (x quorum) rate(ctx context.Context, c configuration, all []arbitration.Mem
 		return err
 	}
 	s := x.snapshot(c, all)
+	for _, m := range all { // a stopped server cannot withdraw its score when it leaves the quorum
+		if m.Dead && !slices.Contains(c.record.Members, m.Node) && findScore(scores, m.Node) > 0 {
+			if err := x.scores().prefer(ctx, m.Node, 0); err != nil {
+				return err
+			}
+		}
+	}
 	for _, node := range present {
-		score, has := s.Score(node), sumOf(scores, node)
-		if score == has || node != x.node && (has != 0 || x.scores().defers(c.record, s.Member(node), all)) {
+		score, has := s.Score(node), findScore(scores, node)
+		if score == has || node != x.node && (has > 0 || x.scores().defers(c.record, s.Member(node), all)) {
 			continue
 		}
 		if node != x.node { // a pause may have begun since the configuration was read
@@ -207,7 +214,7 @@ func parseReceivers(out string) (own uint64, list []receiver) {
 	first, rest, _ := strings.Cut(out, "\n")
 	for line := range strings.Lines(rest) {
 		c := strings.Split(strings.TrimSpace(line), "|")
-		if len(c) < 3 || c[2] == "" {
+		if len(c) < 3 || c[2] == "" || c[1] == "startup" { // between two timelines, it has no slot and confirms nothing
 			continue
 		}
 		r := receiver{node: c[0], streaming: strings.EqualFold(c[1], "streaming"), flushed: lsn(c[2])}

@@ -53,7 +53,7 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(onRemote) && !c.cluster.remote, c.event.has(needsArbiter) && !c.cluster.qdevice:
 		return false
-	case c.event.has(needsDatabase) && !c.cluster.database, c.cluster.database && peer:
+	case (c.event.has(needsDatabase) || c.state.name == "pinned") && !c.cluster.database, c.cluster.database && peer:
 		return false
 	case c.cluster.database && c.cluster.nodes > 2 && c.state.name == "survivor": // it may lack commits
 		return false

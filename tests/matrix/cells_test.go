@@ -34,7 +34,8 @@ func TestListedCells_Exist(t *testing.T) {
 
 func TestSelectCells_RejectsPatternsWithoutCells(t *testing.T) {
 	for _, pattern := range []string{"", "two/healthy/* two/typo/*", "two/survivor/*-other",
-		"typo/overlaps/1-2", "two/overlaps/2", "two/healthy/refresh+soon+refresh", "two/healthy/refresh+1s+switchover"} {
+		"typo/overlaps/1-2", "two/overlaps/2", "two/healthy/refresh+soon+refresh",
+		"two/healthy/refresh+1s+switchover"} {
 		if cells, err := selectCells(pattern, false); err == nil {
 			t.Errorf("%q selected %d cells", pattern, len(cells))
 		}

@@ -130,6 +130,13 @@ func moveAll(r *rig) {
 	}
 }
 
+// pinPrimary makes the primary return to the owner, as the constraint of an interrupted switchover does.
+func pinPrimary(r *rig) {
+	r.mustRun(r.dc, fmt.Sprintf(`cibadmin --create -o constraints -X '<rsc_location id="pin" rsc="shop-clone"
+		role="Promoted" node="%s" score="INFINITY"/>'`, r.owner.Name))
+	r.awaitIdle()
+}
+
 func switchOver(r *rig, n *lab.Node) {
 	r.disrupt(cmp.Or(postgres.Primary(r.ctx, r.nodes), r.owner))
 	r.administer(n, "database switchover shop")

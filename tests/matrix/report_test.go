@@ -9,7 +9,7 @@ import (
 )
 
 func TestReport_ToleratesOnlyListedChecks(t *testing.T) {
-	listed := cell{clusters[0], states[0], events[0]}
+	listed := cell{cluster: clusters[0], state: states[0], event: events[0]}
 	for _, c := range []struct {
 		result   result
 		prints   string

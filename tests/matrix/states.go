@@ -35,6 +35,7 @@ const (
 var states = []state{
 	{name: "healthy", enter: func(*rig) {}},
 	{name: "all-on-dc", enter: moveAll},
+	{name: "pinned", enter: pinPrimary},
 	{name: "stopped", enter: stopOwner, down: countOne},
 	{name: "shut-down", enter: shutDownOwner, down: countOne, dwell: longDwell},
 	{name: "pending", enter: leavePending, down: countOne, dwell: longDwell},

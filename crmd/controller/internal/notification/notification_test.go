@@ -52,7 +52,8 @@ func TestSuperseded_StillAnnouncesTheStopByAFence(t *testing.T) {
 		c := fixture.NewLed()
 		c.EditStatus("n3").Update(tc.state)
 		m := notification.New(c.State, c.Members)
-		m.Step(fixture.Now, notification.Superseded{Engine: transition.New(plan, transition.Limits{}, nil, fixture.Now)})
+		engine := transition.New(plan, transition.Limits{}, nil, fixture.Now)
+		m.Step(fixture.Now, notification.Superseded{Engine: engine})
 		sent := effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: tc.next}))
 		if len(sent) != tc.want || tc.want == 1 && sent[0].Action.Order.Meta["notify_type"] != "post" {
 			t.Errorf("%s: %+v", name, sent)

@@ -1,0 +1,43 @@
+package arbitration
+
+import (
+	"testing"
+	"time"
+)
+
+func TestStep_PromotesALoneReplicaOnlyWithAllWALOfTheStoppedPrimary(t *testing.T) {
+	for name, c := range map[string]struct {
+		primary Member
+		want    string
+	}{
+		"the replica has everything":  {Member{Locked: 4, Term: 7, Position: 9}, "promote n2"},
+		"the replica is behind":       {Member{Locked: 4, Term: 7, Position: 10}, "yield n2"},
+		"the primary was not locked":  {Member{Term: 7, Position: 9}, "yield n2"},
+		"an earlier generation":       {Member{Locked: 3, Term: 7, Position: 9}, "yield n2"},
+		"the primary lacked its term": {Member{Locked: 4, Term: 6, Position: 9}, "yield n2"},
+		"the primary was restored":    {Member{Locked: 4, Term: 7, Position: 9}.AsRestored(), "yield n2"},
+	} {
+		n1, _ := ParseMember("n1", c.primary.AsStopped().Text())
+		in := set(n1, Member{Node: "n2", Locked: 4, Term: 7, Position: 9}, Member{Node: "n3", Dead: true})
+		in.Choice = "n2"
+		if got := say(New(time.Minute).Step(time.Unix(100, 0), in)); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestStep_WaitsForOtherMembersOnlyUntilTheDeadline(t *testing.T) {
+	n1, n2 := Member{Node: "n1", Dead: true}, Member{Node: "n2", Locked: 4, Term: 7}
+	fetching := Member{Node: "n2", Locked: 4, Term: 7, Source: "n3"}
+	for want, in := range map[string]Input{
+		"wait; yield n2":                   set(n1, n2),
+		"lock n3, wait; lock n3, yield n2": set(n1, n2, Member{Node: "n3", Term: 7, Source: "n1"}),
+		"lock n2, wait; lock n2, wait":     set(n1, fetching, Member{Node: "n3", Locked: 4, Term: 7}),
+	} {
+		m := New(time.Minute)
+		in.Choice = "n2"
+		if got := say(m.Step(time.Unix(100, 0), in)) + "; " + say(m.Step(m.Deadline(), in)); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+// Two of three nodes go into standby, one of them the primary's.
+func TestPromote_TheOnlyServerThatIsLeftAfterACleanStop(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.ask(nodeA, "insert into t values (1)")
+	c.meta["notify_promote_uname"] = nodeB
+	c.must(nodeA, "demote")
+	c.must(nodeA, "stop")
+	c.must(nodeC, "stop")
+	c.promote(nodeB)
+	c.ask(nodeB, "insert into t values (2)")
+	c.expect(nodeB, "select count(*) from t", "2")
+
+	expectNoPromotion := func(node string) {
+		t.Helper()
+		if got := c.attr(node, "master-"+testResource); got != arbitration.NoPromotion {
+			t.Errorf("%s has the score %q, so a constraint could have the primary demoted for it", node, got)
+		}
+	}
+	expectNoPromotion(nodeA)
+	c.powerOff(nodeC)
+	c.meta["interval"] = "0"
+	_ = c.try(nodeC, "monitor") // the probe after its boot finds no server
+	expectNoPromotion(nodeC)
+}
+
+// The cluster starts no server while a promotion waits for one.
+func TestPromote_FailsAtOnceIfWaitingCannotHelp(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.must(nodeB, "stop")
+	c.ask(nodeA, "insert into t values (1)")
+	c.meta["notify_promote_uname"] = nodeB
+	c.must(nodeA, "demote")
+	c.must(nodeA, "stop")
+	c.must(nodeC, "stop")
+	c.must(nodeB, "start")
+	c.notifyPromotion("pre", nodeB)
+	wantText(t, "a candidate that lacks a commit", fmt.Sprint(c.try(nodeB, "promote")), "servers that are stopped")
+
+	c.must(nodeC, "start")
+	c.notifyPromotion("pre", nodeB)
+	err := c.call(nodeB, "promote", func(ctx context.Context, x *instance) error {
+		if err := x.process().halt(ctx, 0); err != nil {
+			return err
+		}
+		return promote(ctx, x)
+	})
+	wantText(t, "a candidate that has crashed", fmt.Sprint(err), "not promoted: PostgreSQL is not running")
+
+	c.notifyPromotion("pre", nodeC)
+	if !c.member(nodeB).Dead {
+		t.Error("the next candidate would wait for the crashed server")
+	}
+}
+
+// The cluster plans no second promotion for a lone server unless its score changes.
+func TestDemote_WithdrawsTheScoreOfACrashedServerOnlyAfterAFailedPromotion(t *testing.T) {
+	for failures, want := range map[string]string{"0": "1000", "1": arbitration.NoPromotion} {
+		known := notes{"n1 master-db": "1000", "n1 fail-count-db#promote_0": failures}
+		x := bare(instance{stack: known, node: "n1", rsc: "db", data: t.TempDir()})
+		if err := demote(t.Context(), x.instance); err != nil || known["n1 master-db"] != want {
+			t.Errorf("after %s failures: %v, %v", failures, known, err)
+		}
+	}
+}
