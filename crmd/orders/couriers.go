@@ -145,6 +145,7 @@ const callTimeout = 5 * time.Second
 // run performs the decisions of the member's Queue until the node is gone.
 func (c *Couriers) run(ctx context.Context, k *courier) {
 	client := c.cfg.Client(k.node)
+	defer client.Close() // if the node returns soon, a call on an old connection would wait for TCP's backoff
 	var queue Queue
 	for in := Input(Wake{}); ctx.Err() == nil; {
 		outputs := queue.Step(time.Now(), in)
