@@ -281,13 +281,3 @@ func (s *Store) compact() {
 		}
 	})
 }
-
-// mendDisk opens the raft directory again after an error that left its state in doubt, as soon as it can be written to.
-// Only the goroutine of Run calls it.
-func (s *Store) mendDisk() {
-	if d := s.storage.disk; d == nil || s.storage.canFallBack() || !d.Health.Broken() || d.Probe() != nil {
-		return // it is tried again at the next tick
-	}
-	s.cfg.Log.Info("the raft directory can be written again; restarting raft on it", "dir", s.cfg.Dir)
-	_ = s.restart(nil, nil) // checkDisk retries
-}

@@ -150,6 +150,12 @@ func (s *storage) removeFallback() {
 
 func (s *storage) canFallBack() bool { return s.cfg.FallbackDir != "" && s.fallback == nil }
 
+// isRepaired reports whether a directory without a fallback can be written again, after an error that left its state in
+// doubt.
+func (s *storage) isRepaired() bool {
+	return s.disk != nil && !s.canFallBack() && s.disk.Health.Broken() && s.disk.Probe() == nil
+}
+
 func (s *storage) explainFallback() error { return fmt.Errorf("%w: %w", ErrDisk, s.fallback.cause) }
 
 // leaveDir gives up the present directory. pending is closed when the last call that uses it has ended.

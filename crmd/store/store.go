@@ -216,7 +216,10 @@ func (s *Store) loop(ctx context.Context) error {
 			s.refresh(ctx) // whoever waits for the result must not see the status from before it
 			r.reply <- err
 		case <-tick.C:
-			s.mendDisk()
+			if s.storage.isRepaired() {
+				s.cfg.Log.Info("the raft directory can be written again; restarting raft on it", "dir", s.cfg.Dir)
+				_ = s.restart(nil, nil) // checkDisk retries
+			}
 		}
 		if err := s.fsm.failed(); err != nil {
 			return err
