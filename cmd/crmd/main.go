@@ -13,8 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/crashlog"
 	"github.com/holdfast-ha/holdfast/internal/exitcode"
 	"github.com/holdfast-ha/holdfast/internal/paths"
-	"github.com/holdfast-ha/holdfast/internal/reserve"
-	"github.com/holdfast-ha/holdfast/internal/unrecorded"
 	"github.com/holdfast-ha/holdfast/internal/version"
 )
 
@@ -43,14 +41,13 @@ func run(level string) (code int, err error) {
 	defer stopLog()
 	ctx, stop := signals.Context()
 	defer stop()
-	if err := unrecorded.Open(paths.FromEnv().Run, "crmd", log); err != nil {
+	if err := startup.ProtectRecords(paths.FromEnv().Run, "crmd", log); err != nil {
 		return 0, err
 	}
 	d, err := crmd.New(crmd.Config{Dirs: paths.FromEnv(), Log: log, Level: free, Cores: cores.New()})
 	if err != nil {
 		return 0, err
 	}
-	reserve.Open(paths.FromEnv().Run, "crmd", log)
 	err = crashlog.Track(paths.FromEnv().Run, "crmd", log, func() error { return d.Run(ctx) })
 	select {
 	case <-d.Left():

@@ -26,6 +26,7 @@ var sample = []string{
 	"two/unclean/restart-crmd-dc",
 	"two/slow-stop/restart-crmd-other",
 	"two/slow-stop-run-full/kill-crmd-other",
+	"two/slow-stop-unrecorded/kill-crmd-other",
 	"two/slow-start/kill-crmd-other",
 	"two/slow-promote/restart-crmd-other",
 	"two/slow-probe/standby-other",

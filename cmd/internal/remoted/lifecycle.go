@@ -17,11 +17,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/cmd/internal/startup"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
-	"github.com/holdfast-ha/holdfast/internal/reserve"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
-	"github.com/holdfast-ha/holdfast/internal/unrecorded"
 )
 
 // configError is a reason not to start that a restart does not fix.
@@ -79,10 +78,9 @@ func serve(listen, level string) error {
 	} else if err != nil {
 		return err
 	}
-	if err := unrecorded.Open(dirs.Run, "remote", log); err != nil {
+	if err := startup.ProtectRecords(dirs.Run, "remote", log); err != nil {
 		return err
 	}
-	reserve.Open(dirs.Run, "remote", log)
 	d.expectLinkIfBusy()
 	ctx, restart := context.WithCancel(context.Background())
 	defer restart()
