@@ -279,7 +279,10 @@ func (x lifecycle) publishStopped(ctx context.Context) {
 	if err != nil || c.record.Generation == 0 {
 		return
 	}
-	if x.scores().withdraw(ctx); slices.Contains(c.record.Members, x.node) {
+	if all, _ := x.peers().members(ctx); len(others(all, x.node)) > 0 { // or there is no primary to protect
+		x.scores().withdraw(ctx)
+	}
+	if slices.Contains(c.record.Members, x.node) {
 		if err := x.peers().publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {
 			x.call.Logf("cannot publish that the server is stopped: %v", err)
 		}
