@@ -125,3 +125,12 @@ func (e countingEngine) sql(context.Context, ...string) (string, error) {
 	*e.statements++
 	return "", nil
 }
+
+// Without a slot, such a connection would be taken for an impostor.
+func TestParseReceivers_SkipsAReplicaBetweenTwoTimelines(t *testing.T) {
+	_, list := parseReceivers("0/20\nn2|startup|0/10|0/10|async|7||10.0.0.2|1\n" +
+		"n3|streaming|0/20|0/20|quorum|8|holdfast_n3|10.0.0.3|60")
+	if len(list) != 1 || list[0].node != "n3" {
+		t.Errorf("got %+v, want only n3", list)
+	}
+}
