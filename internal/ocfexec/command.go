@@ -31,7 +31,7 @@ type Command struct {
 	StderrLine func(line string)
 	// As is the user as whom the child runs; nil means the user of this process.
 	As *syscall.Credential
-	// ChangesState says that the child must not outlive this process unnoticed, as a monitor may.
+	// ChangesState is set for a child such as a start or stop. If it cannot be recorded, package unrecorded is told.
 	ChangesState bool
 	// Label is stored in the note and says for whom the command runs.
 	Label string

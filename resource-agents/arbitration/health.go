@@ -64,7 +64,7 @@ type Health struct {
 	Notes  []string `json:"notes,omitempty"`
 }
 
-// Commits is empty while enough replicas confirm those of a primary.
+// Commits says whether a primary's commits wait for replicas. It is empty while enough replicas confirm them.
 type Commits string
 
 // The other states.

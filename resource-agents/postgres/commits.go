@@ -21,6 +21,7 @@ func judgeCommits(now time.Duration, r arbitration.Record, h arbitration.Health,
 		case !slices.Contains(r.Members, s.Node):
 		case s.IsStalled(now):
 			stalled = append(stalled, s.Node)
+		// Probes that keep failing do not count: a firewall may block them while replication works.
 		case s.BehindSince != 0 && (probe == "" || probe == arbitration.ProbeSuspect):
 			suspect++
 		default:
