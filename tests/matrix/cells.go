@@ -52,13 +52,13 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
 		return false
+	case c.state.volume && c.event.has(dataVolume): // a node has one volume
+		return false
 	case c.event.has(onRemote) && !c.cluster.remote, c.event.has(needsArbiter) && !c.cluster.qdevice:
 		return false
-	case (c.event.has(needsDatabase) || c.state.name == "pinned") && !c.cluster.database, c.cluster.database && peer:
+	case (c.event.has(needsDatabase) || c.state.database) && !c.cluster.database, c.cluster.database && peer:
 		return false
 	case c.cluster.database && c.cluster.nodes > 2 && c.state.name == "survivor": // it may lack commits
-		return false
-	case c.cluster.database && strings.Contains(c.state.name, "run-full"): // a server cannot start
 		return false
 	case (c.cluster.unfencing || c.cluster.sbd != noSBD) && c.event.has(slowBMCs):
 		return false

@@ -28,6 +28,7 @@ var clusters = []cluster{
 	{name: "sbd", nodes: 2, sbd: sharedDiskSBD},
 	{name: "postgres-two", nodes: 2, database: true},
 	{name: "postgres-three", nodes: 3, database: true},
+	{name: "postgres-qdevice", nodes: 2, qdevice: true, database: true, large: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

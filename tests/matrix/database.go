@@ -1,7 +1,6 @@
 package matrix
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
 	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
 )
@@ -120,29 +118,4 @@ func (r *rig) collectDatabase() {
 		table.Error = err.Error()
 	}
 	r.withEvidence(func(e *judge.Evidence) { e.Table = &table })
-}
-
-// moveAll moves the database too, which follows no preference.
-func moveAll(r *rig) {
-	if r.moveServices(r.dc); r.hasDatabase {
-		r.mustRun(r.dc, "hcs database switchover shop "+r.dc.Name)
-		r.awaitReplicas()
-	}
-}
-
-// pinPrimary makes the primary return to the owner, as the constraint of an interrupted switchover does.
-func pinPrimary(r *rig) {
-	r.mustRun(r.dc, fmt.Sprintf(`cibadmin --create -o constraints -X '<rsc_location id="pin" rsc="shop-clone"
-		role="Promoted" node="%s" score="INFINITY"/>'`, r.owner.Name))
-	r.awaitIdle()
-}
-
-func switchOver(r *rig, n *lab.Node) {
-	r.disrupt(cmp.Or(postgres.Primary(r.ctx, r.nodes), r.owner))
-	r.administer(n, "database switchover shop")
-}
-
-func crashDatabase(r *rig, n *lab.Node) {
-	r.disrupt(n)
-	r.tryRun(n, "kill -9 $(pidof postgres)")
 }

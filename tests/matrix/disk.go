@@ -8,7 +8,10 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab"
 )
 
-const volumeSize = 64 << 20
+const (
+	volumeSize     = 64 << 20
+	dataVolumeSize = 400 << 20
+)
 
 // fillDisk also makes a large change, which uses up the space that is left in the last block of the daemons' files.
 func (r *rig) fillDisk(n *lab.Node) {
@@ -37,11 +40,15 @@ func (r *rig) writeProtectDisk(n *lab.Node) {
 // hangDisk blocks all writes until the repair, or until the node loses power.
 func (r *rig) hangDisk(n *lab.Node) {
 	r.harm(n)
+	r.freezeVolume(n)
+	r.atRepair(func() { r.must(n.WorkVolume()) })
+}
+
+func (r *rig) freezeVolume(n *lab.Node) {
 	release, err := guardVolume(n.OnVolume(""))
 	r.must(err)
 	r.t.Cleanup(release)
 	r.must(n.HangVolume())
-	r.atRepair(func() { r.must(n.WorkVolume()) })
 }
 
 // takeSnapshots copies the state of each node of an idle cluster.

@@ -34,6 +34,7 @@ const (
 	needsSBD                        // acts on the sbd watcher
 	needsArbiter                    // acts on the quorum device
 	needsDatabase                   // acts on PostgreSQL
+	dataVolume                      // needs the database on a file system of its own
 	withoutSBD                      // would let every watchdog expire
 	losesPower                      // is the failure that hcs doctor forecasts
 )
@@ -96,6 +97,12 @@ var events = append(expandTargets([]event{
 	{"maintenance-stop", "", stopInMaintenance, needsPair | holdfastOnly},
 	{"unmanaged-stop", "", stopAllUnmanaged, needsSBD | needsAll},
 	{"database", "-crash", crashDatabase, needsDatabase},
+	{"database", "-child-crash", crashChild, needsDatabase},
+	{"database", "-hang", hangDatabase, needsDatabase},
+	{"database", "-disk-readonly", writeProtectDataDisk, needsDatabase},
+	{"database", "-disk-hung", hangDataDisk, needsDatabase | dataVolume},
+	{"database", "-disk-full", fillDataDisk, needsDatabase | dataVolume},
+	{"database", "-firewall", blockReplication, needsDatabase | needsPair},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -126,6 +133,10 @@ var events = append(expandTargets([]event{
 	{"connection", "-delete-blackout", deleteConnectionInBlackout, onRemote},
 	{"refresh", "", func(r *rig, n *lab.Node) { r.administer(n, "resource refresh") }, 0},
 	{"switchover", "", switchOver, needsDatabase | needsPair},
+	{"database", "-disks-hung", hangStorageArray, needsDatabase | dataVolume},
+	{"database", "-disks-full", fillAllDataDisks, needsDatabase | dataVolume},
+	{"database", "-restart", restartDatabase, needsDatabase},
+	{"database", "-reinit", reinitReplica, needsDatabase | needsPair},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},
 	{"configure", "", changeParameter, 0},

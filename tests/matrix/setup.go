@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/pacemaker"
+	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 	"github.com/holdfast-ha/holdfast/tests/lab/room"
 )
@@ -41,6 +42,8 @@ func (r *rig) createMachines(c cell) {
 	machines := lab.Options{Nodes: c.cluster.nodes, Log: slog.New(slog.DiscardHandler)}
 	if c.state.volume {
 		machines.Volume = &lab.Volume{At: r.stack.stateDir, Size: volumeSize}
+	} else if c.event.has(dataVolume) {
+		machines.Volume = &lab.Volume{At: filepath.Dir(postgres.Data), Size: dataVolumeSize}
 	}
 	if r.stack.peer {
 		made, err := pacemaker.New(pacemaker.Options{Options: machines, Beside: addWorkload, Before: hideLoad})

@@ -22,6 +22,8 @@ type state struct {
 	dwell time.Duration
 	// volume puts the daemons' state on a file system of its own.
 	volume bool
+	// database states need PostgreSQL.
+	database bool
 }
 
 const (
@@ -35,7 +37,9 @@ const (
 var states = []state{
 	{name: "healthy", enter: func(*rig) {}},
 	{name: "all-on-dc", enter: moveAll},
-	{name: "pinned", enter: pinPrimary},
+	{name: "pinned", enter: pinPrimary, database: true},
+	{name: "resyncing", enter: holdResync, database: true},
+	{name: "min-standbys", enter: requireStandby, database: true},
 	{name: "stopped", enter: stopOwner, down: countOne},
 	{name: "shut-down", enter: shutDownOwner, down: countOne, dwell: longDwell},
 	{name: "pending", enter: leavePending, down: countOne, dwell: longDwell},
