@@ -122,6 +122,9 @@ func describe(c cib.Change, was, is *index) []string {
 		}
 		return out
 	}
+	if last.tag == "nvpair" { // replacing one setting moves it behind the others
+		return nil
+	}
 	return []string{owner(path[:len(path)-1], is) + label(is.find(last)) + " was reordered"}
 }
 

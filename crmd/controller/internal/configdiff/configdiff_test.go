@@ -38,3 +38,20 @@ func TestSummarize_SaysWhatAndWho(t *testing.T) {
 		})
 	}
 }
+
+func TestIsAgentState_AlthoughTheRecordHasMoved(t *testing.T) {
+	parse := func(pairs string) *cibxml.Element {
+		doc, err := cibxml.Parse(`<cib><configuration><crm_config><cluster_property_set id="o">` + pairs +
+			`</cluster_property_set></crm_config></configuration></cib>`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc
+	}
+	const option = `<nvpair id="m" name="maintenance-mode" value="false"/>`
+	changes := List(parse(`<nvpair id="r" name="replication-shop" value="1"/>`+option),
+		parse(option+`<nvpair id="r" name="replication-shop" value="2"/>`))
+	if !IsAgentState(changes) {
+		t.Errorf("these changes would abort a transition: %q", changes)
+	}
+}
