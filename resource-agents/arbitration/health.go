@@ -43,6 +43,8 @@ type Health struct {
 
 	// Login is set while the server refuses the agent. The rest of the report is then as old as the last login.
 	Login Login `json:"login,omitempty"`
+	// Disk is set while the server cannot write. If it hangs, the rest of the report is from before that.
+	Disk DiskFault `json:"disk,omitempty"`
 	// Refusal is the error that the server gives every client, while the agent can still log in.
 	Refusal string `json:"refusal,omitempty"`
 	// Retained is set when the replica cannot follow the primary, and its data is kept for an administrator.
@@ -63,6 +65,15 @@ type Health struct {
 	Alarms []string `json:"alarms,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
 }
+
+// DiskFault says why a server cannot write to its data directory.
+type DiskFault string
+
+// The faults of a disk.
+const (
+	DiskHung DiskFault = "hung"
+	DiskFull DiskFault = "full"
+)
 
 // Commits says whether a primary's commits wait for replicas. It is empty while enough replicas confirm them.
 type Commits string
@@ -123,6 +134,8 @@ type Sender struct {
 	// BehindSince is when the replica was first seen at Flushed with more WAL waiting, on the primary's monotonic
 	// clock. It is 0 for a replica that has everything.
 	BehindSince time.Duration `json:"behind_since,omitempty"`
+	// Stalled is the result of IsStalled at the time of the report.
+	Stalled bool `json:"stalled,omitempty"`
 }
 
 // stallTimeout is how long a replica may confirm nothing while WAL waits for it.
@@ -139,6 +152,7 @@ func (s Sender) Track(now time.Duration, position uint64, previous []Sender) Sen
 			s.BehindSince = p.BehindSince
 		}
 	}
+	s.Stalled = s.IsStalled(now)
 	return s
 }
 
@@ -201,6 +215,8 @@ func (h Health) PromotionObstacle() string {
 	switch {
 	case h.Kind != "":
 		return "is configured as " + string(h.Kind)
+	case h.Disk != "":
+		return "has a " + string(h.Disk) + " disk"
 	case h.Replay == ReplayStuck:
 		return "cannot replay its WAL"
 	case h.Config.ReloadBlocked:
@@ -213,5 +229,7 @@ func (h Health) PromotionObstacle() string {
 	return ""
 }
 
-// IsLockable reports whether the agent can lock the replica, which needs a login and a reload.
-func (h Health) IsLockable() bool { return !h.Config.ReloadBlocked && h.Login != LoginRefused }
+// IsLockable reports whether the agent can lock the replica, which needs a login, a write and a reload.
+func (h Health) IsLockable() bool {
+	return !h.Config.ReloadBlocked && h.Login != LoginRefused && h.Disk == ""
+}

@@ -132,5 +132,5 @@ func (s Snapshot) NeedsLogin(node string) bool {
 func (s Snapshot) ServesReads(node string) bool {
 	m, h := s.Member(node), s.Health[node]
 	return m.Primary || m.Term != 0 && s.Kinds[strings.ToLower(node)] != Delayed && h.Stream != Disconnected &&
-		h.Replay != ReplayStuck && !h.Retained && s.Readiness().Unreachable(node) == ""
+		h.Replay != ReplayStuck && h.Disk != DiskHung && !h.Retained && s.Readiness().Unreachable(node) == ""
 }

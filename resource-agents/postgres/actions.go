@@ -258,6 +258,9 @@ func monitor(ctx context.Context, x *instance) error {
 		if isWorking(err) {
 			x.scores().rateForReads(ctx)
 		}
+		if x.diskWatch().isHung() {
+			return err
+		}
 		x.supervisor().flush(ctx)
 		if isWorking(err) && x.resyncer().mending() == nil && x.lifecycle().isRestartRequested(ctx) {
 			return x.lifecycle().restartOnRequest(ctx, err)
@@ -320,7 +323,7 @@ func notify(ctx context.Context, x *instance) error {
 	// After a planned stop of the primary, replicas at other sites need not wait any longer.
 	vacant := after && next == "" && x.call.Duration("site_wait") > 0
 	switch {
-	case !after && what != "promote" && !early, after && what == "demote" && !vacant:
+	case !after && what != "promote" && !early, after && what == "demote" && !vacant, x.diskWatch().isHung():
 		return nil
 	case x.lifecycle().resting():
 		// A parked server may have WAL that the next primary has to fetch.

@@ -15,10 +15,11 @@ import (
 // monitor.
 func (x supervisor) attend(ctx context.Context) error {
 	o := x.observe(ctx)
-	if o.clusterErr == nil {
-		if err := x.diskWatch().tryDisks(o.config, o.members); err != nil {
-			return err
-		}
+	if x.call.Action != "notify" { // clients wait for that
+		x.diskWatch().testDisks(ctx, o)
+	}
+	if o.isDiskHung || x.diskWatch().isHung() {
+		return x.attendHungDisk(ctx, o)
 	}
 	if o.volumeErr != nil {
 		return o.volumeErr
@@ -129,7 +130,7 @@ func (x supervisor) trackData(ctx context.Context, c configuration, f facts, all
 	if i := at(all, x.node); i >= 0 && isReportedEnd(all[i], f.position) {
 		f.whole = true
 	}
-	if x.call.Action != "notify" && x.diskWatch().unanswered() == 0 && c.other == "" {
+	if x.call.Action != "notify" && c.other == "" {
 		if f.primary && x.isPostgres() { // it may have been reverted without a start
 			if err := x.watermarks().applyMarks(ctx, c); err != nil {
 				x.call.Logf("%v", err)
@@ -163,9 +164,18 @@ func isReportedEnd(m arbitration.Member, position uint64) bool {
 // attendRefused is attend for a server that works, but refuses the agent. A restart would not help, and a failover
 // would interrupt its clients.
 func (x supervisor) attendRefused(ctx context.Context, o observation) error {
-	isPrimary, h := !x.engine.standby(), x.reports[x.node]
-	h.Login, h.Primary, h.Probes = classifyRefusal(o.serverErr), isPrimary, nil
+	h := x.reports[x.node]
+	if h.Login = classifyRefusal(o.serverErr); h.Disk == arbitration.DiskHung {
+		h.Disk, h.Commits = "", ""
+	}
 	h.Alarms = []string{"the server refuses the agent's login: " + describeRefusal(o.serverErr)}
+	return x.attendWithoutQueries(ctx, o, h)
+}
+
+// attendWithoutQueries publishes a report and the score of a server that keeps running, unless it is a stale primary.
+func (x supervisor) attendWithoutQueries(ctx context.Context, o observation, h arbitration.Health) error {
+	isPrimary := !x.engine.standby()
+	h.Primary, h.Probes = isPrimary, nil
 	if o.clusterErr != nil {
 		return degraded(isPrimary, h.Alarms)
 	}

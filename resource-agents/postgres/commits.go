@@ -10,8 +10,7 @@ import (
 )
 
 // judgeCommits says whether enough replicas confirm the commits of a primary, given its report and its previous answer.
-// The alarm also names stalled replicas that are not needed. They stay in the quorum until wal_sender_timeout: if the
-// primary's own network is at fault, removing them would rule out the failover.
+// The alarm also names stalled replicas that are not needed.
 func judgeCommits(now time.Duration, r arbitration.Record, h arbitration.Health, previous arbitration.Commits,
 ) (commits arbitration.Commits, alarms []string) {
 	var stalled []string

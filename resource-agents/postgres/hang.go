@@ -68,22 +68,48 @@ func monotonic() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// tryDisks is the result of a monitor whose server's disks hang. It begins to write when a process of the server waits for a disk and no write is under way.
-func (x diskWatch) tryDisks(c configuration, all []arbitration.Member) error {
-	if x.hangs() {
-		code := ocf.ErrGeneric
-		switch {
-		case x.spared(c, all) && x.engine.standby():
-			code = ocf.Degraded
-		case x.spared(c, all):
-			code = ocf.DegradedPromoted
-		}
-		return ocf.Errorf(code, "the disk of %s has not answered for %v", x.data, x.unanswered().Round(time.Second))
-	}
-	if x.waits() {
+// diskGrace is how long a test write may take before the disk counts as hung.
+const diskGrace = 3 * time.Second
+
+// isHung reports whether an action has to keep away from the server and its files. It would block unkillably, and its
+// timeout would get the node fenced.
+func (x diskWatch) isHung() bool { return x.unanswered() >= diskGrace || x.hangs() }
+
+// testDisks waits for a test write if there is a sign of a hung disk. That includes another member's: the storage may
+// be shared, and an idle server would not notice.
+func (x diskWatch) testDisks(ctx context.Context, o observation) {
+	isSuspected := x.waits() || slices.ContainsFunc(o.members, func(m arbitration.Member) bool {
+		return !m.Dead && x.reports[m.Node].Disk == arbitration.DiskHung
+	})
+	// After a late answer one monitor runs without a test, so that a server with a slow disk is still managed.
+	if isSuspected && !exists(x.writingFile()) {
 		x.suspectDisks()
 	}
-	return nil
+	for x.unanswered() > 0 {
+		if x.isHung() || pause(ctx, 10*time.Millisecond) != nil {
+			return
+		}
+	}
+	removeIfExists(x.writingFile())
+}
+
+// attendHungDisk only reports the fault, until disk_timeout has passed and a fence would help.
+func (x supervisor) attendHungDisk(ctx context.Context, o observation) error {
+	alarm := fmt.Sprintf("the disk of %s has not answered for %v", x.data, x.diskWatch().unanswered().Round(time.Second))
+	h, hasTimedOut := x.reports[x.node], x.diskWatch().hangs()
+	h.Disk, h.Alarms = arbitration.DiskHung, []string{alarm}
+	switch {
+	case hasTimedOut && o.clusterErr == nil && x.snapshot(o.config, o.members).WouldFenceHelp(x.node):
+		return ocf.Errorf(ocf.ErrGeneric, "%s", alarm)
+	case !x.isPostgres(): // it publishes no reports
+		return degraded(!x.engine.standby(), h.Alarms)
+	case x.engine.standby():
+	case hasTimedOut:
+		h.Commits = arbitration.CommitsBlocked
+	default:
+		h.Commits = arbitration.CommitsUncertain
+	}
+	return x.attendWithoutQueries(ctx, o, h)
 }
 
 // suspectDisks begins to write, unless a write is under way.
@@ -94,21 +120,6 @@ func (x diskWatch) suspectDisks() {
 	if err := x.tryWriting(); err != nil {
 		x.call.Logf("cannot tell whether the disk responds: %v", err)
 	}
-}
-
-// spared reports whether it would help nobody to end this server, which takes its node with it: no other one could take over, or commits go on without it.
-// The disk may still come back.
-func (x diskWatch) spared(c configuration, all []arbitration.Member) bool {
-	others := 0
-	for _, m := range all {
-		if m.Node != x.node && !m.Dead && m.Term != 0 && slices.Contains(c.record.Members, m.Node) {
-			others++
-		}
-	}
-	if x.engine.standby() {
-		return !c.fencing || others >= c.record.Copies
-	}
-	return !c.fencing || c.paused || others == 0
 }
 
 // waits reports whether a process or a thread of the server waits for a disk at this moment.

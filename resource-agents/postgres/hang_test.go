@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
-	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -62,14 +61,15 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 			stack notes
 			want  ocf.Code
 		}{
-			{"for a moment", 5 * time.Second, pair, ocf.RunningPromoted},
+			{"for a moment", 5 * time.Second, pair, ocf.DegradedPromoted},
 			{"and nobody can take over", 25 * time.Second, alone, ocf.DegradedPromoted},
 			{"and another server can take over", 25 * time.Second, pair, ocf.ErrGeneric},
 		} {
 			x.stack = c.stack
 			x.stuck(t, c.since)
 			e := (*ocf.Error)(nil)
-			if err := monitor(ctx, x.instance); !errors.As(err, &e) || e.Code != c.want || strings.Contains(err.Error(), "has not answered for 25s") == (c.want == ocf.RunningPromoted) {
+			if err := monitor(ctx, x.instance); !errors.As(err, &e) || e.Code != c.want ||
+				!strings.Contains(err.Error(), "has not answered for") {
 				t.Errorf("the disk hangs %s: %v", c.what, err)
 			}
 		}
@@ -81,35 +81,4 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 		}
 		return os.Remove(x.file("postmaster.pid")) // a killed server leaves it
 	})
-}
-
-func TestSpared(t *testing.T) {
-	c := configuration{fencing: true, record: arbitration.Record{Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}}
-	unfenced, paused := c, c
-	unfenced.fencing, paused.paused = false, true
-	n2, n3 := arbitration.Member{Node: "n2", Term: 1}, arbitration.Member{Node: "n3", Term: 1}
-	for _, x := range []struct {
-		what    string
-		standby bool
-		c       configuration
-		all     []arbitration.Member
-		want    bool
-	}{
-		{"a primary with replicas", false, c, []arbitration.Member{n2, n3}, false},
-		{"a primary whose replicas are gone", false, c, []arbitration.Member{{Node: "n2", Dead: true}}, true},
-		{"a primary during a pause", false, paused, []arbitration.Member{n2}, true},
-		{"a primary without fencing", false, unfenced, []arbitration.Member{n2}, true},
-		{"a replica of two", true, c, []arbitration.Member{n2, n3}, true},
-		{"a replica for which commits wait", true, c, []arbitration.Member{n2}, false},
-	} {
-		i := bare(instance{node: "n1", data: t.TempDir()})
-		if x.standby {
-			if err := os.WriteFile(i.file("standby.signal"), nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if got := i.diskWatch().spared(x.c, x.all); got != x.want {
-			t.Errorf("%s: %v", x.what, got)
-		}
-	}
 }

@@ -53,14 +53,17 @@ func (x inspector) baseHealth(position uint64) arbitration.Health {
 }
 
 // inspect asks the server for its health, and does the upkeep that no failover waits for. It is skipped in
-// notifications, which clients wait for, and while a disk may hang.
+// notifications, which clients wait for.
 func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (h arbitration.Health, ok bool) {
-	if !x.isPostgres() || x.call.Action == "notify" || x.diskWatch().unanswered() > time.Second {
+	if !x.isPostgres() || x.call.Action == "notify" {
 		return h, false
 	}
 	h = x.inspector().baseHealth(f.position)
 	h.Primary, h.Replayed = f.primary, f.replayed
+	if x.diskWatch().exhausted() {
+		h.Disk = arbitration.DiskFull
+	}
 	h.Unused = c.record.Generation == 0 && x.inspector().isUnused(ctx)
 	probes := make(chan []arbitration.Probe, 1)
 	go func() { probes <- x.prober().probePeers(ctx, c.record, all, f.primary) }()

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -19,19 +20,22 @@ type observation struct {
 
 	fullestDisk disk
 	volumeErr   error
+	// isDiskHung leaves the server and the files unknown.
+	isDiskHung bool
 }
 
 // observe collects the parts concurrently.
 func (x supervisor) observe(ctx context.Context) (o observation) {
+	var local sync.WaitGroup
+	if o.isDiskHung = x.diskWatch().isHung(); !o.isDiskHung {
+		local.Go(func() { o.fullestDisk, o.volumeErr = x.diskWatch().disks(ctx), x.dir().checkVolumes() })
+		local.Go(func() { o.facts, o.serverErr = x.awake(ctx) })
+	}
 	o.clusterErr = together(
-		func() error {
-			o.fullestDisk, o.volumeErr = x.diskWatch().disks(ctx), x.dir().checkVolumes()
-			return nil
-		},
-		func() error { o.facts, o.serverErr = x.awake(ctx); return nil },
 		func() (err error) { o.config, err = x.peers().configured(ctx); return err },
 		func() error { return x.peers().loadReports(ctx) },
 		func() (err error) { o.members, err = x.peers().members(ctx); return err })
+	local.Wait()
 	return o
 }
 

@@ -17,6 +17,9 @@ import (
 // patience is how long an old primary may need to see that it has lost its quorum, where no fencing proves that it is dead.
 const patience = 10 * time.Second
 
+// maxFailedLocks is how often a candidate tries to lock its own server, which a full or read-only disk prevents.
+const maxFailedLocks = 10
+
 // promote makes this replica the primary, or has the cluster choose again.
 func promote(ctx context.Context, x *instance) error {
 	err := x.election().elect(ctx)
@@ -48,6 +51,7 @@ func (x election) elect(ctx context.Context) error {
 	x.keep()
 	defer x.part()
 	var unreachable []string
+	failedLocks := 0
 	arbiter := arbitration.New(patience)
 	why := "the cluster does not answer"
 	for {
@@ -89,7 +93,11 @@ func (x election) elect(ctx context.Context) error {
 				switch o.Do {
 				case arbitration.Lock:
 					_, err = x.lock(ctx, c.record, in.Members)
-					acted = err == nil
+					if acted = err == nil; !acted {
+						if failedLocks++; failedLocks == maxFailedLocks {
+							return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
+						}
+					}
 				case arbitration.Fetch:
 					err = x.engine.fetch(ctx, in.Members[at(in.Members, o.From)])
 					if errors.Is(err, errApart) {

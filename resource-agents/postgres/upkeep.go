@@ -107,7 +107,8 @@ func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []ar
 		}
 	}
 	// Until its copy begins, a replica confirms commits that it will not have any more.
-	present, err := x.present(ctx, slices.DeleteFunc(slices.Clone(here), func(name string) bool { return all[at(all, name)].Term == 0 }), c.record.Members)
+	withData := slices.DeleteFunc(slices.Clone(here), func(name string) bool { return all[at(all, name)].Term == 0 })
+	present, err := x.awaitPresent(ctx, withData, c.record)
 	if err != nil {
 		return c, err
 	}
@@ -229,6 +230,28 @@ func parseReceivers(out string) (own uint64, list []receiver) {
 	return lsn(first), list
 }
 
+// followGrace is how long a new primary waits for its replicas to connect.
+const followGrace = 2 * time.Second
+
+// awaitPresent is present, but after a promotion it first waits for the replicas, which are notified at the same time.
+// Otherwise the primary would continue alone, and no failover would be possible until a later monitor.
+func (x quorum) awaitPresent(ctx context.Context, here []string, r arbitration.Record) ([]string, error) {
+	expected := 1
+	for _, node := range here {
+		if slices.Contains(r.Members, node) && x.reports[node].IsLockable() {
+			expected++
+		}
+	}
+	mayWait := x.call.Action == "notify" && exists(x.election().turnFile())
+	for end := time.Now().Add(followGrace); ; {
+		names, err := x.present(ctx, here, r.Members)
+		if err != nil || !mayWait || len(names) >= min(expected, r.Copies) || time.Now().After(end) ||
+			pause(ctx, 50*time.Millisecond) != nil {
+			return names, err
+		}
+	}
+}
+
 // present are this node and the replicas that may count for commits, or do so already.
 func (x quorum) present(ctx context.Context, here, counted []string) ([]string, error) {
 	own, list, err := x.engine.receivers(ctx)
@@ -238,6 +261,7 @@ func (x quorum) present(ctx context.Context, here, counted []string) ([]string, 
 	names := []string{x.node}
 	for _, r := range list {
 		if !x.maySync(r.node) || x.contradicts(r, slices.Contains(counted, r.node)) ||
+			x.reports[r.node].Disk == arbitration.DiskHung || x.reports[x.node].IsReplicaAtFault(r.node, r.flushed) ||
 			slices.ContainsFunc(list, func(o receiver) bool { return x.isImpostor(o, r.node) }) {
 			continue
 		}

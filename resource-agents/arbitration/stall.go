@@ -1,0 +1,33 @@
+package arbitration
+
+import "slices"
+
+// IsReplicaAtFault reports whether a replica of this primary has stopped confirming WAL for a reason of its own, so
+// that it leaves the quorum. flushed is its present position. If no replica answers a probe, the primary's network may
+// be at fault, and removing the replicas would rule out the failover.
+func (h Health) IsReplicaAtFault(node string, flushed uint64) bool {
+	isStalled := func(s Sender) bool { return s.Node == node && s.Stalled && s.Flushed == flushed }
+	hasAnswered := func(p Probe) bool { return p.Result == ProbeOK }
+	return slices.ContainsFunc(h.Senders, isStalled) && slices.ContainsFunc(h.Probes, hasAnswered)
+}
+
+// WouldFenceHelp reports whether commits could continue if a node with a hung disk were fenced. Otherwise the disk may
+// still return, as it does after an outage of the storage that all nodes share.
+func (s Snapshot) WouldFenceHelp(node string) bool {
+	survivors, working := []Member{{Node: node, Dead: true}}, 0
+	for _, name := range s.Record.Members {
+		m := s.Member(name)
+		if name == node || !m.Dead && !m.Primary && !s.Health[name].IsLockable() {
+			continue
+		}
+		if survivors = append(survivors, m); !m.Dead && m.Term != 0 {
+			working++
+		}
+	}
+	if node == s.Record.Primary {
+		return s.Fencing && !s.Paused && Awaited(s.Record, survivors) == nil
+	}
+	// The primary removes such a replica from the quorum if it may. Otherwise a reboot may repair the disk.
+	isNeeded := slices.Contains(s.Record.Members, node) && working < s.Record.Copies
+	return s.Fencing && isNeeded && s.Health[s.Record.Primary].Disk == ""
+}

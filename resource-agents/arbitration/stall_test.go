@@ -1,0 +1,66 @@
+package arbitration
+
+import "testing"
+
+// newStallSnapshot returns a set whose primary is n1, and whose commits need one replica.
+func newStallSnapshot(nodes ...string) Snapshot {
+	s := Snapshot{Record: Record{Generation: 1, Primary: "n1", Term: 1, Rule: Rule{2, nodes}}, Fencing: true,
+		Health: map[string]Health{}}
+	for _, node := range nodes {
+		s.Members = append(s.Members, Member{Node: node, Term: 1, Primary: node == "n1"})
+	}
+	return s
+}
+
+func TestWouldFenceHelp(t *testing.T) {
+	two, three := []string{"n1", "n2"}, []string{"n1", "n2", "n3"}
+	same := func(*Snapshot) {}
+	hang := func(node string) func(*Snapshot) {
+		return func(s *Snapshot) { s.Health[node] = Health{Disk: DiskHung} }
+	}
+	for name, c := range map[string]struct {
+		nodes  []string
+		hung   string
+		change func(*Snapshot)
+		want   bool
+	}{
+		"a primary with one replica":        {two, "n1", same, true},
+		"a primary with two":                {three, "n1", same, true},
+		"a primary whose replica is gone":   {two, "n1", func(s *Snapshot) { s.Members[1].Dead = true }, false},
+		"a primary during a pause":          {two, "n1", func(s *Snapshot) { s.Paused = true }, false},
+		"a primary without fencing":         {two, "n1", func(s *Snapshot) { s.Fencing = false }, false},
+		"a primary whose replica hangs too": {two, "n1", hang("n2"), false},
+		"the working replica may lack WAL":  {three, "n1", hang("n2"), false},
+		"a replica of two":                  {three, "n2", same, false},
+		"a replica for which commits wait":  {two, "n2", same, true},
+		"a replica outside the quorum":      {two, "n2", func(s *Snapshot) { s.Record.Rule = Rule{1, two[:1]} }, false},
+		"a replica whose primary hangs too": {two, "n2", hang("n1"), false},
+		"a replica that a failover needs":   {three, "n2", func(s *Snapshot) { s.Members = s.Members[1:] }, true},
+	} {
+		s := newStallSnapshot(c.nodes...)
+		if c.change(&s); s.WouldFenceHelp(c.hung) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
+
+func TestIsReplicaAtFault(t *testing.T) {
+	for name, c := range map[string]struct {
+		wasStalled bool
+		flushed    uint64
+		n2, n3     ProbeResult
+		want       bool
+	}{
+		"it answers, but confirms nothing": {true, 5, ProbeOK, ProbeNoAnswer, true},
+		"only the other replica answers":   {true, 5, ProbeNoAnswer, ProbeOK, true},
+		"the primary may be isolated":      {true, 5, ProbeNoAnswer, ProbeSuspect, false},
+		"it has continued":                 {true, 6, ProbeOK, ProbeOK, false},
+		"the probes may predate the stall": {false, 5, ProbeOK, ProbeOK, false},
+	} {
+		h := Health{Senders: []Sender{{Node: "n2", Flushed: 5, Stalled: c.wasStalled}, {Node: "n3"}},
+			Probes: []Probe{{Node: "n2", Result: c.n2}, {Node: "n3", Result: c.n3}}}
+		if h.IsReplicaAtFault("n2", c.flushed) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
