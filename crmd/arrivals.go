@@ -17,7 +17,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/internal/diskspace"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/wakeup"
 )
 
@@ -45,6 +47,7 @@ func (a *arrivals) run(ctx context.Context) {
 	watchers.Go(func() { watchLosses(ctx, netlink.LinkSubscribe, lostCarrier, losses) })
 	watchers.Go(func() { watchLosses(ctx, netlink.AddrSubscribe, lostAddress, losses) })
 	had, began := a.inventory(), time.Now()
+	go a.watchDiskSpace(ctx, began) // not awaited, because it can block on a file system
 	for {
 		select {
 		case <-tick.C:
@@ -65,6 +68,31 @@ func (a *arrivals) run(ctx context.Context) {
 		if a.control.calls.Post(func(now time.Time) { a.tryAgain(now, now.Sub(began), come) }) != nil {
 			return
 		}
+	}
+}
+
+// watchDiskSpace treats free space on a full or read-only file system as an arrival. It polls only while a resource is
+// waiting for one, because statfs can fail a concurrent umount.
+func (a *arrivals) watchDiskSpace(ctx context.Context, began time.Time) {
+	tick := wakeup.NewTicker(arrivalsEvery)
+	defer tick.Stop()
+	hasRefusals := func() bool { return worker.HasRefusals(a.worker) }
+	var earlier diskspace.Sample
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		var sample diskspace.Sample
+		if isNeeded, _ := loop.Ask(ctx, a.control.calls, hasRefusals); isNeeded { // fails only at shutdown
+			sample = diskspace.ReadSample()
+		}
+		if paths := sample.ListRepaired(earlier); len(paths) > 0 {
+			arrived := []string{"free space on " + strings.Join(paths, ", ")}
+			a.control.calls.Enqueue(func(now time.Time) { a.tryAgain(now, now.Sub(began), arrived) })
+		}
+		earlier = sample
 	}
 }
 

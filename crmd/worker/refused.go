@@ -38,6 +38,9 @@ func (w *Worker) note(r Result) {
 	}
 }
 
+// HasRefusals reports whether any resource would be retried if something appeared.
+func HasRefusals(w *Worker) bool { return len(w.refusals) > 0 }
+
 // Arrived says that something has appeared on this node that was not there before.
 func (w *Worker) Arrived() {
 	for _, r := range w.refusals {
