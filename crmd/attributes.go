@@ -17,26 +17,28 @@ import (
 
 // attributes keeps the transient attributes of this node over a restart of crmd: promotion scores, connectivity, fail counts.
 // The other nodes repeat them too, but their crmds may restart at the same time, as an upgrade of all nodes does. It also keeps which
-// members may run resources, and the tickets. All of that ends when the node leaves, and with a boot.
+// members may run resources, the tickets, and the election's memory. All of that ends when the node leaves or boots.
 type attributes struct {
 	path    string
 	machine *controller.Machine
 	log     *slog.Logger
 
-	kept    uint64 // the revision that the file has
-	met     []controller.Met
-	tickets int64 // their revision
+	kept     uint64 // the revision that the file has
+	met      []controller.Met
+	tickets  int64 // their revision
+	election controller.ElectionMemory
 }
 
 // attributesVersion is that of the file's format.
 const attributesVersion = 1
 
 type attributesFile struct {
-	Version int                `json:"version"`
-	Boot    string             `json:"boot"`
-	Entries []attrs.Entry      `json:"attributes"`
-	Met     []controller.Met   `json:"met,omitempty"`
-	Tickets controller.Tickets `json:"tickets,omitzero"`
+	Version  int                       `json:"version"`
+	Boot     string                    `json:"boot"`
+	Entries  []attrs.Entry             `json:"attributes"`
+	Met      []controller.Met          `json:"met,omitempty"`
+	Tickets  controller.Tickets        `json:"tickets,omitzero"`
+	Election controller.ElectionMemory `json:"election,omitzero"`
 }
 
 // recall gives the machine what the file has. It is called before anything runs.
@@ -57,6 +59,8 @@ func (a *attributes) recall(now time.Time) {
 	if f.Version == attributesVersion && f.Boot == proc.BootID() {
 		a.machine.Step(now, controller.Remembered{Met: f.Met})
 		a.machine.Step(now, f.Tickets)
+		a.machine.Step(now, f.Election)
+		a.election = f.Election
 		a.machine.Step(now, controller.AttrReceived{Entries: f.Entries})
 	}
 	a.kept = a.machine.OwnRevision()
@@ -64,21 +68,23 @@ func (a *attributes) recall(now time.Time) {
 
 // keep writes the file if something of it has changed. Only the loop calls it.
 func (a *attributes) keep() {
-	revision, met := a.machine.OwnRevision(), a.machine.Met()
+	revision, met, election := a.machine.OwnRevision(), a.machine.Met(), controller.ReadElectionMemory(a.machine)
 	newTickets := a.tickets != a.machine.TicketRevision()
-	if revision == a.kept && slices.Equal(met, a.met) && !newTickets {
+	if revision == a.kept && slices.Equal(met, a.met) && !newTickets && election == a.election {
 		return
 	}
-	a.kept, a.met, a.tickets = revision, met, a.machine.TicketRevision()
-	text, err := json.Marshal(attributesFile{attributesVersion, proc.BootID(), a.machine.OwnAttrs(), met, a.machine.Tickets()})
+	mayLackWrites := election.Complete.Index == 0 && a.election.Complete.Index != 0
+	a.kept, a.met, a.tickets, a.election = revision, met, a.machine.TicketRevision(), election
+	text, err := json.Marshal(attributesFile{attributesVersion, proc.BootID(), a.machine.OwnAttrs(), met,
+		a.machine.Tickets(), election})
 	if err == nil {
 		err = atomicfile.Replace(a.path, text, 0o600)
 	}
 	if err != nil {
 		a.log.Warn("cannot save this node's attributes; they are lost if crmd restarts on all nodes at once",
 			"err", err)
-		if newTickets {
-			a.drop() // the old file would grant a revoked ticket again
+		if newTickets || mayLackWrites {
+			a.drop() // the old file would grant a revoked ticket again, or vouch for an incomplete raft log
 		}
 	}
 }

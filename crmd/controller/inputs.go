@@ -81,6 +81,12 @@ type Met struct {
 // hear from all of them before it starts anything.
 type Remembered struct{ Met []Met }
 
+// ElectionMemory tells a restarted crmd that it is not in a cold start, and whether its raft log is complete.
+type ElectionMemory struct {
+	Incarnation api.Incarnation `json:"incarnation"`
+	Complete    api.LogPosition `json:"complete,omitzero"`
+}
+
 // Tickets is a node's copy of the tickets in the status section. As an input, it is this node's from before its crmd
 // restarted.
 type Tickets struct {
@@ -220,6 +226,7 @@ func (ConfigChanged) input()   {}
 func (Mirrored) input()        {}
 func (Tickets) input()         {}
 func (Remembered) input()      {}
+func (ElectionMemory) input()  {}
 func (EnlistResult) input()    {}
 func (NodeReported) input()    {}
 func (CRMGone) input()         {}

@@ -131,6 +131,8 @@ func (m *Machine) routeInput(in Input) {
 		m.limits.All, m.limits.Nodes = in.All, in.Nodes
 	case Remembered:
 		tell[join.Input](m, m.members, join.Remembered{Members: toKnown(in.Met)})
+	case ElectionMemory:
+		tell[election.Input](m, m.role, election.Memory(in))
 	case Tickets:
 		m.adoptTickets(m.cluster.Node, in)
 	case Mirrored:

@@ -44,6 +44,9 @@ func (m *Machine) Met() (list []Met) {
 	return list
 }
 
+// ReadElectionMemory returns the input for the next session of this crmd.
+func ReadElectionMemory(m *Machine) ElectionMemory { return ElectionMemory(m.role.Memory()) }
+
 // ListLeftActive returns the nodes that may have shut down cleanly and left resources running.
 func ListLeftActive(m *Machine) []string { return m.attributes.ListLeftActive() }
 

@@ -59,6 +59,7 @@ func startCRM(n *node) *crm {
 	d.machine = controller.New(controller.Config{Node: n.name, ID: n.id, UUID: c.name(), Version: version.Number, FeatureSet: cib.FeatureSet,
 		Throttle: controller.ThrottleChanged{All: throttle.Default()}, Times: controller.DefaultTimes(), MaxGroup: maxGroup})
 	d.machine.Step(d.clock(), controller.Remembered{Met: n.met})
+	d.machine.Step(d.clock(), n.election)
 	if n.c.mistake != forgottenTickets {
 		d.machine.Step(d.clock(), n.tickets)
 	}
@@ -116,7 +117,7 @@ func (d *crm) step(in controller.Input) {
 			d.n.records = slices.DeleteFunc(slices.Clone(d.n.attrs), isVolatile)
 		}
 	}
-	d.n.met, d.n.tickets = d.machine.Met(), d.machine.Tickets()
+	d.n.met, d.n.tickets, d.n.election = d.machine.Met(), d.machine.Tickets(), controller.ReadElectionMemory(d.machine)
 	stop()
 	d.mirror()
 	d.push()

@@ -44,10 +44,11 @@ type node struct {
 	records []attrs.Entry // of the remote nodes
 	run     map[string]worker.Started
 	// These outlast a restart of crmd: the attributes, the members that may run resources, and the tickets.
-	attrs   []attrs.Entry
-	met     []controller.Met
-	tickets controller.Tickets
-	hosted  []*remoteNode // the nodes whose connections it hosts
+	attrs    []attrs.Entry
+	met      []controller.Met
+	election controller.ElectionMemory
+	tickets  controller.Tickets
+	hosted   []*remoteNode // the nodes whose connections it hosts
 }
 
 func newNode(c *Cluster, index int, n *simnet.Node, first replica) *node {
@@ -65,6 +66,7 @@ func (n *node) boot() {
 	}
 	n.power, n.paused, n.left, n.run = true, false, false, make(map[string]worker.Started)
 	n.attrs, n.met, n.tickets, n.hosted = nil, nil, controller.Tickets{}, nil
+	n.election = controller.ElectionMemory{}
 	n.boots++
 	n.c.note("%s boots", n.name)
 	n.startStack()

@@ -78,6 +78,7 @@ func (n *node) leave() {
 	n.endCRM(true)
 	n.endFencer()
 	n.attrs, n.met, n.tickets, n.hosted, n.left = nil, nil, controller.Tickets{}, nil, true
+	n.election = controller.ElectionMemory{}
 	boots := n.boots
 	n.c.net.At(2*token, func() {
 		if n.left && n.boots == boots && n.net.Up { // the others have not let it go

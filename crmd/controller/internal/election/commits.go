@@ -11,6 +11,7 @@ import (
 // does not re-bootstrap raft.
 type commits struct {
 	// current is set once a leader was heard, since crmd started and since the others had a majority without this node.
+	// See also Memory.
 	current bool
 	// announced is the furthest position that a DC has reported as committed.
 	announced api.LogPosition

@@ -71,6 +71,7 @@ func (Grown) input()       {}
 func (Refused) input()     {}
 func (Contested) input()   {}
 func (Renew) input()       {}
+func (Memory) input()      {}
 
 // Campaign asks raft to elect this node. With PreVote, a leader that this node has not heard of is not deposed.
 type Campaign struct{ PreVote bool }
@@ -110,13 +111,14 @@ type Machine struct {
 	outdated      bool // a member may follow a newer generation
 	undecided     bool // another member may be the one that leads
 	fenced        bool
-	everLed       bool   // this crmd has been in a cluster with a DC
+	everLed       bool   // this node has been in a cluster with a DC
 	actingDC      string // another node that has sent its status as the acting DC, and may still be that
 	next          time.Time
 
 	campaign  campaign
 	positions positions
 	commits   commits
+	memory    Memory // of the last session, until it is applied
 }
 
 // New returns a machine that does not lead.
@@ -126,7 +128,10 @@ func New(c *cluster.State, t Timeouts) *Machine { return &Machine{c: c, timeouts
 func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Wake:
+		m.restoreMemory()
 		m.decide(now)
+	case Memory:
+		m.memory = in
 	case ViewChanged:
 		m.positions = positions{viewAt: now, known: make(map[string]Position)}
 		m.noteGivenUp(nil)
