@@ -97,6 +97,20 @@ func writeProtectDataDisk(r *rig, n *lab.Node) {
 	r.tryRun(n, "mount -o remount,bind,rw "+postgres.Data)
 }
 
+// hidePrograms removes PostgreSQL's programs for a while, as a reinstallation does.
+func hidePrograms(r *rig, n *lab.Node) {
+	r.tryRun(n, "mount -t tmpfs none "+postgres.Programs())
+	r.sleep(long)
+	r.tryRun(n, "umount "+postgres.Programs())
+}
+
+// hideHostNames keeps a node from resolving its peers' names, as an outage of DNS does.
+func hideHostNames(r *rig, n *lab.Node) {
+	r.tryRun(n, "grep -v 'n[0-9]' /etc/hosts >/var/hosts; mount --bind /var/hosts /etc/hosts")
+	r.sleep(2 * long)
+	r.tryRun(n, "umount /etc/hosts")
+}
+
 // blockReplication drops the packets between a node's server and its peers. Clients and the cluster are unaffected.
 func blockReplication(r *rig, n *lab.Node) {
 	r.disrupt(n)

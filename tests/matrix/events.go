@@ -102,6 +102,8 @@ var events = append(expandTargets([]event{
 	{"database", "-disk-readonly", writeProtectDataDisk, needsDatabase},
 	{"database", "-disk-hung", hangDataDisk, needsDatabase | dataVolume},
 	{"database", "-disk-full", fillDataDisk, needsDatabase | dataVolume},
+	{"database", "-programs", hidePrograms, needsDatabase},
+	{"database", "-hosts", hideHostNames, needsDatabase},
 	{"database", "-firewall", blockReplication, needsDatabase | needsPair},
 	{"standby", "", enterStandby, 0},
 }), []event{
