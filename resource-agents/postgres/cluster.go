@@ -2,8 +2,10 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -145,6 +147,31 @@ func (x peers) members(ctx context.Context) ([]arbitration.Member, error) {
 		return nil, fmt.Errorf("cannot query the other members: %w", err)
 	}
 	return asMembers(list), nil
+}
+
+// errNodeLeft is the error of a query that was canceled because its server's node is no longer a member.
+var errNodeLeft = errors.New("has left the cluster")
+
+// runWhileMember cancels a query when its node leaves the cluster. TCP would take half a minute to notice a lost
+// primary, and the failover waits for this action.
+func (x peers) runWhileMember(ctx context.Context, node string, query func(context.Context) (string, error),
+) (string, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel(nil)
+	watcher.Go(func() {
+		for pause(ctx, time.Second/2) == nil {
+			if here, _, err := x.stack.members(ctx); err == nil && !slices.Contains(here, node) {
+				cancel(fmt.Errorf("%s %w", node, errNodeLeft))
+			}
+		}
+	})
+	out, err := query(ctx)
+	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errNodeLeft) {
+		return "", cause
+	}
+	return out, err
 }
 
 func asMembers(list []attribute) (all []arbitration.Member) {

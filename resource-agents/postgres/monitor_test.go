@@ -142,3 +142,17 @@ func TestHalt_OfWhatACrashedServerLeaves(t *testing.T) {
 		return errors.Join(x.process().halt(ctx, 0), os.Remove(x.file("postmaster.pid")))
 	})
 }
+
+// A replica was querying the primary when that lost power, and the failover waited for the monitor's timeout.
+func TestRemote_EndsWhenThePrimaryLeaves(t *testing.T) {
+	p := newLone(t)
+	p.start(p.own, "''")
+	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
+		x.stack, x.reports = notes{}, map[string]arbitration.Health{p.sockets(): {Primary: true}} // not a member
+		_, err := x.programs().remote(ctx, p.sockets(), "dbname=postgres", "select pg_sleep(600)")
+		if !errors.Is(err, errNodeLeft) {
+			t.Errorf("got %v", err)
+		}
+		return nil
+	})
+}

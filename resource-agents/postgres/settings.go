@@ -66,7 +66,12 @@ func (x programs) remote(ctx context.Context, node, more string, statements ...s
 	for _, s := range statements {
 		args = append(args, "-c", s)
 	}
-	return x.run(ctx, "psql", args...)
+	if !x.reports[node].Primary {
+		return x.run(ctx, "psql", args...)
+	}
+	return x.peers().runWhileMember(ctx, node, func(ctx context.Context) (string, error) {
+		return x.run(ctx, "psql", args...)
+	})
 }
 
 // conninfo says how this node connects to the server of another one. That a node is gone is noticed within half a minute, also where nobody
