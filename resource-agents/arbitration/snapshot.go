@@ -13,6 +13,8 @@ type Snapshot struct {
 	Kinds   map[string]Kind   // by lower-case node name
 	// FailedPromotions counts, by node, the failures since the last successful promotion.
 	FailedPromotions map[string]int
+	// JustFailed lists the nodes whose last failed promotion was seconds ago.
+	JustFailed []string
 	// Online lists the nodes in the cluster's membership. It is nil if that is unknown.
 	Online  []string
 	Fencing bool
@@ -79,7 +81,11 @@ func (s Snapshot) Score(node string) int {
 			ahead++
 		}
 	}
-	if ahead > 0 {
+	switch {
+	// A constraint outweighs a low score. But it may also ban the others, so this lasts only for a moment.
+	case ahead > 0 && slices.Contains(s.JustFailed, node):
+		return 0
+	case ahead > 0:
 		return min(score, max(1, lastResort-ahead))
 	}
 	return score

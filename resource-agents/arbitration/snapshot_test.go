@@ -201,3 +201,16 @@ func TestServesReads(t *testing.T) {
 		}
 	}
 }
+
+func TestScore_AFailedCandidateSitsOutOnlyForABetterOne(t *testing.T) {
+	s := newStallSnapshot("n1", "n2")
+	s.Members[0].Primary = false
+	s.FailedPromotions, s.JustFailed = map[string]int{"n2": 1}, []string{"n2"}
+	if got := s.Score("n2"); got != 0 {
+		t.Errorf("a constraint would outweigh the score %d", got)
+	}
+	s.FailedPromotions["n1"], s.JustFailed = 1, []string{"n1", "n2"}
+	if s.Score("n1") == 0 || s.Score("n2") == 0 {
+		t.Error("a candidate is ruled out, although the other has failed as often")
+	}
+}

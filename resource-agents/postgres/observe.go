@@ -49,7 +49,7 @@ func (x *instance) snapshot(c configuration, all []arbitration.Member) arbitrati
 func (x scores) scoringSnapshot(ctx context.Context, c configuration, all []arbitration.Member,
 ) arbitration.Snapshot {
 	s := x.snapshot(c, all)
-	s.FailedPromotions = x.failures(ctx, c)
+	s.FailedPromotions, s.JustFailed = x.failures(ctx, c)
 	if !slices.ContainsFunc(all, func(m arbitration.Member) bool { return m.Primary && !m.Dead }) {
 		if here, _, err := x.stack.members(ctx); err == nil {
 			s.Online = here

@@ -143,24 +143,31 @@ func findScore(scores []attribute, node string) int {
 	return sumOf(scores, node)
 }
 
-// failures counts, by node, the promotions that have failed since the last successful one or since a cleanup.
-func (x scores) failures(ctx context.Context, c configuration) map[string]int {
+// promotionBackoff is how long a failed candidate leaves the promotion to the others, whatever the constraints say.
+const promotionBackoff = 10 * time.Second
+
+// failures counts, by node, the promotions that have failed since the last successful one or since a cleanup. It
+// also lists the nodes that are within promotionBackoff.
+func (x scores) failures(ctx context.Context, c configuration) (failed map[string]int, recent []string) {
 	counts, _ := x.stack.attributes(ctx, "fail-count-"+x.rsc+"#promote_0")
 	if sumOf(counts, "") == 0 {
-		return nil
+		return nil, nil
 	}
 	times, _ := x.stack.attributes(ctx, "last-failure-"+x.rsc+"#promote_0")
 	succeeded := 0
 	if h := arbitration.ParseHistory(c.history); len(h) > 0 {
 		succeeded = int(h[len(h)-1].At.Unix())
 	}
-	failed := map[string]int{}
+	failed = map[string]int{}
 	for _, a := range counts {
 		if at := sumOf(times, a.node); at == 0 || at > succeeded {
 			failed[a.node] = sumOf(counts, a.node)
+			if time.Since(time.Unix(int64(at), 0)).Abs() < promotionBackoff {
+				recent = append(recent, a.node)
+			}
 		}
 	}
-	return failed
+	return failed, recent
 }
 
 // hasFailedPromotion reports whether the cluster has counted one on this node since the last successful promotion. The
@@ -169,7 +176,11 @@ func (x scores) hasFailedPromotion(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	c, err := x.peers().configured(ctx)
-	return err == nil && x.failures(ctx, c)[x.node] > 0
+	if err != nil {
+		return false
+	}
+	failed, _ := x.failures(ctx, c)
+	return failed[x.node] > 0
 }
 
 // sumOf adds up an attribute of one node, or of all.

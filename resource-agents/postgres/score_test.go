@@ -51,7 +51,8 @@ func TestFailures_SinceTheLastPromotion(t *testing.T) {
 		"of another node":    {notes{"n2" + count: "3", "n2" + last: "2001"}, 0},
 		"at an unknown time": {notes{"n1" + count: "INFINITY"}, 1000000},
 	} {
-		if got := bare(instance{stack: x.known, rsc: "db"}).scores().failures(t.Context(), c)["n1"]; got != x.want {
+		failed, _ := bare(instance{stack: x.known, rsc: "db"}).scores().failures(t.Context(), c)
+		if got := failed["n1"]; got != x.want {
 			t.Errorf("%s: %d, want %d", name, got, x.want)
 		}
 	}
