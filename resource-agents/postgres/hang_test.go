@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -55,6 +57,8 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 		alone := notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n1 - 1 1 n1 ` +
 			x.dir().system() + `"/>`}
 		pair := notes{"properties": strings.Replace(alone["properties"], " 1 n1 ", " 2 n1,n2 ", 1), "n2 replication-holdfast-test": "standby 0 1 9 n1 - 0"}
+		shared := maps.Clone(pair)
+		shared["n2 "+arbitration.HealthAttribute(x.rsc)] = arbitration.Health{Disk: arbitration.DiskHung}.Text()
 		for _, c := range []struct {
 			what  string
 			since time.Duration
@@ -63,6 +67,7 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 		}{
 			{"for a moment", 5 * time.Second, pair, ocf.DegradedPromoted},
 			{"and nobody can take over", 25 * time.Second, alone, ocf.DegradedPromoted},
+			{"on the other server too", 25 * time.Second, shared, ocf.DegradedPromoted},
 			{"and another server can take over", 25 * time.Second, pair, ocf.ErrGeneric},
 		} {
 			x.stack = c.stack
@@ -72,6 +77,10 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 				!strings.Contains(err.Error(), "has not answered for") {
 				t.Errorf("the disk hangs %s: %v", c.what, err)
 			}
+		}
+		report, _ := arbitration.ParseHealth(shared["n1 "+arbitration.HealthAttribute(x.rsc)])
+		if report.Disk != arbitration.DiskHung || report.Commits != arbitration.CommitsBlocked {
+			t.Errorf("the other members see %+v", report)
 		}
 		if err := stop(ctx, x.instance); err != nil { // this one can be killed
 			return err

@@ -77,8 +77,8 @@ crashes on a full disk. Monitors warn at 80 % of this value. 0 disables the limi
 pgdata, pg_wal and the tablespaces.`},
 		{Name: "disk_timeout", Type: ocf.Duration, Default: "20s", Reloadable: true,
 			Short: "Disk timeout",
-			Long: `A server whose disk has not completed a write for this long gives up its role, if another server
-can take over. It cannot be killed in that state, so its node is fenced. Allow for the time that a multipath
+			Long: `A server whose disk has not completed a write for this long gives up its role, if commits can
+then continue. It cannot be killed in that state, so its node is fenced. Allow for the time that a multipath
 failover needs. 0 means that the server waits for the disk indefinitely.`},
 		{Name: "sites", Type: ocf.Text, Reloadable: true,
 			Short: "Order of the sites",
