@@ -8,7 +8,7 @@ import (
 // Memory is what the election keeps across a restart of crmd, which is neither a cold start nor an absence from the
 // cluster. It holds for one incarnation of this node, so a fence or a shutdown ends it.
 type Memory struct {
-	// Incarnation has had a DC; 0 if none has.
+	// Incarnation is this node's, once it has been in a cluster with a DC; otherwise 0.
 	Incarnation api.Incarnation
 	// Complete is a position at which this node's raft log had every committed entry; zero if that may change while
 	// crmd is down. It cannot with two voters, because each commit needs both.
@@ -23,7 +23,7 @@ func (m *Machine) Memory() Memory {
 		return m.memory
 	}
 	memory := Memory{Incarnation: self.Incarnation}
-	// The leader alone can give a learner a vote, and take it from a node without a disk.
+	// A leader can commit without this node after it has promoted a learner, or demoted this node for its failed disk.
 	isNeeded := len(c.Raft.Voters) == 2 && len(c.Raft.Learners) == 0 && c.IsVoter(c.Node) && !c.IsVolatile(c.Node)
 	if isNeeded && m.commits.current && !m.fenced && !m.MayLackWrites() {
 		memory.Complete = c.Raft.Last
