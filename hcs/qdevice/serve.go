@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/verb"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/prealloc"
 	"github.com/holdfast-ha/holdfast/internal/sdnotify"
 	"github.com/holdfast-ha/holdfast/qdevice/arbiter"
 	"github.com/holdfast-ha/holdfast/qdevice/credentials"
@@ -80,6 +81,7 @@ func runServer(ctx context.Context, s *session.Session, o serveOptions) error {
 	log.Info("the quorum device server started", "addr", listener.Addr(), "tls", mode, "client_certificates", !o.anyone)
 	sdnotify.Notify(sdnotify.Ready)
 	defer interrupt.Hold(ctx)()
+	prealloc.Reserve()
 	return service.New(service.Config{Listener: listener, Admin: admin, TLS: mode, Credentials: config, ClientCert: !o.anyone, MaxClients: o.max, Log: log}).Run(ctx)
 }
 

@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/prealloc"
 )
 
 // Daemons are the daemons of a node, in the order in which they start.
@@ -88,6 +89,7 @@ func New(cfg Config) *Supervisor {
 // daemon cannot run with its configuration. Nothing that it started is left when it returns.
 func (s *Supervisor) Run(ctx context.Context) error {
 	defer interrupt.Hold(ctx)() // a node stops in order
+	prealloc.Reserve()
 	// The daemons die with the thread that started them, so that a supervisor that is killed leaves none behind.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/prealloc"
 )
 
 // Protection says which protections are active.
@@ -59,6 +61,7 @@ func Protect(want Scheduling) (p Protection, problems []error) {
 	if problem := schedule(want, &p); problem != nil {
 		problems = append(problems, problem)
 	}
+	prealloc.Reserve()
 	if err := unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT); err != nil {
 		problems = append(problems, fmt.Errorf("cannot lock memory: %w; set LimitMEMLOCK=infinity in the unit", err))
 	} else {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 	"github.com/holdfast-ha/holdfast/internal/logx"
+	"github.com/holdfast-ha/holdfast/internal/prealloc"
 	"github.com/holdfast-ha/holdfast/internal/realtime"
 	"github.com/holdfast-ha/holdfast/internal/sdnotify"
 	"github.com/holdfast-ha/holdfast/sbd/guard"
@@ -24,7 +25,9 @@ func (c *call) watch(ctx context.Context, _ []string) error {
 		return c.launch(ctx)
 	}
 	defer interrupt.Hold(ctx)()
-	if !c.normal {
+	if c.normal {
+		prealloc.Reserve()
+	} else {
 		_, problems := realtime.Protect(realtime.Scheduling{Realtime: true}) // replaces the process the first time
 		for _, err := range problems {
 			fmt.Fprintf(c.env.Stderr, "sbd: this process is not fully protected from starvation: %v\n", err)

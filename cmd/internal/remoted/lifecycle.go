@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -20,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cmd/internal/startup"
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
+	"github.com/holdfast-ha/holdfast/internal/prealloc"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
 )
 
@@ -59,7 +61,10 @@ func serve(listen, level string) error {
 	if err != nil {
 		return configError{err}
 	}
-	debug.SetGCPercent(50)       // hundreds of these may run on one machine
+	// Hundreds of these may run on one machine.
+	debug.SetGCPercent(50)
+	runtime.GOMAXPROCS(min(runtime.GOMAXPROCS(0), 2))
+	prealloc.Reserve()
 	self, err := os.Executable() // before an upgrade replaces the file
 	if err != nil {
 		return err

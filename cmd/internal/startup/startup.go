@@ -7,12 +7,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/envfile"
 	"github.com/holdfast-ha/holdfast/internal/logx"
+	"github.com/holdfast-ha/holdfast/internal/prealloc"
 	"github.com/holdfast-ha/holdfast/internal/realtime"
 )
 
 // Prepare applies the environment files, which may set the log level, and starts the log. free is as in logx.New.
 // Unless it fails, the caller calls stopLog before it exits.
 func Prepare(level string) (log *slog.Logger, free *slog.LevelVar, stopLog func(), err error) {
+	prealloc.Reserve()
 	skipped := envfile.Apply("/")
 	queue := realtime.NewLogQueue(os.Stderr)
 	if log, free, err = logx.New(os.Stderr, queue, level); err != nil {
