@@ -135,25 +135,18 @@ func (e *Executor) exec(
 		ChangesState: !onlyLooks(task)}
 	var x ocfexec.Exit
 	err := e.awaitAgent(ctx, op, func() (err error) {
-		x, err = e.runner.Exec(ctx, c)
+		x, err = e.runAgent(ctx, op, c)
 		return err
 	})
 	if errors.Is(err, syscall.ENOEXEC) {
 		c.Path, c.Args = "/bin/sh", []string{path, task}
-		x, err = e.runner.Exec(ctx, c)
-	}
-	// A monitor that could not be started says nothing about the resource, and its recovery could not be run either.
-	for op.IntervalMs > 0 && c.Timeout > 0 && errors.Is(err, ocfexec.ErrExhausted) {
-		x, err = e.runner.Exec(ctx, c)
+		x, err = e.runAgent(ctx, op, c)
 	}
 	if err == nil {
 		e.trackAgent(op)
 	}
 	return x, err
 }
-
-// Shortage returns what this host has lacked lately for running agents, nil if nothing.
-func (e *Executor) Shortage() error { return e.runner.Shortage() }
 
 // ended returns what is known about a run apart from its exit code.
 func ended(op Op, x ocfexec.Exit) (Outcome, remains) {

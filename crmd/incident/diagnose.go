@@ -13,7 +13,7 @@ import (
 var roots = []string{
 	"memory.zone-accounting", "memory.kmem-leak", "memory.exhaustion", "memory.cgroup-oom", "oom.kill", "disk.damaged", "io.stall",
 	"process.hung", "cpu.steal", "cpu.overload", "clock.jump", "heartbeat.stall", "disk.nearly-full", "throttle.high", "link.flap",
-	"heartbeat.network",
+	"heartbeat.network", "agents.shortage",
 }
 
 // standing are alarms that say how the node is built rather than what happens: alone they explain nothing.

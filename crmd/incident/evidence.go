@@ -12,7 +12,8 @@ import (
 
 // particular are troubles of one process, cgroup or disk. They explain the failure of a resource only if it was that
 // process, or that disk, at that time; any other resource on the node fails for reasons of its own.
-var particular = []string{"memory.kmem-leak", "memory.exhaustion", "memory.cgroup-oom", "oom.kill", "disk.damaged", "disk.nearly-full"}
+var particular = []string{"memory.kmem-leak", "memory.exhaustion", "memory.cgroup-oom", "oom.kill", "disk.damaged",
+	"disk.nearly-full", "agents.shortage"}
 
 // words are what an agent says when the trouble is its own.
 var words = map[string][]string{
@@ -22,6 +23,8 @@ var words = map[string][]string{
 	"oom.kill":          {"out of memory", "killed"},
 	"disk.damaged":      {"input/output error", "i/o error", "read-only file system"},
 	"disk.nearly-full":  {"no space left", "disk full", "quota exceeded"},
+	"agents.shortage": {"temporarily unavailable", "fork", "new os thread", "allocate memory", "out of memory",
+		"too many open files"},
 }
 
 // explains reports whether a particular trouble is about the failure of a resource.
@@ -35,7 +38,7 @@ func explains(s sign, failed *api.IncidentEvidence, in *api.Incident) bool {
 	}
 	inWords := slices.ContainsFunc(words[s.name], func(w string) bool { return strings.Contains(said, w) })
 	switch s.name {
-	case "memory.kmem-leak", "memory.exhaustion":
+	case "memory.kmem-leak", "memory.exhaustion", "agents.shortage":
 		return inWords
 	case "disk.damaged", "disk.nearly-full":
 		// The agent names the disk, or complains of one while no other is in trouble.

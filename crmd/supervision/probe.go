@@ -48,6 +48,8 @@ const searchPath = "/usr/sbin:/usr/bin:/sbin:/bin"
 
 // probe runs the probe of a resource again and again, until the resource stops.
 func (s *Supervisor) probe(ctx context.Context, rsc string, c supervise.Config, p *probe) {
+	shortage := ocfexec.ShortagePolicy{MaxDelay: ocfexec.MaxCheckDelay,
+		MayRetry: func(x ocfexec.Exit) bool { return x.Code != 0 }}
 	for {
 		select {
 		case <-time.After(c.ProbeInterval):
@@ -55,7 +57,7 @@ func (s *Supervisor) probe(ctx context.Context, rsc string, c supervise.Config, 
 			return
 		}
 		exit, err := s.cfg.Programs.Exec(ctx, ocfexec.Command{Path: c.Probe[0], Args: c.Probe[1:], Env: []string{"PATH=" + searchPath, "OCF_RESOURCE_INSTANCE=" + rsc},
-			Timeout: c.ProbeTimeout, Label: "probe of " + rsc})
+			Timeout: c.ProbeTimeout, Label: "probe of " + rsc, Shortage: &shortage})
 		if ctx.Err() != nil {
 			return
 		}

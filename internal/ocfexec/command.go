@@ -33,6 +33,8 @@ type Command struct {
 	As *syscall.Credential
 	// ChangesState is set for a child such as a start or stop. If it cannot be recorded, package unrecorded is told.
 	ChangesState bool
+	// Shortage applies while the host is out of resources. With nil, only the start is retried, for Timeout.
+	Shortage *ShortagePolicy
 	// Label is stored in the note and says for whom the command runs.
 	Label string
 }

@@ -41,6 +41,9 @@ type Runner struct {
 	oomReset bool
 	null     *os.File
 	shortage atomic.Pointer[shortage]
+	// isExhausted is set from a lack of resources until checkHeadroom succeeds.
+	isExhausted   atomic.Bool
+	headroomCheck sync.Mutex
 
 	mu      sync.Mutex
 	closed  bool

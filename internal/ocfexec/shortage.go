@@ -8,9 +8,28 @@ import (
 	"time"
 )
 
-// ErrExhausted is the cause when a command could not be started within its timeout, because the host had no file
-// descriptors, processes or memory left. It says nothing about the command.
+// ErrExhausted is the cause when a command could not be run in time, because the host had no file descriptors,
+// processes or memory left. It says nothing about the command.
 var ErrExhausted = errors.New("the host is out of resources")
+
+// ShortagePolicy delays a command while the host has room for its process, but not for its threads, children or
+// memory. With the zero value, the command is not delayed at all.
+type ShortagePolicy struct {
+	// MaxDelay is when the last attempt is made, however little room there is.
+	MaxDelay time.Duration
+	// MayRetry reports whether a run has failed, and can be repeated.
+	MayRetry func(Exit) bool
+}
+
+// The headroom is enough for any agent, in practice. A Go program commits about 40 MiB at its start.
+const (
+	headroomPIDs   = 16
+	headroomMemory = 64 << 20
+)
+
+// MaxCheckDelay is how long a recurring check of a service waits for the end of a shortage. The service lacks the same
+// resources and may be down, so a lasting shortage has to end in a recovery, even if that takes a fence.
+const MaxCheckDelay = time.Minute
 
 // shortage is the last time that the runner lacked something of its own.
 type shortage struct {
@@ -45,26 +64,77 @@ func isExhaustion(err error) bool {
 // Exec runs a command until it ends. An error means that the command could not be started, and wraps the errno. How a
 // command ended is in Exit. When ctx or Run ends, the group is killed and Exit.Cancelled is set.
 //
-// While the host is out of resources, the start is retried for as long as the command's timeout. The command still gets
-// the whole timeout afterwards.
+// While the host is out of resources, the start is retried for as long as the command's timeout, or as its
+// ShortagePolicy says. The command still gets the whole timeout afterwards.
 func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
-	began := time.Now()
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		x, err := r.execOnce(ctx, c)
+	deadline, attempt := time.Now().Add(c.Timeout), r.execOnce
+	if c.Shortage != nil {
+		deadline, attempt = time.Now().Add(c.Shortage.MaxDelay), r.execWithHeadroom
+	}
+	for pause := 10 * time.Millisecond; time.Now().Before(deadline); pause = min(2*pause, time.Second) {
+		x, err := attempt(ctx, c)
 		if !isExhaustion(err) {
 			return x, err
 		}
-		err = fmt.Errorf("%w: %w", ErrExhausted, err)
-		r.noteShortage("delayed an agent", err)
-		if time.Since(began) >= c.Timeout {
-			return x, err
+		r.isExhausted.Store(true)
+		r.noteShortage("delayed an agent", fmt.Errorf("%w: %w", ErrExhausted, err))
+		if !x.Started.IsZero() && !time.Now().Before(deadline) { // it has run, and used up the time
+			return x, nil
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(min(pause, time.Until(deadline))):
 		case <-ctx.Done():
 			return x, ctx.Err()
 		case <-r.ended:
 			return x, ErrStopped
 		}
 	}
+	x, err := r.execOnce(ctx, c)
+	if isExhaustion(err) {
+		err = fmt.Errorf("%w: %w", ErrExhausted, err)
+		r.noteShortage("cannot start an agent", err)
+	}
+	return x, err
 }
+
+// execWithHeadroom checks the headroom only on a suspicion, because that costs more than most agents.
+func (r *Runner) execWithHeadroom(ctx context.Context, c Command) (Exit, error) {
+	if r.isExhausted.Load() {
+		if err := r.checkHeadroom(); err != nil {
+			return Exit{}, err
+		}
+	}
+	x, err := r.execOnce(ctx, c)
+	if err == nil && !x.Cancelled && x.Gone == nil && c.Shortage.MayRetry(x) {
+		err = r.checkHeadroom()
+	}
+	return x, err
+}
+
+// checkHeadroom takes the headroom for a moment, which tests all limits of the kernel and of cgroups at once. Each
+// process is killed immediately, and keeps its PID as a zombie.
+func (r *Runner) checkHeadroom() error {
+	r.headroomCheck.Lock() // concurrent checks would take each other's room
+	defer r.headroomCheck.Unlock()
+	memory, err := syscall.Mmap(-1, 0, headroomMemory, syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
+	if err != nil {
+		return fmt.Errorf("cannot commit %d MiB: %w", headroomMemory>>20, syscall.ENOMEM)
+	}
+	_ = syscall.Munmap(memory) // cannot fail for a whole mapping
+	for range headroomPIDs {
+		pid, err := forkExec("/bin/sh", []string{"sh", "-c", ":"}, nil)
+		if isExhaustion(err) {
+			return fmt.Errorf("cannot create %d processes: %w", headroomPIDs, err)
+		} else if err != nil {
+			break // that shows no shortage
+		}
+		ch := &child{pid: pid}
+		ch.kill(true)
+		defer ch.reap()
+	}
+	r.isExhausted.Store(false)
+	return nil
+}
+
+// forkExec is replaced by tests, because root is exempt from RLIMIT_NPROC.
+var forkExec = syscall.ForkExec

@@ -2,11 +2,14 @@ package ocfexec
 
 import (
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 func TestExec_RunsWithoutItsLedger(t *testing.T) {
@@ -40,5 +43,54 @@ func TestExec_WaitsForFileDescriptors(t *testing.T) {
 	time.AfterFunc(50*time.Millisecond, restore)
 	if x := run(t, r, sh("exit 7")); x.Code != 7 {
 		t.Errorf("exit status %d", x.Code)
+	}
+}
+
+// failHeadroomChecks makes that many checks fail.
+func failHeadroomChecks(t *testing.T, count int) {
+	t.Cleanup(func() { forkExec = syscall.ForkExec })
+	forkExec = func(path string, args []string, attr *syscall.ProcAttr) (int, error) {
+		if count--; count >= 0 {
+			return 0, syscall.EAGAIN
+		}
+		return syscall.ForkExec(path, args, attr)
+	}
+}
+
+func TestExec_RepeatsAFailureOnlyAfterAShortage(t *testing.T) {
+	for name, c := range map[string]struct {
+		failedChecks int
+		maxDelay     time.Duration
+		mayRetry     bool
+		runs         int
+	}{
+		"no shortage":      {0, time.Hour, true, 1},
+		"passing shortage": {3, time.Hour, true, 2},
+		"not repeatable":   {3, time.Hour, false, 1},
+		"no delay":         {3, 0, true, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			failHeadroomChecks(t, c.failedChecks)
+			r, runs := startRunner(t, ""), filepath.Join(t.TempDir(), "runs")
+			command := sh("echo >>" + runs + "; exit $(wc -l <" + runs + ")")
+			command.Shortage = &ShortagePolicy{c.maxDelay, func(Exit) bool { return c.mayRetry }}
+			if x := run(t, r, command); x.Code != c.runs || (r.Shortage() != nil) != (c.runs > 1) {
+				t.Errorf("%d runs, shortage %v", x.Code, r.Shortage())
+			}
+			if left := proc.Children(os.Getpid()); len(left) > 0 {
+				t.Errorf("processes %v were not reaped", left)
+			}
+		})
+	}
+}
+
+func TestExec_RunsDespiteALastingShortage(t *testing.T) {
+	failHeadroomChecks(t, math.MaxInt)
+	r, command := startRunner(t, ""), sh("exit 7")
+	command.Shortage = &ShortagePolicy{100 * time.Millisecond, func(Exit) bool { return true }}
+	for range 2 { // the second one begins with a check
+		if x := run(t, r, command); x.Code != 7 {
+			t.Errorf("exit status %d", x.Code)
+		}
 	}
 }

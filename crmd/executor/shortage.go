@@ -1,0 +1,42 @@
+package executor
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/internal/ocfexec"
+)
+
+// Shortage returns what this host has lacked lately for running agents, nil if nothing.
+func (e *Executor) Shortage() error { return e.runner.Shortage() }
+
+// runAgent does not take a passing shortage on the host for a failure of the resource: its stop would fail too.
+func (e *Executor) runAgent(ctx context.Context, op Op, c ocfexec.Command) (ocfexec.Exit, error) {
+	c.Shortage = &ocfexec.ShortagePolicy{MaxDelay: c.Timeout,
+		MayRetry: func(x ocfexec.Exit) bool { return isRetryableFailure(op, x.Code) }}
+	if op.IntervalMs > 0 {
+		c.Shortage.MaxDelay = max(c.Timeout, ocfexec.MaxCheckDelay)
+	}
+	for {
+		x, err := e.runner.Exec(ctx, c)
+		if op.IntervalMs == 0 || !errors.Is(err, syscall.EMFILE) { // that limit is this daemon's own
+			return x, err
+		}
+	}
+}
+
+// isRetryableFailure reports whether an exit code is a failure of an operation that is safe to repeat.
+func isRetryableFailure(op Op, code int) bool {
+	const lsbStopped = 3
+	switch rc := lrm.RC(code); {
+	case op.Task != "monitor":
+		return op.Task == "stop" && rc != lrm.RCOK
+	case op.Class == "ocf" && rc == lrm.RCNotRunning, op.Class != "ocf" && code == lsbStopped:
+		return op.IntervalMs > 0 // a probe expects it
+	default:
+		return !slices.Contains([]lrm.RC{lrm.RCOK, lrm.RCPromoted, lrm.RCDegraded, lrm.RCDegradedPromoted}, rc)
+	}
+}
