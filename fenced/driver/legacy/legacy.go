@@ -104,6 +104,13 @@ func (d *Driver) Run(ctx context.Context, call device.Call) device.Result {
 	}
 	cmd := ocfexec.Command{Path: path, Env: environment(os.Environ()), Timeout: call.Timeout, Grace: grace, EndGroup: true,
 		Limit: outputLimit, Label: call.Device + " " + call.Action + " " + call.Target}
+	if call.Action == device.Off || call.Action == device.Reboot {
+		// Another node can fence instead, and a delayed agent could reset a target that has rejoined.
+		cmd.Shortage = &ocfexec.ShortagePolicy{}
+	} else if call.Action == device.Monitor {
+		cmd.Shortage = &ocfexec.ShortagePolicy{MaxDelay: call.Timeout,
+			MayRetry: func(x ocfexec.Exit) bool { return x.Code != 0 }}
+	}
 	if isPlugin(call.Agent) {
 		err = d.plugin(&cmd, call, params)
 	} else {
