@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,10 +42,28 @@ func (x process) owns(pid int) bool {
 	return err == nil && err2 == nil && at == real
 }
 
-// left are the server's processes, also those whose first one has died.
+// left are the server's processes, also those whose postmaster has died, or whose data directory is no longer at its
+// path. A server keeps running if that is renamed, deleted or lazily unmounted.
 func (x process) left() []proc.Process {
 	server := x.engine.traits().server
-	return proc.Find(10000, func(p proc.Process) bool { return strings.HasPrefix(p.Comm, server) && x.owns(p.PID) })
+	return proc.Find(10000, func(p proc.Process) bool {
+		return strings.HasPrefix(p.Comm, server) && !p.Gone() &&
+			(x.owns(p.PID) || x.isStartedOnData(p.PID) || x.isStartedOnData(p.PPID))
+	})
+}
+
+// isStartedOnData reports whether a process is a postmaster whose command line names the data directory. In a
+// container, the same path is another directory.
+func (x process) isStartedOnData(pid int) bool {
+	args := proc.Cmdline(pid)
+	i, onlyPrintsSetting := slices.Index(args, "-D"), slices.Contains(args, "-C")
+	if i < 1 || i+1 == len(args) || filepath.Clean(args[i+1]) != filepath.Clean(x.data) || onlyPrintsSetting ||
+		filepath.Base(args[0]) != x.engine.traits().server {
+		return false
+	}
+	root, _ := os.Stat(fmt.Sprintf("/proc/%d/root", pid))
+	ownRoot, _ := os.Stat("/")
+	return os.SameFile(root, ownRoot) // false after an error
 }
 
 // launch starts the server with these arguments, and waits until it answers.
