@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"errors"
 	"os"
 	"strings"
@@ -49,8 +50,6 @@ func TestJudgeCommits(t *testing.T) {
 	type senders = []arbitration.Sender
 	record := arbitration.Record{Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}
 	stalled := func(node string) arbitration.Sender { return arbitration.Sender{Node: node, BehindSince: time.Second} }
-	probes := []arbitration.Probe{{Node: "n2", Result: arbitration.ProbeOK},
-		{Node: "n3", Result: arbitration.ProbeSuspect}}
 	for _, c := range []struct {
 		senders        senders
 		previous, want arbitration.Commits
@@ -59,15 +58,39 @@ func TestJudgeCommits(t *testing.T) {
 		{senders{{Node: "n2"}, stalled("n4")}, blocked, "", ""},
 		{senders{{Node: "n2"}, stalled("n3")}, "", "", "n3 stopped confirming WAL"},
 		{senders{stalled("n2"), stalled("n3")}, "", blocked, "commits hang: n2 and n3 stopped confirming WAL"},
-		{senders{{Node: "n2", BehindSince: time.Minute}}, "", "", ""},
+		{senders{{Node: "n2", BehindSince: time.Minute}, {Node: "n3"}}, "", "", ""},
 		{senders{{Node: "n3", BehindSince: time.Minute}}, "", uncertain, ""},
 		{nil, "", uncertain, ""},
 		{nil, uncertain, blocked, "commits hang: 0 of 1 required replicas are connected"},
 	} {
-		h := arbitration.Health{Senders: c.senders, Probes: probes}
+		h := arbitration.Health{Senders: c.senders}
 		got, alarms := judgeCommits(time.Minute, record, h, c.previous)
 		if got != c.want || strings.Join(alarms, ";") != c.alarm {
 			t.Errorf("%+v: got %q and %q", c, got, alarms)
+		}
+	}
+}
+
+func TestAwaitProgress_TellsBusyFromStalled(t *testing.T) {
+	record := arbitration.Record{Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2"}}}
+	for name, c := range map[string]struct {
+		probe   arbitration.Probe
+		flushed uint64
+		want    arbitration.Commits
+	}{
+		"busy":    {arbitration.Probe{Node: "n2", Result: arbitration.ProbeOK}, 6, ""},
+		"stalled": {arbitration.Probe{Node: "n2", Result: arbitration.ProbeOK}, 5, arbitration.CommitsUncertain},
+		"not awaited": {arbitration.Probe{Node: "n2", Result: arbitration.ProbeSuspect}, 6,
+			arbitration.CommitsUncertain},
+	} {
+		now := monotonic() + time.Hour // so that a slow test sees no stall
+		h := arbitration.Health{Senders: []arbitration.Sender{{Node: "n2", Flushed: 5, BehindSince: now}},
+			Probes: []arbitration.Probe{c.probe}}
+		awaitProgress(t.Context(), record, &h, func(context.Context) (uint64, []receiver, error) {
+			return 9, []receiver{{node: "n2", flushed: c.flushed}}, nil
+		})
+		if got, _ := judgeCommits(now, record, h, ""); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

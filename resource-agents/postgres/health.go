@@ -219,6 +219,7 @@ func (x inspector) reportPrimary(ctx context.Context, c configuration, h arbitra
 	}
 	if enforced := c.record; err == nil {
 		enforced.Copies = max(enforced.Copies, x.call.Int("min_standbys")+1)
+		awaitProgress(ctx, enforced, &h, x.engine.receivers)
 		commits, alarms := judgeCommits(now, enforced, h, x.reports[x.node].Commits)
 		h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
 	}
