@@ -40,6 +40,7 @@ var causes = []struct{ prefix, names string }{
 	{"network-restart", "agent heartbeat.network"},
 	{"network-firewall", "crmd-unreachable"},
 	{"network", "heartbeat.network isolated"},
+	{"host-no-pids", "agents.shortage"},
 	{"clock", "agent clock.jump"},
 	{"cleanup", "agent"},
 	{"restart-corosyncd-beside-pause", "heartbeat.stall"},

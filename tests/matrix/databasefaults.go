@@ -50,6 +50,42 @@ func hangDatabase(r *rig, n *lab.Node) {
 	r.atRecovery("hcs resource cleanup shop")
 }
 
+// breakServer runs a script in the data directory, after which only a restart lets clients connect again.
+func breakServer(script string) action {
+	return func(r *rig, n *lab.Node) {
+		r.disrupt(n)
+		r.tryRun(n, "cd "+postgres.Data+" && { "+script+"; }")
+		r.sleep(long)
+	}
+}
+
+// renameDataDirectory is the first step of a resync by hand, on a server that still runs. It is reverted unless the
+// cluster has made a new directory.
+func renameDataDirectory(r *rig, n *lab.Node) {
+	r.disrupt(n)
+	r.tryRun(n, fmt.Sprintf("mv %s %[1]s.old", postgres.Data))
+	r.sleep(2 * long)
+	r.tryRun(n, fmt.Sprintf("mv -T %s.old %[1]s", postgres.Data))
+}
+
+// breakPermissions gives the data directory to root for a while, as a mistake in configuration management does.
+// Without failure-timeout, a failed start needs a cleanup.
+func breakPermissions(r *rig, n *lab.Node) {
+	r.administer(n, "resource meta shop failure-timeout=20s")
+	r.disrupt(n)
+	r.tryRun(n, "chown root "+postgres.Data)
+	r.sleep(long)
+	r.tryRun(n, "chown postgres "+postgres.Data)
+}
+
+// hangReplication stops a server's WAL senders or its WAL receiver.
+func hangReplication(r *rig, n *lab.Node) {
+	r.disrupt(n)
+	r.tryRun(n, "pkill -STOP -u postgres -f 'wal(sender|receiver)'")
+	r.sleep(3 * long)
+	r.tryRun(n, "pkill -CONT -u postgres")
+}
+
 // hangDataDisk justifies a fence only for a primary, whose processes cannot be killed.
 func hangDataDisk(r *rig, n *lab.Node) {
 	if n == postgres.Primary(r.ctx, r.nodes) {

@@ -2,6 +2,7 @@ package matrix
 
 import (
 	"fmt"
+	"os"
 	"syscall"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
+	"github.com/holdfast-ha/holdfast/tests/lab/room"
 )
 
 // These events are gray failures: a part of a node or of the network fails for a while, and the rest keeps working.
@@ -67,16 +69,65 @@ func restartNetwork(r *rig, n *lab.Node) {
 		"ip link set %[1]s up; ip addr add %[2]s/%[3]d dev %[1]s", nic, n.Addr(0), r.lab.Net.Bits()))
 }
 
+// dropFlows silently drops a node's TCP connections to the other machines for good, as a firewall does that has lost
+// its state. New connections work.
+func dropFlows(r *rig, n *lab.Node) {
+	for _, peer := range r.lab.Nodes() {
+		r.tryRun(n, fmt.Sprintf(`ss -Htn state established dst %s | while read _ _ from to; do
+			ip rule add to %[1]s ipproto tcp sport ${from##*:} dport ${to##*:} blackhole; done`, peer.Addr(0)))
+	}
+	r.sleep(4 * long)
+}
+
+// exhaustPorts lets a node open no new outgoing connection.
+func exhaustPorts(r *rig, n *lab.Node) {
+	const setting = "/proc/sys/net/ipv4/ip_local_reserved_ports"
+	r.mustRun(n, "echo 32768-60999 >"+setting)
+	r.sleep(4 * long)
+	r.tryRun(n, "echo >"+setting)
+}
+
 // exhaustDescriptors lets a node's daemons open no file or socket, as a full file table does.
-func exhaustDescriptors(r *rig, n *lab.Node) {
+func exhaustDescriptors(r *rig, n *lab.Node) { r.limitDaemons(n, unix.RLIMIT_NOFILE, 3) }
+
+// exhaustMemory imitates the commit limit of vm.overcommit_memory=2, which leaves root 8 MiB. Each agent gets that
+// much, and the daemons nothing.
+func exhaustMemory(r *rig, n *lab.Node) { r.limitDaemons(n, unix.RLIMIT_DATA, 8<<20) }
+
+func (r *rig) limitDaemons(n *lab.Node, resource int, value uint64) {
 	for _, name := range r.stack.processes {
 		var limit unix.Rlimit
 		pid := r.signalProcess(n, name, 0)
-		r.must(unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &limit))
-		r.must(unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: limit.Max}, nil))
-		defer func() { _ = unix.Prlimit(pid, unix.RLIMIT_NOFILE, &limit, nil) }() // it may have exited
+		r.must(unix.Prlimit(pid, resource, nil, &limit))
+		r.must(unix.Prlimit(pid, resource, &unix.Rlimit{Cur: value, Max: limit.Max}, nil))
+		defer func() { _ = unix.Prlimit(pid, resource, &limit, nil) }() // it may have exited
 	}
 	r.sleep(2 * long)
+}
+
+// exhaustPIDs leaves a node room for only so many more processes and threads, as an application's thread leak does.
+func exhaustPIDs(spare int, span time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		if span > time.Minute {
+			r.takeOut(n)
+		}
+		cgroup, err := room.CreatePidsCgroup()
+		r.must(err)
+		defer cgroup.Close()
+		processes, _ := n.Processes() // fails only while the node is losing power
+		for i, p := range processes {
+			if i > 0 && p.Name != "matrix-workload" { // like the lab's init, it would crash for lack of a thread
+				_ = os.WriteFile(cgroup.Name()+"/cgroup.procs", fmt.Append(nil, p.PID), 0) // it may have exited
+			}
+		}
+		limit := "0" // the leak also takes what others release
+		if spare > 0 {
+			limit = fmt.Sprintf("$(($(cat pids.current) + %d))", spare)
+		}
+		r.must(runInRoom(`cd "$1" && echo `+limit+" >pids.max", cgroup.Name()))
+		r.sleep(span)
+		r.must(os.WriteFile(cgroup.Name()+"/pids.max", []byte("max"), 0))
+	}
 }
 
 // replaceAgents removes the agents for longer than a monitor's interval, as a slow deployment does.

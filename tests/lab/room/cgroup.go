@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cgroupPattern names the cgroups of rooms. They are children of the cgroup of the program that made the room.
+// cgroupPattern names the cgroups of rooms.
 const cgroupPattern = "holdfast-lab.*"
 
 // cgroupMounts are where the cgroup v2 hierarchy is on unified and on hybrid systems. The lab never mounts it outside a
@@ -39,28 +39,48 @@ func ownCgroup() (string, error) {
 // cgroupLock marks the room's cgroup as in use until this process exits.
 var cgroupLock *os.File
 
-// Cgroup returns a cgroup below which the room may create others. Like the scratch directory it outlives the room's
+// Cgroup returns a child of this program's cgroup, below which the room may create others. It outlives the room's
 // namespaces: the process outside removes it, or the next run does if that process was killed.
 var Cgroup = sync.OnceValues(func() (string, error) {
 	parent, err := ownCgroup()
 	if err != nil {
 		return "", err
 	}
+	if cgroupLock, err = createCgroup(parent); err != nil {
+		return "", err
+	}
+	return cgroupLock.Name(), nil
+})
+
+// CreatePidsCgroup returns a new cgroup that has pids.max. Once it is closed and empty, it is removed like Cgroup.
+func CreatePidsCgroup() (*os.File, error) { return createCgroup(findPidsHierarchy()) }
+
+func findPidsHierarchy() string {
+	const v1 = "/sys/fs/cgroup/pids"
+	if _, err := os.Stat(v1); err == nil {
+		return v1
+	}
+	return cgroupMounts[0]
+}
+
+// createCgroup returns the locked directory of a new cgroup.
+func createCgroup(parent string) (lock *os.File, err error) {
 	// Another run's sweep may take the new directory before it is locked.
 	for range 5 {
 		var dir string
 		if dir, err = os.MkdirTemp(parent, cgroupPattern); err != nil {
 			break
 		}
-		if cgroupLock, err = lockDir(dir); err != nil {
+		if lock, err = lockDir(dir); err != nil {
 			continue
 		}
-		if err = os.Chmod(cgroupLock.Name(), 0o755); err == nil {
-			return dir, nil
+		if err = os.Chmod(dir, 0o755); err == nil {
+			return lock, nil
 		}
+		lock.Close()
 	}
-	return "", fmt.Errorf("cannot create a cgroup: %w", err)
-})
+	return nil, fmt.Errorf("cannot create a cgroup: %w", err)
+}
 
 // RemoveCgroup removes an empty cgroup and its descendants.
 func RemoveCgroup(dir string) error {
@@ -78,10 +98,13 @@ func RemoveCgroup(dir string) error {
 
 // sweepCgroups removes the cgroups of rooms that have ended.
 func sweepCgroups() {
-	parent, err := ownCgroup()
-	if err != nil {
-		return
+	sweepCgroupsIn(findPidsHierarchy())
+	if parent, err := ownCgroup(); err == nil {
+		sweepCgroupsIn(parent)
 	}
+}
+
+func sweepCgroupsIn(parent string) {
 	dirs, _ := filepath.Glob(filepath.Join(parent, cgroupPattern)) // the pattern is valid
 	for _, dir := range dirs {
 		if lock, err := lockDir(dir); err == nil {
