@@ -108,8 +108,8 @@ func (w walDirectory) parseSample(start uint64, data []byte) walSample {
 		}
 		continued := uint64(binary.NativeEndian.Uint32(header[16:])) // xlp_rem_len
 		for next := w.skipHeader(page) + (continued+7)&^7; next < page+walPageSize; {
-			r, ok := w.parseRecord(next, data[min(next-start, uint64(len(data))):])
-			if !ok {
+			r, previous, ok := w.parseRecord(next, data[min(next-start, uint64(len(data))):])
+			if !ok || !w.continuesSample(s, r.start, previous) {
 				break
 			}
 			s.records, next = append(s.records, r), r.end
@@ -118,18 +118,28 @@ func (w walDirectory) parseSample(start uint64, data []byte) walSample {
 	return s
 }
 
-// parseRecord parses the record at the beginning of data, which is the WAL from a position on.
-func (w walDirectory) parseRecord(start uint64, data []byte) (r walRecord, ok bool) {
+// continuesSample checks the xl_prev of a record, because the checksum does not cover its position. After the end of
+// streamed WAL, a page has what was in the file before: the records of a recycled segment, or those before a fork.
+// A promotion repeats that page in the rest of the new segment, and pg_rewind copies it.
+func (w walDirectory) continuesSample(s walSample, start, previous uint64) bool {
+	if len(s.records) > 0 && w.skipHeader(s.end()) == start {
+		return previous == s.records[len(s.records)-1].start
+	}
+	return start-previous <= w.segmentSize
+}
+
+// parseRecord parses the record at the beginning of data, which is the WAL from a position on. previous is xl_prev.
+func (w walDirectory) parseRecord(start uint64, data []byte) (r walRecord, previous uint64, ok bool) {
 	if len(data) < recordHeaderSize {
-		return r, false
+		return r, 0, false
 	}
 	size := uint64(binary.NativeEndian.Uint32(data))
 	if size < recordHeaderSize || size > uint64(len(data)) {
-		return r, false
+		return r, 0, false
 	}
 	r = walRecord{start: start, end: w.advance(start, (size+7)&^7)}
 	if r.end-start > uint64(len(data)) {
-		return r, false
+		return r, 0, false
 	}
 	var body []byte
 	for position := start; position < r.end; {
@@ -139,7 +149,5 @@ func (w walDirectory) parseRecord(start uint64, data []byte) (r walRecord, ok bo
 	}
 	table := crc32.MakeTable(crc32.Castagnoli)
 	r.checksum = crc32.Update(crc32.Checksum(body[recordHeaderSize:size], table), table, body[:20])
-	// The rest of the last page can have records from the file's previous use. Only xl_prev reveals those.
-	previous := binary.NativeEndian.Uint64(body[8:])
-	return r, r.checksum == binary.NativeEndian.Uint32(body[20:]) && start-previous <= w.segmentSize
+	return r, binary.NativeEndian.Uint64(body[8:]), r.checksum == binary.NativeEndian.Uint32(body[20:])
 }

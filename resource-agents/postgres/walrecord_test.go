@@ -64,6 +64,17 @@ func TestSample_HasTheRecordsOfPgWaldump(t *testing.T) {
 		}
 	}
 
+	// Streaming has ended in the middle of a page that has a copy of an earlier one.
+	for _, r := range sample.records {
+		if (2*r.end-r.start)/walPageSize == r.start/walPageSize {
+			streamed := data[:r.end-sample.start]
+			stale := streamed[r.start-sample.start:]
+			if s := w.parseSample(sample.start, slices.Concat(streamed, stale)); s.end() != r.end {
+				t.Fatalf("WAL that ends at %X has a stale record up to %X", r.end, s.end())
+			}
+		}
+	}
+
 	recycled := sample.start + w.segmentSize
 	binary.NativeEndian.PutUint64(data[8:], recycled)
 	if old := w.parseSample(recycled, data); old.records != nil {
