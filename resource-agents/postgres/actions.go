@@ -274,7 +274,7 @@ func monitor(ctx context.Context, x *instance) error {
 
 // publishStopped tells the others that a recorded member runs no server, as after a boot or a crash. They would wait
 // for it until it is started, which a node in standby never does. Nor may a constraint have the primary demoted for
-// such a node.
+// such a node, or the read address move there before a monitor has checked its data.
 func (x lifecycle) publishStopped(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -282,8 +282,14 @@ func (x lifecycle) publishStopped(ctx context.Context) {
 	if err != nil || c.record.Generation == 0 {
 		return
 	}
-	if all, _ := x.peers().members(ctx); len(others(all, x.node)) > 0 { // or there is no primary to protect
+	all, _ := x.peers().members(ctx)
+	if len(others(all, x.node)) > 0 { // or there is no primary to protect
 		x.scores().withdraw(ctx)
+	}
+	if m := x.snapshot(c, all).Member(c.record.Primary); m.Node != x.node && m.Primary && !m.Dead {
+		if err := x.stack.publish(ctx, x.node, arbitration.UnfitAttribute(x.rsc), "1", false); err != nil {
+			x.call.Logf("cannot keep the read address off this node: %v", err)
+		}
 	}
 	if slices.Contains(c.record.Members, x.node) {
 		if err := x.peers().publish(ctx, arbitration.Member{Node: x.node, Dead: true}); err != nil {

@@ -72,3 +72,16 @@ func TestDemote_WithdrawsTheScoreOfACrashedServerOnlyAfterAFailedPromotion(t *te
 		}
 	}
 }
+
+func TestReadAddress_AvoidsARebootedNodeUntilItIsMonitored(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	isUnfit := func() bool { return c.attr(nodeB, arbitration.UnfitAttribute(testResource)) != "" }
+	c.powerOff(nodeB)
+	c.meta["interval"] = "0"
+	_ = c.try(nodeB, "monitor") // the probe finds no server
+	delete(c.meta, "interval")
+	if c.powerOn(nodeB); !isUnfit() {
+		t.Fatal("a server that has only started may get the read address")
+	}
+	c.await("the replica serves reads", func() bool { return !isUnfit() })
+}
