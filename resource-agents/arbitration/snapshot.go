@@ -138,5 +138,15 @@ func (s Snapshot) NeedsLogin(node string) bool {
 func (s Snapshot) ServesReads(node string) bool {
 	m, h := s.Member(node), s.Health[node]
 	return m.Primary || m.Term != 0 && s.Kinds[strings.ToLower(node)] != Delayed && h.Stream != Disconnected &&
-		h.Replay != ReplayStuck && h.Disk != DiskHung && !h.Retained && s.Readiness().Unreachable(node) == ""
+		h.Replay != ReplayStuck && h.Disk != DiskHung && !h.Retained && s.Readiness().Unreachable(node) == "" &&
+		!s.isLeftBehind(node)
+}
+
+// isLeftBehind reports whether the primary commits without a replica, and does not see it receive WAL. The replica
+// itself takes a minute to notice a dead connection.
+func (s Snapshot) isLeftBehind(node string) bool {
+	primary, report := s.Member(s.Record.Primary), s.Health[s.Record.Primary]
+	return primary.Primary && !primary.Dead && report.Primary && !slices.Contains(s.Record.Members, node) &&
+		s.Health[node].Position < report.Position && // or it has reconnected since that report
+		!slices.ContainsFunc(report.Senders, func(x Sender) bool { return x.Node == node && !x.Stalled })
 }

@@ -214,3 +214,18 @@ func TestScore_AFailedCandidateSitsOutOnlyForABetterOne(t *testing.T) {
 		t.Error("a candidate is ruled out, although the other has failed as often")
 	}
 }
+
+func TestServesReads_OutsideTheQuorumOnlyWhileItReceives(t *testing.T) {
+	s := healthy()
+	s.Record.Members = []string{"n1", "n3"}
+	for sender, want := range map[Sender]bool{{Node: "n2"}: true, {Node: "n2", Stalled: true}: false, {}: false} {
+		s.Health["n1"] = Health{Primary: true, Position: 9, Senders: []Sender{sender}}
+		if s.Health["n2"] = (Health{Position: 9}); !s.ServesReads("n2") {
+			t.Errorf("with the sender %+v, n2 is refused although it has all WAL", sender)
+		}
+		s.Health["n2"] = Health{Position: 8}
+		if s.ServesReads("n2") != want || !s.ServesReads("n3") {
+			t.Errorf("with the sender %+v, want %t for n2 and true for n3", sender, want)
+		}
+	}
+}
