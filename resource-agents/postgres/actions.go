@@ -329,6 +329,10 @@ func notify(ctx context.Context, x *instance) error {
 	// After a planned stop of the primary, replicas at other sites need not wait any longer.
 	vacant := after && next == "" && x.call.Duration("site_wait") > 0
 	switch {
+	case !after && what == "start" && x.isPostgres() && !x.diskWatch().isHung() && x.process().postmaster() != 0 &&
+		!x.engine.standby():
+		x.pg().terminateSenders(ctx, strings.Fields(x.call.Meta("notify_start_uname")))
+		return nil
 	case !after && what != "promote" && !early, after && what == "demote" && !vacant, x.diskWatch().isHung():
 		return nil
 	case x.lifecycle().resting():

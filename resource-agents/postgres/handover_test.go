@@ -3,6 +3,8 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"strconv"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -84,4 +86,18 @@ func TestReadAddress_AvoidsARebootedNodeUntilItIsMonitored(t *testing.T) {
 		t.Fatal("a server that has only started may get the read address")
 	}
 	c.await("the replica serves reads", func() bool { return !isUnfit() })
+}
+
+// A stopped WAL receiver stands for one whose machine has lost power: neither closes its connection.
+func TestNotify_EndsTheOldSenderOfAStartingNode(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	receiver, err := strconv.Atoi(c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
+	if err != nil || syscall.Kill(receiver, syscall.SIGSTOP) != nil {
+		t.Fatalf("cannot stop the WAL receiver %d: %v", receiver, err)
+	}
+	defer syscall.Kill(receiver, syscall.SIGCONT)
+	c.ask(nodeA, "select pg_logical_emit_message(true, '', repeat('x', 20000000))") // fills the socket
+	c.meta["notify_type"], c.meta["notify_operation"], c.meta["notify_start_uname"] = "pre", "start", nodeB
+	c.must(nodeA, "notify")
+	c.expect(nodeA, "select slot_name from pg_replication_slots where active", slot(nodeC))
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 )
@@ -19,6 +20,26 @@ func (x postgreSQL) receivers(ctx context.Context) (own uint64, list []receiver,
  extract(epoch from now() - backend_start)::int from pg_stat_replication order by 1`)
 	own, list = parseReceivers(out)
 	return own, list, err
+}
+
+// terminateSenders ends the WAL senders of nodes whose server is about to start. After a power loss, such a sender
+// stays until wal_sender_timeout. It would hold the slot, and pass for a replica that can confirm commits.
+func (x postgreSQL) terminateSenders(ctx context.Context, nodes []string) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	for _, node := range nodes {
+		// With a full socket, a sender blocks on its error message until the next signal.
+		for {
+			out, err := x.sql(ctx, "select pg_terminate_backend(active_pid) from pg_replication_slots "+
+				"where active and slot_name = "+quote(slot(node)))
+			if err != nil {
+				x.call.Logf("cannot terminate the old WAL sender of %s: %v", node, err)
+			}
+			if out == "" || pause(ctx, 20*time.Millisecond) != nil {
+				break
+			}
+		}
+	}
 }
 
 // heeded reports whether commits wait since the rule was changed. Where there was none, they do so only when the checkpointer has seen the new one, and
