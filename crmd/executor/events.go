@@ -15,7 +15,8 @@ import (
 // watchResource subscribes to the failure events of a resource that a recurring monitor has found running. The watch
 // ends when the resource's last recurring monitor is cancelled.
 func (e *Executor) watchResource(ctx context.Context, op Op, out Outcome) {
-	if !op.IsRecurringMonitor() || out.Status != lrm.Done || out.RC.Effective() != lrm.RCOK {
+	rc := out.RC.Effective()
+	if !op.IsRecurringMonitor() || out.Status != lrm.Done || rc != lrm.RCOK && rc != lrm.RCPromoted {
 		return
 	}
 	source, ok := e.findEventSource(op)
@@ -48,6 +49,9 @@ func (e *Executor) findEventSource(op Op) (trigger.Source, bool) {
 	case op.Type == "script":
 		service, ok := proc.ReadService(e.cfg.RscTmp, cmp.Or(op.Instance, op.Rsc))
 		return trigger.Process(service.PID, service.Start), ok
+	case op.Type == "postgres":
+		service, ok := proc.ReadService(e.cfg.RscTmp, cmp.Or(op.Instance, op.Rsc))
+		return trigger.Crash(service.PID, service.Start, op.Params["pgdata"]+"/postmaster.pid"), ok
 	case op.Type == "vip":
 		text, _, _ := strings.Cut(op.Params["ip"], "/")
 		ip, err := netip.ParseAddr(text)

@@ -25,6 +25,19 @@ func Process(pid int, start uint64) Source {
 		}}
 }
 
+// Crash is Process for one that removes a lock file when it exits cleanly. That exit is ignored, so that a recovery
+// does not race with every restart by hand.
+func Crash(pid int, start uint64, lockFile string) Source {
+	exit := Process(pid, start)
+	return Source{ID: exit.ID, Watch: func(ctx context.Context, notify func()) error {
+		return exit.Watch(ctx, func() {
+			if _, err := os.Lstat(lockFile); err == nil {
+				notify()
+			}
+		})
+	}}
+}
+
 // PIDFile watches the process that a PID file names now. It returns false if the file names none.
 func PIDFile(path string) (Source, bool) {
 	raw, err := os.ReadFile(path)

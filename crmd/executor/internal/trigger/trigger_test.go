@@ -128,3 +128,15 @@ func TestAddresses_ReportsOnlyTheRemovedAddress(t *testing.T) {
 		t.Errorf("no event for an address that was already gone: %v", err)
 	}
 }
+
+func TestCrash_IgnoresACleanExit(t *testing.T) {
+	const otherStart = 1 // so the process counts as exited, and its PID as reused
+	dir := t.TempDir()
+	for lockFile, want := range map[string]bool{dir: true, dir + "/removed": false} {
+		var got bool
+		err := Crash(os.Getpid(), otherStart, lockFile).Watch(t.Context(), func() { got = true })
+		if err != nil || got != want {
+			t.Errorf("%s: notified %t, error %v", lockFile, got, err)
+		}
+	}
+}
