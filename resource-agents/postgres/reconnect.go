@@ -38,6 +38,13 @@ const CheckPrimaryFlag = "--check-postgres-primary"
 // checkTimeout limits each query of the check.
 const checkTimeout = 15 * time.Second
 
+// After a lost connection, the check waits for a primary that may be restarting. If it failed at once, the server would
+// sleep for wal_retrieve_retry_interval, and commits would hang meanwhile.
+const (
+	restartGrace = 5 * time.Second
+	restartPoll  = 250 * time.Millisecond
+)
+
 // agentProgram returns the path of this program. Tests replace it.
 var agentProgram = os.Executable
 
@@ -78,7 +85,8 @@ func CheckPrimary(ctx context.Context, p ocf.Process) int {
 		return int(ocf.ErrArgs)
 	}
 	serviceFile, _ := p.Env("PGSERVICEFILE")
-	check := reconnectCheck{timelineFiles{&instance{data: "."}}, p.Args[0], readPrimaryConninfo()}
+	check := reconnectCheck{files: timelineFiles{&instance{data: "."}}, psql: p.Args[0],
+		conninfo: readPrimaryConninfo()}
 	if err := check.run(ctx, serviceFile, p.Args[1]); err != nil {
 		fmt.Fprintf(p.Stderr, "holdfast: cannot reconnect to the primary: %v\n", err)
 		return int(ocf.ErrGeneric)
@@ -89,6 +97,7 @@ func CheckPrimary(ctx context.Context, p ocf.Process) int {
 type reconnectCheck struct {
 	files          timelineFiles
 	psql, conninfo string
+	retryUntil     time.Time
 }
 
 var conninfoSetting = regexp.MustCompile(`(?m)^\s*primary_conninfo\s*=\s*'((?:[^']|'')*)'`)
@@ -112,8 +121,11 @@ func (c reconnectCheck) run(ctx context.Context, serviceFile, wanted string) err
 		return err
 	}
 	defer f.Close()
-	if readReconnectState(f) == reconnectUnchecked {
+	switch readReconnectState(f) {
+	case reconnectUnchecked:
 		return nil
+	case reconnectAllowed:
+		c.retryUntil = time.Now().Add(restartGrace)
 	}
 	if err := writeReconnectState(f, reconnectBlocked); err != nil {
 		return err
@@ -153,6 +165,9 @@ func (c reconnectCheck) compare(ctx context.Context, wanted string) error {
 		return nil
 	}
 	primary, err := identifyServer(ctx, c.query)
+	for err != nil && time.Now().Before(c.retryUntil) && pause(ctx, restartPoll) == nil {
+		primary, err = identifyServer(ctx, c.query)
+	}
 	if err != nil {
 		return err
 	}

@@ -62,6 +62,27 @@ func TestReconnect_DoesNotHoldUpAFailover(t *testing.T) {
 	})
 }
 
+func TestReconnect_WaitsForTheRestartOfAPrimaryOnlyOnce(t *testing.T) {
+	for _, state := range []reconnectState{reconnectAllowed, reconnectBlocked} {
+		t.Chdir(t.TempDir())
+		for name, text := range map[string]string{
+			"postgresql.auto.conf": "primary_conninfo = 'service=" + serviceName + "'\n",
+			"service":              serviceHeader + string(state) + "\n",
+			"psql":                 "#!/bin/sh\n[ -e up ] || { : >up; exit 2; }\necho '7|1|0/100|'\n",
+		} {
+			if err := os.WriteFile(name, []byte(text), 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		check := reconnectCheck{files: timelineFiles{&instance{data: "."}}, psql: "./psql",
+			conninfo: readPrimaryConninfo()}
+		err := check.run(t.Context(), "service", "000000010000000000000001")
+		if (err == nil) != (state == reconnectAllowed) {
+			t.Errorf("after the state %q: got %v", state, err)
+		}
+	}
+}
+
 func TestReadPrimaryConninfo(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]string{
