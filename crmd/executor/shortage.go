@@ -15,10 +15,11 @@ func (e *Executor) Shortage() error { return e.runner.Shortage() }
 
 // runAgent does not take a passing shortage on the host for a failure of the resource: its stop would fail too.
 func (e *Executor) runAgent(ctx context.Context, op Op, c ocfexec.Command) (ocfexec.Exit, error) {
-	c.Shortage = &ocfexec.ShortagePolicy{MaxDelay: c.Timeout,
+	c.Shortage = &ocfexec.ShortagePolicy{MaxDelay: min(c.Timeout, ocfexec.MaxShortageDelay),
+		IsUrgent: op.Task == "stop" || op.Task == "demote", // quorum or a ticket may be lost
 		MayRetry: func(x ocfexec.Exit) bool { return isRetryableFailure(op, x.Code) }}
 	if op.IntervalMs > 0 {
-		c.Shortage.MaxDelay = max(c.Timeout, ocfexec.MaxCheckDelay)
+		c.Shortage.MaxDelay = ocfexec.MaxShortageDelay
 	}
 	for {
 		x, err := e.runner.Exec(ctx, c)

@@ -48,7 +48,7 @@ const searchPath = "/usr/sbin:/usr/bin:/sbin:/bin"
 
 // probe runs the probe of a resource again and again, until the resource stops.
 func (s *Supervisor) probe(ctx context.Context, rsc string, c supervise.Config, p *probe) {
-	shortage := ocfexec.ShortagePolicy{MaxDelay: ocfexec.MaxCheckDelay,
+	shortage := ocfexec.ShortagePolicy{MaxDelay: ocfexec.MaxShortageDelay,
 		MayRetry: func(x ocfexec.Exit) bool { return x.Code != 0 }}
 	for {
 		select {

@@ -1,6 +1,7 @@
 package ocfexec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,8 @@ var ErrExhausted = errors.New("the host is out of resources")
 type ShortagePolicy struct {
 	// MaxDelay is when the last attempt is made, however little room there is.
 	MaxDelay time.Duration
+	// IsUrgent lets the first attempt begin at once, even during a known shortage.
+	IsUrgent bool
 	// MayRetry reports whether a run has failed, and can be repeated.
 	MayRetry func(Exit) bool
 }
@@ -27,9 +30,9 @@ const (
 	headroomMemory = 64 << 20
 )
 
-// MaxCheckDelay is how long a recurring check of a service waits for the end of a shortage. The service lacks the same
+// MaxShortageDelay is how long a service's agent or check waits for the end of a shortage. The service lacks the same
 // resources and may be down, so a lasting shortage has to end in a recovery, even if that takes a fence.
-const MaxCheckDelay = time.Minute
+const MaxShortageDelay = time.Minute
 
 // shortage is the last time that the runner lacked something of its own.
 type shortage struct {
@@ -67,15 +70,14 @@ func isExhaustion(err error) bool {
 // While the host is out of resources, the start is retried for as long as the command's timeout, or as its
 // ShortagePolicy says. The command still gets the whole timeout afterwards.
 func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
-	deadline, attempt := time.Now().Add(c.Timeout), r.execOnce
-	if c.Shortage != nil {
-		deadline, attempt = time.Now().Add(c.Shortage.MaxDelay), r.execWithHeadroom
-	}
+	policy := cmp.Or(c.Shortage, &ShortagePolicy{MaxDelay: c.Timeout})
+	deadline, isUrgent := time.Now().Add(policy.MaxDelay), policy.IsUrgent
 	for pause := 10 * time.Millisecond; time.Now().Before(deadline); pause = min(2*pause, time.Second) {
-		x, err := attempt(ctx, c)
+		x, err := r.execWithHeadroom(ctx, c, isUrgent)
 		if !isExhaustion(err) {
 			return x, err
 		}
+		isUrgent = false
 		r.isExhausted.Store(true)
 		r.noteShortage("delayed an agent", fmt.Errorf("%w: %w", ErrExhausted, err))
 		if !x.Started.IsZero() && !time.Now().Before(deadline) { // it has run, and used up the time
@@ -98,8 +100,11 @@ func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
 }
 
 // execWithHeadroom checks the headroom only on a suspicion, because that costs more than most agents.
-func (r *Runner) execWithHeadroom(ctx context.Context, c Command) (Exit, error) {
-	if r.isExhausted.Load() {
+func (r *Runner) execWithHeadroom(ctx context.Context, c Command, isUrgent bool) (Exit, error) {
+	if c.Shortage == nil {
+		return r.execOnce(ctx, c)
+	}
+	if !isUrgent && r.isExhausted.Load() {
 		if err := r.checkHeadroom(); err != nil {
 			return Exit{}, err
 		}

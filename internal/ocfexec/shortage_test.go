@@ -73,7 +73,7 @@ func TestExec_RepeatsAFailureOnlyAfterAShortage(t *testing.T) {
 			failHeadroomChecks(t, c.failedChecks)
 			r, runs := startRunner(t, ""), filepath.Join(t.TempDir(), "runs")
 			command := sh("echo >>" + runs + "; exit $(wc -l <" + runs + ")")
-			command.Shortage = &ShortagePolicy{c.maxDelay, func(Exit) bool { return c.mayRetry }}
+			command.Shortage = &ShortagePolicy{MaxDelay: c.maxDelay, MayRetry: func(Exit) bool { return c.mayRetry }}
 			if x := run(t, r, command); x.Code != c.runs || (r.Shortage() != nil) != (c.runs > 1) {
 				t.Errorf("%d runs, shortage %v", x.Code, r.Shortage())
 			}
@@ -87,10 +87,14 @@ func TestExec_RepeatsAFailureOnlyAfterAShortage(t *testing.T) {
 func TestExec_RunsDespiteALastingShortage(t *testing.T) {
 	failHeadroomChecks(t, math.MaxInt)
 	r, command := startRunner(t, ""), sh("exit 7")
-	command.Shortage = &ShortagePolicy{100 * time.Millisecond, func(Exit) bool { return true }}
+	command.Shortage = &ShortagePolicy{MaxDelay: 100 * time.Millisecond, MayRetry: func(Exit) bool { return true }}
 	for range 2 { // the second one begins with a check
 		if x := run(t, r, command); x.Code != 7 {
 			t.Errorf("exit status %d", x.Code)
 		}
+	}
+	command.Shortage = &ShortagePolicy{MaxDelay: time.Hour, IsUrgent: true, MayRetry: func(Exit) bool { return false }}
+	if x := run(t, r, command); x.Code != 7 {
+		t.Errorf("an urgent command has the exit status %d", x.Code)
 	}
 }
