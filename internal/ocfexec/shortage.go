@@ -24,10 +24,10 @@ type ShortagePolicy struct {
 	MayRetry func(Exit) bool
 }
 
-// The headroom is enough for any agent, in practice. A Go program commits about 40 MiB at its start.
+// The headroom is enough for any agent, in practice. Our own need almost 80 MiB, mostly for the Go runtime.
 const (
 	headroomPIDs   = 16
-	headroomMemory = 64 << 20
+	headroomMemory = 128 << 20
 )
 
 // MaxShortageDelay is how long a service's agent or check waits for the end of a shortage. The service lacks the same
