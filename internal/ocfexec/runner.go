@@ -41,7 +41,7 @@ type Runner struct {
 	oomReset bool
 	null     *os.File
 	shortage atomic.Pointer[shortage]
-	// isExhausted is set from a lack of resources until checkHeadroom succeeds.
+	// isExhausted is set from a lack of resources until checkHeadroom succeeds, or a last attempt has run.
 	isExhausted   atomic.Bool
 	headroomCheck sync.Mutex
 

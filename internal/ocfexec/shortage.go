@@ -92,6 +92,7 @@ func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
 		}
 	}
 	x, err := r.execOnce(ctx, c)
+	r.isExhausted.Store(isExhaustion(err)) // a host may stay short of headroom for good, and still run its agents
 	if isExhaustion(err) {
 		err = fmt.Errorf("%w: %w", ErrExhausted, err)
 		r.noteShortage("cannot start an agent", err)

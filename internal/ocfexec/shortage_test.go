@@ -88,12 +88,16 @@ func TestExec_RunsDespiteALastingShortage(t *testing.T) {
 	failHeadroomChecks(t, math.MaxInt)
 	r, command := startRunner(t, ""), sh("exit 7")
 	command.Shortage = &ShortagePolicy{MaxDelay: 100 * time.Millisecond, MayRetry: func(Exit) bool { return true }}
-	for range 2 { // the second one begins with a check
-		if x := run(t, r, command); x.Code != 7 {
-			t.Errorf("exit status %d", x.Code)
-		}
+	if x := run(t, r, command); x.Code != 7 {
+		t.Errorf("exit status %d", x.Code)
 	}
-	command.Shortage = &ShortagePolicy{MaxDelay: time.Hour, IsUrgent: true, MayRetry: func(Exit) bool { return false }}
+	r.isExhausted.Store(true)
+	command.Shortage.MayRetry = func(Exit) bool { return false }
+	if x := run(t, r, command); x.Code != 7 || r.isExhausted.Load() {
+		t.Errorf("exit status %d; later commands still wait: %t", x.Code, r.isExhausted.Load())
+	}
+	r.isExhausted.Store(true)
+	command.Shortage.MaxDelay, command.Shortage.IsUrgent = time.Hour, true
 	if x := run(t, r, command); x.Code != 7 {
 		t.Errorf("an urgent command has the exit status %d", x.Code)
 	}
