@@ -24,7 +24,7 @@ type ShortagePolicy struct {
 	MayRetry func(Exit) bool
 }
 
-// The headroom is enough for any agent, in practice. Our own need almost 80 MiB, mostly for the Go runtime.
+// The headroom is an estimate. Our own agents need almost 80 MiB, mostly for the Go runtime.
 const (
 	headroomPIDs   = 16
 	headroomMemory = 128 << 20
@@ -117,8 +117,8 @@ func (r *Runner) execWithHeadroom(ctx context.Context, c Command, isUrgent bool)
 	return x, err
 }
 
-// checkHeadroom takes the headroom for a moment, which tests all limits of the kernel and of cgroups at once. Each
-// process is killed immediately, and keeps its PID as a zombie.
+// checkHeadroom takes the headroom for a moment, which tests the PID limits and the commit limit, but not free memory.
+// Each process is killed immediately, and keeps its PID as a zombie.
 func (r *Runner) checkHeadroom() error {
 	r.headroomCheck.Lock() // concurrent checks would take each other's room
 	defer r.headroomCheck.Unlock()
