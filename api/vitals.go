@@ -292,6 +292,8 @@ const (
 type CertificateVitals struct {
 	Name string `json:"name"`
 	Ends int64  `json:"ends"` // Unix ms
+	// Begins is the start of its validity in Unix ms, 0 if unknown.
+	Begins int64 `json:"begins,omitempty" older:"omit"`
 	// Problem is why the last renewal has failed, "" when it has not. Both are renewed together; the node's tells it.
 	Problem string `json:"problem,omitempty"`
 }

@@ -76,7 +76,8 @@ func (c *certificates) vitals() []api.CertificateVitals {
 	id := c.keeper.Identity()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return []api.CertificateVitals{{Name: api.CertificateNode, Ends: id.Ends().UnixMilli(), Problem: c.problem}, {Name: api.CertificateCA, Ends: id.CAEnds.UnixMilli()}}
+	return []api.CertificateVitals{{Name: api.CertificateNode, Ends: id.Ends().UnixMilli(), Problem: c.problem},
+		{Name: api.CertificateCA, Begins: id.CA.NotBefore.UnixMilli(), Ends: id.CAEnds.UnixMilli()}}
 }
 
 // pathCertificate is where a node has its own certificate renewed by another one.

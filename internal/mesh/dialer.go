@@ -67,7 +67,7 @@ func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.C
 		return c, nil
 	}
 	config := &tls.Config{
-		Certificates: []tls.Certificate{id.Cert}, RootCAs: id.Pool, Time: id.Clock, ServerName: node,
+		Certificates: []tls.Certificate{id.Cert}, RootCAs: id.Pool, Time: id.VerifyTime, ServerName: node,
 		MinVersion: tls.VersionTLS13, NextProtos: d.pool.offer(protos),
 	}
 	c, err := race(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {

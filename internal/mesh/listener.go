@@ -75,7 +75,7 @@ func limitSilence(_, _ string, c syscall.RawConn) error {
 func (l *Listener) config() *tls.Config {
 	id := l.self.Identity()
 	return &tls.Config{
-		Certificates: []tls.Certificate{id.Cert}, ClientCAs: id.Pool, Time: id.Clock, MinVersion: tls.VersionTLS13,
+		Certificates: []tls.Certificate{id.Cert}, ClientCAs: id.Pool, Time: id.VerifyTime, MinVersion: tls.VersionTLS13,
 		ClientAuth: tls.VerifyClientCertIfGiven, NextProtos: l.pool.offer(l.names),
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if s.NegotiatedProtocol != Join && len(s.VerifiedChains) == 0 {

@@ -55,14 +55,21 @@ func (id *Identity) Now() time.Time {
 	return id.Clock()
 }
 
-// CheckClock returns an error if the node's certificate is not valid by its own clock.
+// VerifyTime is the time at which the certificates of peers must be valid. A clock from before the node's own
+// certificate is certainly wrong, as with a dead RTC battery, and must not keep the node out of the cluster. This
+// accepts nothing that a clock set to the certificate's start would not.
+func (id *Identity) VerifyTime() time.Time {
+	now, start := id.Now(), id.Cert.Leaf.NotBefore
+	if now.Before(start) {
+		return start
+	}
+	return now
+}
+
+// CheckClock returns an error if the node's certificate has expired by its own clock.
 func (id *Identity) CheckClock() error {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
-	switch now, start := id.Now(), id.Cert.Leaf.NotBefore; {
-	case now.Before(start):
-		return fmt.Errorf("the clock of %s shows %s, before the start of its certificate (%s)", id.Name, day(now),
-			start.UTC().Format(time.RFC3339))
-	case now.After(id.Ends()):
+	if now := id.Now(); now.After(id.Ends()) {
 		return fmt.Errorf("the certificate of this node, %s, expired on %s by its clock, which shows %s", id.Name,
 			day(id.Ends()), day(now))
 	}

@@ -147,7 +147,7 @@ func greet(ctx context.Context, self *pki.Identity, node string, to Endpoint, pr
 		NextProtos:         []string{proto},
 		InsecureSkipVerify: true, // the certificate has no DNS name
 		VerifyConnection: func(s tls.ConnectionState) error {
-			return pki.VerifyRemote(s.PeerCertificates[0], self.Pool, self.Now(), node)
+			return pki.VerifyRemote(s.PeerCertificates[0], self.Pool, self.VerifyTime(), node)
 		}})
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	var greeting [1]byte
@@ -221,7 +221,7 @@ const handshakeTimeout = 10 * time.Second
 // Accept greets a cluster node. It returns no link for a probe, which a draining daemon answers with no.
 func Accept(ctx context.Context, raw net.Conn, self *pki.Identity, draining bool) (*Link, error) {
 	conn := tls.Server(raw, &tls.Config{Certificates: []tls.Certificate{self.Cert}, MinVersion: tls.VersionTLS13,
-		NextProtos: []string{protoLink, protoProbe}, SessionTicketsDisabled: true, Time: self.Clock,
+		NextProtos: []string{protoLink, protoProbe}, SessionTicketsDisabled: true, Time: self.VerifyTime,
 		// Only the certificates of cluster nodes are valid for clients.
 		ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: self.Pool})
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)

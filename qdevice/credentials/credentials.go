@@ -146,12 +146,12 @@ func verify(certs []*x509.Certificate, ca *x509.Certificate, name string) (expir
 		between.AddCert(c)
 	}
 	o := x509.VerifyOptions{Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
-	_, err = leaf.Verify(o)
-	var invalid x509.CertificateInvalidError
-	if errors.As(err, &invalid) && invalid.Reason == x509.Expired && time.Now().After(leaf.NotAfter) {
+	o.CurrentTime = time.Now()
+	if expired = o.CurrentTime.After(leaf.NotAfter); expired {
 		o.CurrentTime = leaf.NotAfter
-		_, err = leaf.Verify(o)
-		return true, err
+	} else if o.CurrentTime.Before(leaf.NotBefore) { // a dead RTC battery must not cost the vote
+		o.CurrentTime = leaf.NotBefore
 	}
-	return false, err
+	_, err = leaf.Verify(o)
+	return expired, err
 }

@@ -76,11 +76,19 @@ var clockJump = Rule{
 	Name:  "clock.jump",
 	Title: "the clock was stepped",
 	Doc: "Compares the wall clock with the monotonic clock every second. Holdfast's timeouts do not depend on the " +
-		"wall clock; logs, date rules, failure-timeout and certificates do.",
+		"wall clock; logs, date rules, failure-timeout and certificates do. " +
+		"A date before the cluster was created raises it too.",
 	Clear:      10 * time.Minute,
 	Thresholds: []Threshold{{"jump", "ms", 500, "a step of this size, forwards or backwards"}},
 	Advice:     []string{"Let chrony or ntpd slew the clock, and step it only at boot.", "A virtual machine that was suspended or migrated jumps as well."},
 	look: func(l *look) []Finding {
+		for _, c := range l.now.Certificates { // no jump is seen if the node has booted with that clock
+			if l.now.At < c.Begins {
+				day := func(at int64) string { return time.UnixMilli(at).UTC().Format(time.DateOnly) }
+				return []Finding{{Level: Warning, Evidence: []api.Evidence{fact("date", day(l.now.At), day(c.Begins))},
+					Summary: "the clock shows " + day(l.now.At) + ", before the cluster was created: set it"}}
+			}
+		}
 		j := l.now.Clock.Jump
 		if float64(max(j, -j)) < l.limit("jump") {
 			return nil

@@ -135,6 +135,9 @@ func TestDetect_OneSubjectEach(t *testing.T) {
 		{"failing probe", 1, func(_ int, v *api.Vitals) {
 			v.Processes = []api.ProcessVitals{{Resource: "db", PID: 812, Comm: "postgres", State: "S", Probe: "timeout", Failures: 5}}
 		}, []string{"0 +process.hung critical db: postgres[812]"}},
+		{"a clock from before the cluster", 1, func(_ int, v *api.Vitals) {
+			v.Certificates = []api.CertificateVitals{{Begins: v.At + 1, Ends: v.At + 1<<40}}
+		}, []string{"0 +clock.jump warning"}},
 		{"the clock jumps", 1, func(_ int, v *api.Vitals) { v.Clock.Jump = -3000 }, []string{"0 +clock.jump warning"}},
 		{"the throttle", 1, func(_ int, v *api.Vitals) {
 			v.Throttle = api.ThrottleVitals{Mode: "high", Inputs: []api.ThrottleInput{{Name: "load", Value: 169.1, Thresholds: []float64{1, 2, 3}, Mode: "high"}}}

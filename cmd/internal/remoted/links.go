@@ -223,7 +223,7 @@ func (d *Daemon) storeCertificate(_ context.Context, signed pki.Signed) (struct{
 	if key == nil {
 		return struct{}{}, errors.New("no certificate was requested")
 	}
-	err := pki.WriteRemote(d.cfg.Dirs.RemotePKI(), d.identity.Identity().Now(), d.node, signed, *key)
+	err := pki.WriteRemote(d.cfg.Dirs.RemotePKI(), d.identity.Identity().VerifyTime(), d.node, signed, *key)
 	if err == nil {
 		_, err = d.identity.Look()
 	}
