@@ -91,6 +91,9 @@ type watch struct {
 	events    int // the length of the fencing history at the last poll
 }
 
+// maxClockSkew is the difference between two nodes' clocks that hcs doctor accepts.
+const maxClockSkew = 2 * time.Second
+
 // decide returns the next step, and the incarnation to fence. A lost node is first left to crmd, whose request has the
 // delay that lets the more important of two nodes win a fence race.
 func (w *watch) decide(now time.Time, v *api.View, history []api.FenceEvent) (decision, api.Incarnation) {
@@ -104,7 +107,8 @@ func (w *watch) decide(now time.Time, v *api.View, history []api.FenceEvent) (de
 		if e.Action == "on" || e.State != api.FenceDone || !e.Result.Proven() {
 			continue
 		}
-		isLater := e.Result.Done >= w.at.UnixMilli()
+		// A time in the future shows that the clocks differ, and so says nothing about the order.
+		isLater := e.Result.Done >= w.at.UnixMilli() && e.Result.Done <= now.Add(maxClockSkew).UnixMilli()
 		switch {
 		case member != nil && isLater && (e.Incarnation == member.Incarnation ||
 			int64(member.Incarnation) >= w.at.UnixMicro()):

@@ -36,11 +36,13 @@ func TestDecide(t *testing.T) {
 		"only the daemon died":            {with(failed), event(api.FenceDone, earlier, 400), request},
 		"the fencer's clock is ahead":     {with(failed), event(api.FenceDone, earlier, 1400), request},
 		"fencing is in flight":            {with(failed), event(api.FenceExecuting, failed, 0), wait},
+		"the local clock is behind":       {with(9020e6), event(api.FenceDone, 8000e6, 9000), request},
 		"fenced and back":                 {with(rebooted), event(api.FenceDone, failed, 1005), confirmed},
 		"no quorum, so nothing is fenced": {api.View{Members: with(failed).Members}, nil, wait},
 	} {
-		w := watch{failure: f, idleSince: f.at}
-		if got, _ := w.decide(f.at, &c.view, c.history); got != c.want {
+		now := f.at.Add(30 * time.Second)
+		w := watch{failure: f, idleSince: now}
+		if got, _ := w.decide(now, &c.view, c.history); got != c.want {
 			t.Errorf("%s: decision %d, want %d", name, got, c.want)
 		}
 	}
