@@ -159,13 +159,14 @@ func (h *history) newest(target string, match func(e *api.FenceEvent) bool) *api
 	return found
 }
 
-// shots counts the times that target was fenced since then. A human's word is none, and operations that were
-// joined are one: they ended at the same time.
-func (h *history) shots(target string, since time.Time) int {
+// shots counts the times that target was fenced within the window. A human's word is none, and operations that were
+// joined are one: they ended at the same time. The window has two ends, or a clock that is behind would count all.
+func (h *history) shots(target string, now time.Time, window time.Duration) int {
 	ends := map[int64]bool{}
 	for i := range h.events {
 		e := &h.events[i]
-		if e.State == api.FenceDone && e.Follows == "" && e.Action != actionOn && strings.EqualFold(e.Target, target) && e.Result.Delegate != human && e.Result.Done >= since.UnixMilli() {
+		if e.State == api.FenceDone && e.Follows == "" && e.Action != actionOn && strings.EqualFold(e.Target, target) &&
+			e.Result.Delegate != human && now.Sub(time.UnixMilli(e.Result.Done)).Abs() <= window {
 			ends[e.Result.Done] = true
 		}
 	}

@@ -76,3 +76,15 @@ func TestHistory_MergeDoesNotDependOnTheOrder(t *testing.T) {
 	}
 	orders(all, nil)
 }
+
+func TestHistory_CountsNoOldFencesWithAClockThatIsBehind(t *testing.T) {
+	var h history
+	for _, hour := range []int64{100, 200, 300} {
+		h.put(time.Time{}, ended(fmt.Sprint(hour), hour*3600e3))
+	}
+	for second, want := range map[int64]int{0: 0, 300*3600 - 5: 1, 300*3600 + 5: 1} {
+		if got := h.shots("n1", time.Unix(second, 0), time.Hour); got != want {
+			t.Errorf("at %d s: %d fences, want %d", second, got, want)
+		}
+	}
+}

@@ -92,7 +92,7 @@ func (f *Fencer) quarantine(op *operation) {
 	if f.config.RateLimit <= 0 || op.req.Action != actionReboot {
 		return
 	}
-	if n := f.history.shots(op.req.Target, f.now.Add(-f.config.RateWindow)); n >= f.config.RateLimit {
+	if n := f.history.shots(op.req.Target, f.now, f.config.RateWindow); n >= f.config.RateLimit {
 		op.req.Action = actionOff
 		f.note(true, op, "%s is quarantined: fenced %d times within %v, so it is powered off instead of rebooted; "+
 			"find the cause, clean up its fencing history and power it on", op.req.Target, n, f.config.RateWindow)
