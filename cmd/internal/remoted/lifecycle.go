@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/logx"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/prealloc"
+	"github.com/holdfast-ha/holdfast/internal/realtime"
 	"github.com/holdfast-ha/holdfast/internal/sysrq"
 )
 
@@ -57,7 +59,10 @@ func serve(listen, level string) error {
 		os.Unsetenv(drainVariable)
 		signals <- syscall.SIGTERM
 	}
-	log, _, err := logx.New(os.Stderr, os.Stderr, level)
+	queue := realtime.NewLogQueue(os.Stderr)
+	stopLog := sync.OnceFunc(queue.Start())
+	defer stopLog()
+	log, _, err := logx.New(os.Stderr, queue, level)
 	if err != nil {
 		return configError{err}
 	}
@@ -113,6 +118,7 @@ func serve(listen, level string) error {
 	if <-stopRequested {
 		environment = append(environment, drainVariable+"=1")
 	}
+	stopLog()
 	return fmt.Errorf("cannot restart %s: %w", self, syscall.Exec(self, os.Args, environment))
 }
 
