@@ -82,7 +82,7 @@ func New(cfg Config) (*Daemon, error) {
 	if cfg.Network == nil {
 		d.cfg.Network = links.Host{}
 	}
-	read, err := node.ReadFile(cfg.Dirs)
+	read, err := node.ReadFileOrLastGood(cfg.Dirs, cfg.Log)
 	if err != nil {
 		return nil, err
 	}

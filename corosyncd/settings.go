@@ -3,6 +3,7 @@ package corosyncd
 import (
 	"fmt"
 	"hash/crc32"
+	"log/slog"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -19,7 +20,7 @@ import (
 
 // Scheduling is how the cluster file wants this daemon to run. A file with errors is reported by New.
 func Scheduling(dirs paths.Dirs) realtime.Scheduling {
-	f, err := node.ReadFile(dirs)
+	f, err := node.ReadFileOrLastGood(dirs, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return realtime.Scheduling{Realtime: true}
 	}

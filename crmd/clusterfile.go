@@ -1,6 +1,7 @@
 package crmd
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -18,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/daemon/node"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/paths"
 )
 
 // config is a cluster file with the sections that crmd reads of it. It is immutable.
@@ -171,6 +173,7 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 			return nil
 		}
 		if !written {
+			c.saveLocalEdit(old)
 			if err := atomicfile.Write(c.path, []byte(f.Text), 0o640); err != nil {
 				return err
 			}
@@ -187,6 +190,7 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 		}
 		c.log.Info("the cluster file has changed", "version", f.Version)
 	}
+	c.saveLastGood(f.Text)
 	if !c.behind {
 		return nil
 	}
@@ -197,6 +201,29 @@ func (c *clusterFile) take(ctx context.Context, f content.File) error {
 	}
 	c.behind = false
 	return nil
+}
+
+// saveLocalEdit keeps the text of the file that is about to be replaced, unless that is what the cluster had applied.
+func (c *clusterFile) saveLocalEdit(text []byte) {
+	if good, err := os.ReadFile(c.path + paths.LastGoodSuffix); err != nil || len(text) == 0 || bytes.Equal(text, good) {
+		return
+	}
+	path := c.path + paths.UnappliedSuffix
+	if atomicfile.Write(path, text, 0o600) == nil { // otherwise the replacement fails too, and is retried
+		c.log.Warn("replacing a cluster file that was edited but not applied", "saved", path)
+	}
+}
+
+// saveLastGood updates the copy for node.ReadFileOrLastGood.
+func (c *clusterFile) saveLastGood(text string) {
+	path := c.path + paths.LastGoodSuffix
+	if old, _ := os.ReadFile(path); string(old) == text { // an unreadable copy is replaced
+		return
+	}
+	if err := atomicfile.Write(path, []byte(text), 0o600); err != nil {
+		_ = os.Remove(path) // an outdated copy may have the wrong votes
+		c.log.Warn("cannot save a copy of the cluster file", "err", err)
+	}
 }
 
 // retimeRaft makes raft's election timeout follow the token of the file in force.

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
+	"github.com/holdfast-ha/holdfast/internal/paths"
 )
 
 // put replaces the cluster file.
@@ -174,6 +175,38 @@ func TestFile_PortsOfStoppedNodesAreTakenOver(t *testing.T) {
 		text, err := os.ReadFile(n.dirs.ClusterFile())
 		if err != nil || !strings.Contains(string(text), "fenced_port = 5999") {
 			t.Errorf("the file of %s is %s, %v", n.name, text, err)
+		}
+	}
+}
+
+func TestFile_AnInvalidEditDoesNotPreventARestart(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	c.up()
+	n := c.node("n1")
+	path := n.d.cfg.Dirs.ClusterFile()
+	read := func(suffix string) string {
+		text, _ := os.ReadFile(path + suffix)
+		return string(text)
+	}
+	if err := n.put("\n# applied\n"); err != nil {
+		t.Fatal(err)
+	}
+	c.until("there is a copy", func() bool { return strings.HasSuffix(read(paths.LastGoodSuffix), "# applied\n") })
+	if text := read(paths.UnappliedSuffix); text != "" {
+		t.Errorf("an outdated file was saved as an edit: %s", text)
+	}
+	good := read("")
+	for _, mistake := range []string{"token =\n", "[throttle]\nnode_action_limit = \"many\"\n"} {
+		n.kill()
+		if err := os.WriteFile(path, []byte(good+mistake), 0o640); err != nil {
+			t.Fatal(err)
+		}
+		n.start()
+		c.views("n1")
+		c.until("the file is restored", func() bool { return read("") == good })
+		if got := read(paths.UnappliedSuffix); got != good+mistake {
+			t.Errorf("the edit was lost; got %q", got)
 		}
 	}
 }

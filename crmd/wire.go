@@ -65,7 +65,7 @@ func New(cfg Config) (*Daemon, error) {
 		cfg.Times = controller.DefaultTimes()
 	}
 	file := &config{}
-	read, err := node.ReadFile(cfg.Dirs, file.read)
+	read, err := node.ReadFileOrLastGood(cfg.Dirs, cfg.Log, file.read)
 	if err != nil {
 		return nil, err
 	}

@@ -105,7 +105,7 @@ type Daemon struct {
 // opens the sockets.
 func New(cfg Config) (*Daemon, error) {
 	cfg = withDefaults(cfg)
-	read, err := node.ReadFile(cfg.Dirs)
+	read, err := node.ReadFileOrLastGood(cfg.Dirs, cfg.Log)
 	if err != nil {
 		return nil, err
 	}

@@ -119,6 +119,9 @@ func (m *Membership) writeRest(dirs paths.Dirs) error {
 	if err := atomicfile.Write(dirs.GossipKey(), []byte(m.GossipKey+"\n"), 0o600); err != nil {
 		return err
 	}
+	if err := os.RemoveAll(dirs.ClusterFile() + paths.LastGoodSuffix); err != nil { // it may be another cluster's
+		return err
+	}
 	return atomicfile.Write(dirs.ClusterFile(), []byte(m.File.Text), 0o640)
 }
 

@@ -3,6 +3,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -30,6 +31,23 @@ func ReadFile(dirs paths.Dirs, extra ...func(*clusterfile.File)) (*File, error) 
 	if _, err := f.read(); err != nil {
 		return nil, err
 	}
+	return f, nil
+}
+
+// ReadFileOrLastGood is ReadFile for a daemon's start. A running daemon ignores an invalid file, and a restart or a
+// reboot must not turn that into an outage. So it falls back to crmd's copy of the replicated file, which crmd would
+// apply anyway. A missing file has no fallback: the machine has left the cluster.
+func ReadFileOrLastGood(dirs paths.Dirs, log *slog.Logger, extra ...func(*clusterfile.File)) (*File, error) {
+	f, err := ReadFile(dirs, extra...)
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		return f, err
+	}
+	f = &File{path: dirs.ClusterFile() + paths.LastGoodSuffix, extra: extra}
+	if _, unusable := f.read(); unusable != nil {
+		return nil, err
+	}
+	log.Error("cannot read the cluster file; starting with the last good one", "file", f.path, "err", err)
+	f.path = dirs.ClusterFile()
 	return f, nil
 }
 

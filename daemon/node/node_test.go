@@ -153,3 +153,41 @@ func TestFollow_TakesEveryGoodFile(t *testing.T) {
 	}
 	next(text+"[logging]\nlevel = \"error\"\n", "ERROR")
 }
+
+func TestReadFileOrLastGood(t *testing.T) {
+	old := strings.Replace(text, "shop", "old", 1)
+	for name, c := range map[string]struct{ file, copy, cluster, err string }{
+		"a valid file":    {file: text, copy: old, cluster: "shop"},
+		"an invalid file": {file: "token =", copy: old, cluster: "old"},
+		"a blank file":    {file: "\n", copy: old, cluster: "old"},
+		"no copy":         {file: "token =", err: "cluster.toml:1"},
+		"an invalid copy": {file: "token =", copy: "[", err: "cluster.toml:1"},
+		"no file":         {copy: old, err: "hcs cluster init"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dirs := paths.Dirs{Etc: t.TempDir()}
+			for suffix, content := range map[string]string{"": c.file, paths.LastGoodSuffix: c.copy} {
+				if content == "" {
+					continue
+				}
+				if err := os.WriteFile(dirs.ClusterFile()+suffix, []byte(content), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			f, err := ReadFileOrLastGood(dirs, slog.New(slog.DiscardHandler))
+			if c.err != "" {
+				if err == nil || !strings.Contains(err.Error(), c.err) {
+					t.Errorf("got %v, want %s", err, c.err)
+				}
+				return
+			}
+			if err != nil || f.Load().Cluster.Name != c.cluster {
+				t.Fatalf("did not read the cluster %s: %v", c.cluster, err)
+			}
+			write(t, dirs, text+"# corrected\n")
+			if changed, err := f.read(); !changed || f.Load().Cluster.Name != "shop" {
+				t.Errorf("did not follow the corrected file: %v", err)
+			}
+		})
+	}
+}

@@ -2,16 +2,23 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"io/fs"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/clusterfile"
+	"github.com/holdfast-ha/holdfast/clusterfile/watch"
+	"github.com/holdfast-ha/holdfast/daemon/node"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/internal/control"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/paths"
 )
 
 func start(s *session.Session) *cobra.Command {
@@ -68,6 +75,9 @@ func startNode(ctx context.Context, s *session.Session, limit time.Duration) (re
 	if err := admitted(ctx, s); err != nil || len(running(ctx, s)) == len(daemons) {
 		return reply, err
 	}
+	if err := checkClusterFile(s); err != nil {
+		return reply, err
+	}
 	if err := startStack(ctx, s, limit); err != nil {
 		return reply, err
 	}
@@ -76,6 +86,19 @@ func startNode(ctx context.Context, s *session.Session, limit time.Duration) (re
 	}
 	reply.Changed = true
 	return reply, awaitNodeUnit(ctx, s)
+}
+
+// checkClusterFile reports a mistake to the person who starts the node. The daemons would only log it.
+func checkClusterFile(s *session.Session) error {
+	_, err := node.ReadFile(s.Dirs, func(f *clusterfile.File) { watch.Read(f) })
+	if err == nil || errors.Is(err, fs.ErrPermission) { // the daemons run as root
+		return nil
+	}
+	remedy := "Correct the file"
+	if good := s.Dirs.ClusterFile() + paths.LastGoodSuffix; syscall.Access(good, syscall.F_OK) == nil {
+		remedy += ", or replace it with " + good
+	}
+	return session.Fail(api.CodeError, "cannot start this node: %v\n%s.", err, remedy)
 }
 
 // doneWith prints one fact with --json.

@@ -160,6 +160,7 @@ func wipe(dirs paths.Dirs) ([]string, error) {
 	removed := []string{}
 	var errs []error
 	list := []string{dirs.ClusterFile(), dirs.GossipKey(), dirs.PKI(), dirs.Qdevice(), dirs.State("crmd"), dirs.State("fenced"), dirs.State("corosyncd"),
+		dirs.ClusterFile() + paths.LastGoodSuffix, dirs.ClusterFile() + paths.UnappliedSuffix,
 		dirs.State("web"), // logins of the last cluster must not open the next
 		filepath.Join(dirs.Run, "crmd", "raft"),
 		filepath.Join(dirs.Run, "crmd", "started"),         // what another cluster has started is not for the next one to stop

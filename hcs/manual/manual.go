@@ -167,6 +167,8 @@ func comingFromPcs(r *roff) {
 func files(r *roff) {
 	r.heading("FILES")
 	r.item("/etc/holdfast/cluster.toml", "The cluster file; see cluster.toml(5).")
+	r.item("/etc/holdfast/cluster.toml.last-good", "The copy with which the daemons start if that file is invalid.")
+	r.item("/etc/holdfast/cluster.toml.unapplied", "The last local edit that the cluster's file has replaced.")
 	r.item("/etc/holdfast/pki, /etc/holdfast/gossip.key",
 		"The cluster's CA, this node's certificate, and the heartbeat key.")
 	r.item("/etc/default/holdfast, /etc/sysconfig/holdfast", "NAME=VALUE lines for the environment of resource, "+

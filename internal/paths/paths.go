@@ -32,6 +32,14 @@ func FromEnv() Dirs {
 // ClusterFile is cluster.toml.
 func (d Dirs) ClusterFile() string { return filepath.Join(d.Etc, "cluster.toml") }
 
+// Suffixes of the two files that crmd keeps beside cluster.toml.
+const (
+	// LastGoodSuffix marks a copy of the replicated file. Daemons start with it if cluster.toml is invalid.
+	LastGoodSuffix = ".last-good"
+	// UnappliedSuffix marks a local edit that the replicated file has replaced.
+	UnappliedSuffix = ".unapplied"
+)
+
 // GossipKey is the cluster's symmetric key for heartbeats and gossip, 32 bytes in hexadecimal.
 func (d Dirs) GossipKey() string { return filepath.Join(d.Etc, "gossip.key") }
 

@@ -274,6 +274,8 @@ systemctl daemon-reload; hcs cluster start; systemctl kill --signal=KILL holdfas
 	x.wantUnits("n1", "active")
 
 	x.sh("n2", "echo 'no such section' >>/etc/holdfast/cluster.toml")
+	x.want("n2", "hcs cluster start", 1, "replace it with /etc/holdfast/cluster.toml.last-good")
+	x.sh("n2", "cd /etc/holdfast; cp cluster.toml.last-good cluster.toml; rm gossip.key")
 	x.want("n2", "systemctl start holdfast", 1, "Job for holdfast.service failed")
 	x.want("n2", "hcs cluster start", 1, "cannot start holdfast-")
 	x.sh("n2", "systemctl stop holdfast; hcs cluster destroy --yes")

@@ -64,7 +64,7 @@ type daemon struct {
 // Run serves clients until ctx ends or the daemon is no longer needed. After a signal on restart, it returns
 // ErrRestart as soon as it has no clients.
 func Run(ctx context.Context, dirs paths.Dirs, log *slog.Logger, restart <-chan os.Signal) error {
-	file, err := node.ReadFile(dirs)
+	file, err := node.ReadFileOrLastGood(dirs, log)
 	if err != nil {
 		return err
 	}
