@@ -1,8 +1,10 @@
 package worker
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
@@ -14,6 +16,36 @@ type refusal struct {
 	tries  int   // number of further attempts
 	next   int64 // when the next attempt may be made, in seconds of a monotonic clock
 	single bool  // it runs on one node at a time
+	timer  retryTimer
+}
+
+// retryMarker is the line of stderr by which an agent says that its failed start is safe to repeat.
+const retryMarker = "ocf-retryable"
+
+// maxTimedRetry is the longest backoff of a retryTimer, in seconds.
+const maxTimedRetry = 300
+
+// retryTimer retries such a start although nothing has appeared. Its backoff does not delay the retry after an arrival.
+type retryTimer struct {
+	isArmed  bool
+	backoff  int64
+	deadline int64 // 0 until the first poll, because results carry no monotonic time
+}
+
+// arm takes the result of a failed start. Any on-fail but the default is a decision against retries.
+func (t *retryTimer) arm(r Result) {
+	t.deadline = 0
+	t.isArmed = r.Status == lrm.Done && slices.Contains(strings.Split(r.Output, "\n"), retryMarker) &&
+		strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
+}
+
+// poll reports whether the timer has expired.
+func (t *retryTimer) poll(now int64) bool {
+	if t.isArmed && t.deadline == 0 {
+		t.backoff = min(max(firstRetry, 2*t.backoff), maxTimedRetry)
+		t.deadline = now + t.backoff
+	}
+	return t.isArmed && now >= t.deadline
 }
 
 // events are what may make the answer of an operation outdated: something has come to the node, or something with the same
@@ -36,6 +68,9 @@ func (w *Worker) note(r Result) {
 		_, instance := o.Meta["clone_max"]
 		w.refusals[o.Rsc] = &refusal{due: w.during[o.Key].came, single: !instance}
 	}
+	if failed := w.refusals[o.Rsc]; failed != nil && starts {
+		failed.timer.arm(r)
+	}
 }
 
 // HasRefusals reports whether any resource would be retried if something appeared.
@@ -53,10 +88,10 @@ func (w *Worker) Arrived() {
 	}
 }
 
-// TryAgain applies to resources that were refused before something appeared. It forgets their history, so that they are
-// probed again and may be started. It returns these resources. While another operation runs on this node it waits, because
-// that may be a failover. A resource that runs elsewhere is left alone: if this node is its favourite, an attempt would take
-// it from the node on which it works, and may fail again.
+// TryAgain applies to resources that were refused before something appeared, or whose retryTimer has expired.
+// It forgets their history, so that they are probed again and may be started. It returns these resources. While another
+// operation runs on this node it waits, because that may be a failover. A resource that runs elsewhere is left alone:
+// if this node is its favourite, an attempt would take it from the node on which it works, and may fail again.
 func (w *Worker) TryAgain(nowSeconds int64, elsewhere func(rsc string) bool) []string {
 	if len(w.running) > 0 {
 		return nil
@@ -65,11 +100,14 @@ func (w *Worker) TryAgain(nowSeconds int64, elsewhere func(rsc string) bool) []s
 	for _, rsc := range slices.Sorted(maps.Keys(w.refusals)) {
 		r := w.refusals[rsc]
 		_, known := w.hist.Agent(rsc) // not before it is probed after a restart of crmd
-		if !known || !r.due || nowSeconds < r.next || w.hist.Active(rsc) && !w.neverRanHere(rsc) || r.single && elsewhere(rsc) {
+		isDue := r.timer.poll(nowSeconds) || r.due && nowSeconds >= r.next
+		if !known || !isDue || w.hist.Active(rsc) && !w.neverRanHere(rsc) || r.single && elsewhere(rsc) {
 			continue
 		}
-		r.due, r.next = false, nowSeconds+int64(min(maxRetry, firstRetry<<min(r.tries, 10)))
-		r.tries++
+		if r.timer.isArmed = false; r.due {
+			r.due, r.next = false, nowSeconds+int64(min(maxRetry, firstRetry<<min(r.tries, 10)))
+			r.tries++
+		}
 		w.hist.Delete(rsc)
 		w.report(rsc, nil)
 		out = append(out, rsc)

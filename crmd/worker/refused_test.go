@@ -104,6 +104,43 @@ func TestTryAgain_CountsWhatCameDuringTheAttempt(t *testing.T) {
 	}
 }
 
+func TestTryAgain_RetryableStartsWithBackoff(t *testing.T) {
+	const marked = "ocf-retryable\nocf-exit-reason:port in use\n"
+	for name, c := range map[string]struct {
+		first, later, onFail string
+		arrival              int64
+		want                 []int64
+	}{
+		"marked":              {first: marked, later: marked, want: []int64{11, 32, 73, 154, 315, 616, 917}},
+		"unmarked":            {first: "ocf-exit-reason:ocf-retryable\n"},
+		"another cause later": {first: marked, want: []int64{11}},
+		"on-fail=standby":     {first: marked, later: marked, onFail: "standby"},
+		"an arrival":          {first: marked, later: marked, arrival: 620, want: []int64{11, 32, 73, 154, 315, 616, 620, 921}},
+	} {
+		w := enlisted(t)
+		var retries []int64
+		fail := func(output string) {
+			start := op(len(retries)+1, "start", 0)
+			start.Meta = map[string]string{"on_fail": c.onFail}
+			give(t, w, start)
+			w.Result(Result{Order: start, CallID: len(retries) + 1, RC: lrm.RCError, Output: output})
+		}
+		fail(c.first)
+		for now := int64(1); now < 1000; now++ {
+			if now == c.arrival {
+				w.Arrived()
+			}
+			if len(w.TryAgain(now, func(string) bool { return false })) > 0 {
+				retries = append(retries, now)
+				fail(c.later)
+			}
+		}
+		if !slices.Equal(retries, c.want) {
+			t.Errorf("%s: retried at %v, want %v", name, retries, c.want)
+		}
+	}
+}
+
 // The software is installed on other nodes only. A probe does not need it, start and stop do.
 func TestRefused_ForTheSameReasonIsStopped(t *testing.T) {
 	for _, c := range []struct {

@@ -223,6 +223,9 @@ func (c *Call) exit(err error) int {
 	if code == ErrGeneric && isTimeout(err) {
 		fmt.Fprintln(c.stderr, timeoutMarker)
 	}
+	if c.Action == "start" && errors.As(err, new(retryableError)) {
+		fmt.Fprintln(c.stderr, retryMarker)
+	}
 	if reason := strings.TrimSpace(strings.ReplaceAll(err.Error(), "\n", "; ")); reason != "" {
 		fmt.Fprintf(c.stderr, "%s%s\n", c.reasonPrefix, reason)
 	}

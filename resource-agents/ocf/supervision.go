@@ -35,3 +35,19 @@ func isTimeout(err error) bool {
 	return errors.As(err, &e) && e.timedOut ||
 		errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
+
+// retryMarker is the line on stderr that reports an error from MarkRetryable.
+const retryMarker = "ocf-retryable"
+
+type retryableError struct{ error }
+
+func (e retryableError) Unwrap() error { return e.error }
+
+// MarkRetryable marks the error of a start that has done no harm, and may succeed later. Holdfast then retries the
+// start with a backoff. The exit code stays the same, and other cluster managers ignore the mark.
+func MarkRetryable(err error) error {
+	if err == nil {
+		return nil
+	}
+	return retryableError{err}
+}
