@@ -137,17 +137,17 @@ func with(run func(context.Context, *instance) error) func(context.Context, *ocf
 	return func(ctx context.Context, c *ocf.Call) error {
 		x := open(c)
 		defer x.process().reportPostmaster()
-		return run(ctx, x)
+		return x.dir().markHostFault(run(ctx, x))
 	}
 }
 
 func validate(c *ocf.Call) error {
 	x := open(c)
 	if _, err := x.dir().account(); err != nil {
-		return ocf.Errorf(ocf.ErrInstalled, "%v", err)
+		return x.dir().markHostFault(ocf.Errorf(ocf.ErrInstalled, "%v", err))
 	}
 	if _, err := x.programs().program(x.engine.traits().server); err != nil {
-		return err
+		return x.dir().markHostFault(err)
 	}
 	if c.Action == "validate-all" {
 		return nil // by hand there is no clone around it

@@ -96,7 +96,11 @@ func (x process) launch(ctx context.Context, args []string) error {
 		select {
 		case err := <-ended:
 			cause, file := x.startFailure(log.Name(), offset)
-			return ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), cause, file, err)
+			err = ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), cause, file, err)
+			if x.isPostgres() && hasFailedBeforeRecovery(readTail(log.Name(), offset)) {
+				return ocf.MarkRetryable(err)
+			}
+			return err
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(often):

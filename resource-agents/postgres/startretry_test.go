@@ -1,0 +1,74 @@
+package postgres
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
+)
+
+// isRetryable reports whether crmd would be asked to repeat a start that has failed with this error.
+func isRetryable(t *testing.T, err error) bool {
+	t.Helper()
+	if err == nil {
+		t.Fatal("the start succeeded")
+	}
+	t.Log(err)
+	fail := func(context.Context, *ocf.Call) error { return err }
+	var stderr strings.Builder
+	ocf.Main(t.Context(), &ocf.Agent{Actions: []ocf.Action{{Name: "start", Run: fail}}},
+		ocf.Process{Args: []string{"start"}, Stderr: &stderr, Env: func(string) (string, bool) { return "", false }})
+	return strings.Contains(stderr.String(), "ocf-retryable\n")
+}
+
+func TestStart_IsRetryableUnlessTheDataIsDamaged(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	check := func(fault string, want bool) {
+		t.Helper()
+		if got := isRetryable(t, c.try(nodeA, "start")); got != want {
+			t.Errorf("%s: retryable is %t, want %t", fault, got, want)
+		}
+	}
+	c.configure(nodeA, "shared_preload_libraries = 'missing'")
+	check("a missing library", true)
+	c.configure(nodeA, "shared_preload_libraries = ''")
+	c.run("mv", c.data(nodeA)+"/pg_wal", c.dir(nodeA))
+	check("missing WAL", false)
+	c.configure(nodeA, "logging_collector = on")
+	check("missing WAL, with the logging collector", false)
+}
+
+func TestStart_WithoutProgramsIsRetryableOnlyWithADatabase(t *testing.T) {
+	data := t.TempDir()
+	for _, want := range []bool{false, true} {
+		code, said := call(t, "start", map[string]string{"OCF_RESKEY_pgdata": data, "OCF_RESKEY_bindir": t.TempDir()})
+		if code != int(ocf.ErrInstalled) || strings.Contains(said, "ocf-retryable\n") != want {
+			t.Errorf("with a database: %t; exit code %d: %s", want, code, said)
+		}
+		if err := os.WriteFile(data+"/PG_VERSION", []byte("15\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestMonitor_StartsADatabaseThatWasMountedLate(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	version := c.data(nodeA) + "/PG_VERSION"
+	c.run("mv", version, version+".away")
+	c.must(nodeA, "start")
+	c.run("mv", version+".away", version)
+	if c.must(nodeA, "monitor"); exists(c.data(nodeA) + "/postmaster.pid") {
+		t.Fatal("started a server on files that may be half restored")
+	}
+	err := c.call(nodeA, "monitor", func(ctx context.Context, x *instance) error {
+		m := x.resyncer().mending()
+		m.Device++ // as after a mount
+		return m.state(ctx, x)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.expect(nodeA, "select pg_is_in_recovery()", "t")
+}
