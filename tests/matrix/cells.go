@@ -54,6 +54,10 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.state.volume && c.event.has(dataVolume): // a node has one volume
 		return false
+	case strings.HasPrefix(c.state.name, "clock") && (peer || c.event.family == "clock"):
+		return false
+	case c.state.name == "file-typo" && (peer || c.event.family == "restart-stack"): // hcs cluster start refuses it
+		return false
 	case c.event.has(onRemote) && !c.cluster.remote, c.event.has(needsArbiter) && !c.cluster.qdevice:
 		return false
 	case (c.event.has(needsDatabase) || c.state.database) && !c.cluster.database, c.cluster.database && peer:

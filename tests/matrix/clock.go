@@ -16,35 +16,56 @@ import (
 // wallEpoch is the number of seconds from 1885 to 1970, which time.Now adds to the kernel's wall clock.
 const wallEpoch = 2682288000
 
-// shiftClock steps the wall clock of a node's running daemons. All nodes share the machine's clock, time namespaces do
-// not cover it, and Go ignores LD_PRELOAD. So the constant in time.Now is changed in the daemons' memory.
+// mountShiftedDaemons is the part of a node's boot that keeps its clock wrong.
+const mountShiftedDaemons = `for f in /var/shifted.*; do [ ! -e $f ] || mount --bind $f $(which ${f#*.}); done`
+
+// shiftClock sets the wall clock of a node's daemons to the real time plus an offset. All nodes share the machine's
+// clock, time namespaces do not cover it, and Go ignores LD_PRELOAD. So the constant in time.Now is changed, in the
+// daemons' memory and in a copy of their programs.
 func (r *rig) shiftClock(n *lab.Node, offset time.Duration) {
 	for _, d := range []daemon{corosyncd, fenced, crmd} {
-		var pid int
-		r.await(string(d)+" runs", func() bool { pid = findProcess(n, string(d)); return pid != 0 })
-		if err := patchEpoch(pid, offset); err != nil {
+		pid := r.signalProcess(n, string(d), 0)
+		if err := patchEpoch(pid, offset, n.AtRest("/var/shifted."+string(d))); err != nil {
 			r.must(fmt.Errorf("cannot shift the clock of %s on %s: %w", d, n.Name, err))
 		}
 	}
+	r.tryRun(n, mountShiftedDaemons)
 	r.logf("shifted the clock of %s by %v", n.Name, offset)
 }
 
-func patchEpoch(pid int, offset time.Duration) error {
-	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", pid))
+// setClocksBack corrects clocks that were hours ahead, so stored and replicated timestamps are in the future.
+func setClocksBack(r *rig) {
+	for _, n := range r.nodes {
+		r.shiftClock(n, -time.Duration(n.ID)*time.Hour)
+	}
+}
+
+// resetClock sets a clock to 1970, as a dead RTC battery does. No time server corrects it.
+func resetClock(r *rig, n *lab.Node) { r.shiftClock(n, time.Until(time.Unix(60, 0))) }
+
+// patchEpoch changes a running daemon, and saves its changed program.
+func patchEpoch(pid int, offset time.Duration, saveAs string) error {
+	code, err := os.ReadFile(fmt.Sprintf("/proc/%d/exe", pid))
 	if err != nil {
 		return err
 	}
-	defer program.Close()
+	program, err := elf.NewFile(bytes.NewReader(code))
+	if err != nil {
+		return err
+	}
 	address, err := locateEpoch(program)
 	if err != nil {
 		return err
 	}
+	text := program.Section(".text")
+	constant := code[uint64(address)-text.Addr+text.Offset:][:4]
+	binary.LittleEndian.PutUint32(constant, uint32(wallEpoch+offset/time.Second))
 	memory, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", pid), os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
-	_, err = memory.WriteAt(binary.LittleEndian.AppendUint32(nil, uint32(wallEpoch+offset/time.Second)), address)
-	return errors.Join(err, memory.Close())
+	_, err = memory.WriteAt(constant, address)
+	return errors.Join(err, memory.Close(), os.WriteFile(saveAs, code, 0o755))
 }
 
 // locateEpoch returns the address of wallEpoch in the code of time.Now.

@@ -69,9 +69,7 @@ func renameDataDirectory(r *rig, n *lab.Node) {
 }
 
 // breakPermissions gives the data directory to root for a while, as a mistake in configuration management does.
-// Without failure-timeout, a failed start needs a cleanup.
 func breakPermissions(r *rig, n *lab.Node) {
-	r.administer(n, "resource meta shop failure-timeout=20s")
 	r.disrupt(n)
 	r.tryRun(n, "chown root "+postgres.Data)
 	r.sleep(long)

@@ -221,3 +221,10 @@ func lagNode(r *rig, n *lab.Node) {
 	r.impairPaths(n, highLatency)
 	r.atRepair(func() { r.must(r.lab.Net.Heal()) })
 }
+
+// breakClusterFiles leaves a syntax error in each node's cluster file, as a faulty template does. Nobody corrects it.
+func breakClusterFiles(r *rig) {
+	for _, n := range r.nodes {
+		r.mustRun(n, "echo 'token =' >>/etc/holdfast/cluster.toml")
+	}
+}

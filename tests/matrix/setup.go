@@ -57,7 +57,7 @@ func (r *rig) createMachines(c cell) {
 	if r.sbd = c.cluster.sbd; r.sbd != noSBD {
 		o.Before = r.formatWatcherStart() + "; " + o.Before
 	}
-	o.Before = hideLoad + "; " + o.Before
+	o.Before = strings.Join([]string{hideLoad, mountShiftedDaemons, runBootFault, o.Before}, "; ")
 	var err error
 	o.Software, err = holdfast.Software()
 	r.must(err)

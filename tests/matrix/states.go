@@ -68,6 +68,10 @@ var states = []state{
 	{name: "lossy", enter: losePackets, dwell: longDwell},
 	{name: "laggy", enter: func(r *rig) { lagNode(r, r.owner) }, dwell: longDwell},
 	{name: "laggy-dc", enter: func(r *rig) { lagNode(r, r.dc) }, dwell: longDwell},
+	{name: "file-typo", enter: breakClusterFiles},
+	{name: "clock-back", enter: setClocksBack},
+	{name: "clock-1970", enter: func(r *rig) { resetClock(r, r.owner) }},
+	{name: "clock-1970-dc", enter: func(r *rig) { resetClock(r, r.dc) }},
 	{name: "survivor", enter: leaveSurvivor, down: func(nodes int) int { return nodes - 1 }},
 }
 
