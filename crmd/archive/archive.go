@@ -322,10 +322,30 @@ func (a *Archive) write(name string, in api.Incident, whole bool, data []byte) e
 	return atomicfile.Write(a.path(in.ID), raw, 0o640)
 }
 
+// maxRepeats is how many incidents of one type are as valuable as any other.
+const maxRepeats = 20
+
+// moveRepeatsLast orders a list, which has the newest first, for pruning. Otherwise the retries of a start would evict
+// the failover that preceded them.
+func moveRepeatsLast(all []api.Incident) []api.Incident {
+	var distinct, repeats []api.Incident
+	seen := map[[3]string]int{}
+	for _, in := range all {
+		event, _, _ := strings.Cut(in.Headline, ": ") // the details vary
+		key := [3]string{in.Kind, in.Subject, event}
+		if seen[key]++; seen[key] > maxRepeats {
+			repeats = append(repeats, in)
+		} else {
+			distinct = append(distinct, in)
+		}
+	}
+	return append(distinct, repeats...)
+}
+
 // prune removes what is too old or too much.
 func (a *Archive) prune(now time.Time) {
 	var alarms, others int
-	for _, in := range a.List() {
+	for _, in := range moveRepeatsLast(a.List()) {
 		count := &others
 		if in.Kind == api.IncidentAlarm { // an alarm on every node must not evict the failovers
 			count = &alarms

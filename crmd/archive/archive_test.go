@@ -131,6 +131,23 @@ func TestPrune_AlarmsDoNotEvictOtherIncidents(t *testing.T) {
 	}
 }
 
+func TestPrune_RetriesDoNotEvictTheFirstFailure(t *testing.T) {
+	const limit = 2 * maxRepeats
+	a := open(t, Config{Dir: t.TempDir(), Count: limit})
+	for i := range 100 {
+		in := one(fmt.Sprint("i", i), 1)
+		in.Started, in.Headline = in.Started+int64(i), fmt.Sprint("start of db failed on n1: attempt ", i)
+		if i == 0 {
+			in.Headline = "monitor of db failed on n1: not running"
+		}
+		a.Put(in)
+	}
+	a.prune(time.Now())
+	if left := a.List(); len(left) != limit || left[0].ID != "i99" || left[limit-1].ID != "i0" {
+		t.Errorf("left: %+v", left)
+	}
+}
+
 func TestOpen_ABrokenFileIsSetAside(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/a.json", []byte("{"), 0o600); err != nil {
