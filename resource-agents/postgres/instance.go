@@ -78,6 +78,10 @@ func (x dataDir) copying() string { return x.data + ".copying" }
 func (x dataDir) account() (*syscall.Credential, error) {
 	u, err := user.Lookup(x.call.Text("user"))
 	if err != nil {
+		var s syscall.Stat_t // a running server outlives its entry in /etc/passwd, and is no less healthy
+		if x.process().postmaster() != 0 && syscall.Lstat(x.file("postmaster.pid"), &s) == nil && min(s.Uid, s.Gid) > 0 {
+			return &syscall.Credential{Uid: s.Uid, Gid: s.Gid}, nil
+		}
 		return nil, fmt.Errorf("the server's user: %w", err)
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)

@@ -5,6 +5,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"os/user"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/internal/pgsettings"
@@ -137,17 +138,27 @@ func with(run func(context.Context, *instance) error) func(context.Context, *ocf
 	return func(ctx context.Context, c *ocf.Call) error {
 		x := open(c)
 		defer x.process().reportPostmaster()
-		return x.dir().markHostFault(run(ctx, x))
+		return x.lifecycle().classifyFailure(run(ctx, x))
 	}
 }
 
-func validate(c *ocf.Call) error {
-	x := open(c)
-	if _, err := x.dir().account(); err != nil {
-		return x.dir().markHostFault(ocf.Errorf(ocf.ErrInstalled, "%v", err))
+// checkInstalled returns an error if the server's user or program is missing.
+func (x programs) checkInstalled() error {
+	if _, err := user.Lookup(x.call.Text("user")); err != nil {
+		return ocf.Errorf(ocf.ErrInstalled, "the server's user: %v", err)
 	}
-	if _, err := x.programs().program(x.engine.traits().server); err != nil {
-		return x.dir().markHostFault(err)
+	if _, err := x.dir().account(); err != nil {
+		return ocf.Errorf(ocf.ErrInstalled, "%v", err)
+	}
+	_, err := x.program(x.engine.traits().server)
+	return err
+}
+
+func validate(c *ocf.Call) error {
+	if x := open(c); c.Action != "promote" || x.isOpenGauss() { // a running PostgreSQL is promoted without its programs
+		if err := x.programs().checkInstalled(); err != nil {
+			return x.lifecycle().classifyFailure(err)
+		}
 	}
 	if c.Action == "validate-all" {
 		return nil // by hand there is no clone around it

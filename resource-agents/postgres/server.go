@@ -97,7 +97,7 @@ func (x process) launch(ctx context.Context, args []string) error {
 		case err := <-ended:
 			cause, file := x.startFailure(log.Name(), offset)
 			err = ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), cause, file, err)
-			if x.isPostgres() && hasFailedBeforeRecovery(readTail(log.Name(), offset)) {
+			if !x.isOpenGauss() && hasFailedBeforeRecovery(readTail(log.Name(), offset)) {
 				return ocf.MarkRetryable(err)
 			}
 			return err

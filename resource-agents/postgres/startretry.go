@@ -15,15 +15,25 @@ import (
 var hostErrors = []syscall.Errno{syscall.EACCES, syscall.EPERM, syscall.EROFS, syscall.ENOSPC, syscall.EDQUOT,
 	syscall.ENOMEM, syscall.EAGAIN, syscall.ENFILE}
 
-// markHostFault marks an error for a retry if the host lacks a permission, a resource or a program. A node without a
-// database may never be meant to have one.
-func (x dataDir) markHostFault(err error) error {
+// classifyFailure keeps a host's lack of a permission, a resource or a program from banning its node until a cleanup.
+// Such a start is marked for a retry, unless the node has no database and may never be meant to have one. Any other
+// action fails with a soft error, whose recovery leads to that start.
+func (x lifecycle) classifyFailure(err error) error {
+	if x.isOpenGauss() { // openGauss also answers "not installed" for servers that a start would damage
+		return err
+	}
 	var errno syscall.Errno
 	var result *ocf.Error
-	isHostFault := errors.As(err, &errno) && slices.Contains(hostErrors, errno) ||
-		errors.As(err, &result) && result.Code == ocf.ErrInstalled
-	if isHostFault && !x.empty() {
-		return ocf.MarkRetryable(err)
+	isMissing := errors.As(err, &result) && result.Code == ocf.ErrInstalled
+	switch x.call.Action {
+	case "start":
+		if (isMissing || errors.As(err, &errno) && slices.Contains(hostErrors, errno)) && !x.dir().empty() {
+			return ocf.MarkRetryable(err)
+		}
+	case "promote", "demote", "monitor":
+		if isMissing {
+			return ocf.Errorf(ocf.ErrGeneric, "%v", err)
+		}
 	}
 	return err
 }

@@ -72,3 +72,23 @@ func TestMonitor_StartsADatabaseThatWasMountedLate(t *testing.T) {
 	}
 	c.expect(nodeA, "select pg_is_in_recovery()", "t")
 }
+
+func TestRunningServer_OutlivesItsUserAndPrograms(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.ask(nodeA, "create role holdfast_unknown superuser login")
+	c.params["user"] = "holdfast_unknown"
+	c.must(nodeA, "monitor")
+	delete(c.params, "user")
+
+	env := map[string]string{"OCF_RESKEY_pgdata": t.TempDir(), "OCF_RESKEY_bindir": t.TempDir()}
+	if _, said := call(t, "promote", env); !strings.Contains(said, "has to be a clone") {
+		t.Errorf("a promotion needs the programs: %s", said)
+	}
+	err := c.call(nodeA, "demote", func(_ context.Context, x *instance) error {
+		_, err := x.programs().program("missing")
+		return x.lifecycle().classifyFailure(err)
+	})
+	if e, ok := err.(*ocf.Error); !ok || e.Code != ocf.ErrGeneric {
+		t.Errorf("a demotion without programs gives %#v, want a soft error", err)
+	}
+}

@@ -138,6 +138,13 @@ func hidePrograms(r *rig, n *lab.Node) {
 	r.tryRun(n, "umount "+postgres.Programs())
 }
 
+// hideUser removes the server's user for a while, as a replaced /etc/passwd does.
+func hideUser(r *rig, n *lab.Node) {
+	r.tryRun(n, "grep -v postgres /etc/passwd >/var/passwd; mount --bind /var/passwd /etc/passwd")
+	r.sleep(2 * long)
+	r.tryRun(n, "umount /etc/passwd")
+}
+
 // hideHostNames keeps a node from resolving its peers' names, as an outage of DNS does.
 func hideHostNames(r *rig, n *lab.Node) {
 	r.tryRun(n, "grep -v 'n[0-9]' /etc/hosts >/var/hosts; mount --bind /var/hosts /etc/hosts")

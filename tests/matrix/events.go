@@ -109,6 +109,7 @@ var events = append(expandTargets([]event{
 	{"database", "-disk-hung", hangDataDisk, needsDatabase | dataVolume},
 	{"database", "-disk-full", fillDataDisk, needsDatabase | dataVolume},
 	{"database", "-programs", hidePrograms, needsDatabase},
+	{"database", "-user", hideUser, needsDatabase},
 	{"database", "-hosts", hideHostNames, needsDatabase},
 	{"database", "-firewall", blockReplication, needsDatabase | needsPair},
 	{"database", "-socket", breakServer("rm /tmp/.s.PGSQL.*"), needsDatabase},
