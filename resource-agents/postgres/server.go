@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -95,9 +96,10 @@ func (x process) launch(ctx context.Context, args []string) error {
 	for watch := (&recovery{x: x.instance}); ; often = min(often*5/4, time.Second) {
 		select {
 		case err := <-ended:
-			cause, file := x.startFailure(log.Name(), offset)
+			messages, file := x.readStartLog(log.Name(), offset)
+			cause := cmp.Or(lastFatal(messages), last(messages))
 			err = ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), cause, file, err)
-			if !x.isOpenGauss() && hasFailedBeforeRecovery(readTail(log.Name(), offset)) {
+			if !x.isOpenGauss() && hasFailedBeforeRecovery(messages) {
 				return ocf.MarkRetryable(err)
 			}
 			return err

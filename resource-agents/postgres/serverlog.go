@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // logTail is how much of the end of a log is searched for an error.
@@ -72,19 +73,21 @@ func lastFatal(log string) string {
 	return ""
 }
 
-// startFailure returns why the server exited during a start that began at an offset of the log, and the file that
-// says so.
-func (x process) startFailure(path string, offset int64) (cause, file string) {
-	log := readTail(path, offset)
-	if cause = lastFatal(log); cause != "" {
-		return cause, path
+// readStartLog returns the messages of a failed start that began at an offset of the log, and the file that has them.
+func (x process) readStartLog(path string, offset int64) (log, file string) {
+	log = readTail(path, offset)
+	if lastFatal(log) != "" || !strings.Contains(log, "redirecting log output") {
+		return log, path
 	}
-	if file = x.collectorLog(); file != "" && strings.Contains(log, "redirecting log output") {
-		if cause = lastFatal(readTail(file, 0)); cause != "" {
-			return cause, file
-		}
+	if left := x.left(); len(left) > 0 { // the collector outlives the postmaster
+		ended(left[0].PID, 5*time.Second)
 	}
-	return last(log), path
+	file = x.collectorLog()
+	collected := readTail(file, 0)
+	if collected = collected[max(0, strings.LastIndex(collected, "starting PostgreSQL")):]; lastFatal(collected) != "" {
+		return collected, file
+	}
+	return log, path
 }
 
 // recentFatal returns the last FATAL message of the running server.

@@ -41,8 +41,8 @@ func (x lifecycle) classifyFailure(err error) error {
 // dataFailure matches the exit of a child process, such as the one that replays WAL, and a damaged pg_control.
 var dataFailure = regexp.MustCompile(`\(PID |PANIC|control file|PG_VERSION`)
 
-// hasFailedBeforeRecovery reports whether a postmaster's stderr shows that it gave up before it read the data: on its
+// hasFailedBeforeRecovery reports whether a postmaster's log shows that it gave up before it read the data: on its
 // settings, libraries, sockets or shared memory.
-func hasFailedBeforeRecovery(stderr string) bool {
-	return lastFatal(stderr) != "" && !dataFailure.MatchString(stderr)
+func hasFailedBeforeRecovery(log string) bool {
+	return lastFatal(log) != "" && !dataFailure.MatchString(log)
 }

@@ -36,8 +36,11 @@ func TestStart_IsRetryableUnlessTheDataIsDamaged(t *testing.T) {
 	c.configure(nodeA, "shared_preload_libraries = ''")
 	c.run("mv", c.data(nodeA)+"/pg_wal", c.dir(nodeA))
 	check("missing WAL", false)
-	c.configure(nodeA, "logging_collector = on")
+	c.configure(nodeA, "logging_collector = on\nlog_filename = 'all.log'")
 	check("missing WAL, with the logging collector", false)
+	c.run("mv", c.dir(nodeA)+"/pg_wal", c.data(nodeA))
+	c.configure(nodeA, "unix_socket_directories = '/nonexistent'")
+	check("no socket, with the logging collector", true)
 }
 
 func TestStart_WithoutProgramsIsRetryableOnlyWithADatabase(t *testing.T) {
