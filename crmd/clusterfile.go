@@ -209,9 +209,11 @@ func (c *clusterFile) saveLocalEdit(text []byte) {
 		return
 	}
 	path := c.path + paths.UnappliedSuffix
-	if atomicfile.Write(path, text, 0o600) == nil { // otherwise the replacement fails too, and is retried
-		c.log.Warn("replacing a cluster file that was edited but not applied", "saved", path)
+	if err := atomicfile.Write(path, text, 0o600); err != nil { // the cluster's votes and addresses must still apply
+		c.log.Error("cannot save the unapplied edit of the cluster file; replacing it anyway", "err", err)
+		return
 	}
+	c.log.Warn("replacing a cluster file that was edited but not applied", "saved", path)
 }
 
 // saveLastGood updates the copy for node.ReadFileOrLastGood.
