@@ -86,7 +86,7 @@ func (m *Machine) departed(p *peer, incarnation api.Incarnation) departure {
 		d.silence, d.own = p.quiet, true
 	case p.said.mark(m.self, m.cfg.Incarnation) == frame.MarkOut:
 		d.why, d.code = "it has declared this node lost", api.LossOneWay
-	case !p.alive:
+	case !p.alive || p.suspect: // another node's timeout may have expired first
 		d.why = "its heartbeats are missing"
 	default:
 		d.why, d.code = m.disconnected(p)

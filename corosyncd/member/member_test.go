@@ -293,3 +293,14 @@ func TestBan_OfWhoDoesNotAgree(t *testing.T) {
 		t.Errorf("view %v: %q", m.View(), texts)
 	}
 }
+
+func TestDeparted_IsOneWayOnlyIfTheNodeIsHeardHere(t *testing.T) {
+	for isSuspect, want := range map[bool]api.EvidenceCode{false: api.LossOneWay, true: ""} {
+		m := machine(3)
+		m.proposal, m.peers[1].accused = set(0, 1), set(2)
+		m.peers[2].alive, m.peers[2].suspect = true, isSuspect
+		if got := m.departed(&m.peers[2], 102); got.code != want {
+			t.Errorf("suspect here: %t; got %q (%s), want %q", isSuspect, got.code, got.why, want)
+		}
+	}
+}

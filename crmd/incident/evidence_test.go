@@ -157,14 +157,3 @@ func TestLoss_APowerLossOutranksAnEarlierProbe(t *testing.T) {
 		}
 	}
 }
-
-func TestDiagnose_AStallThatAnotherNodeDeclaredFirst(t *testing.T) {
-	for observer, want := range map[string]string{"n1": "heartbeat.stall", "n3": "heartbeat.network"} {
-		in := api.Incident{Kind: api.IncidentLoss, Owner: "n1", Subject: "n2", Node: "n2"}
-		in.Evidence = []api.IncidentEvidence{{Code: api.LossOneWay}, {Text: answered,
-			Alarm: &api.Alarm{Name: "heartbeat.stall", Node: observer, Subject: "n2", Summary: answered}}}
-		if diagnose(&in); in.Cause.Name != want {
-			t.Errorf("%s has missed the heartbeats: got %s, want %s", observer, in.Cause.Name, want)
-		}
-	}
-}

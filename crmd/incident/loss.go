@@ -163,7 +163,7 @@ func diagnoseLiveNode(in *api.Incident) bool {
 			}
 		}
 		in.Advice = pathAdvice
-	case findCode(in, api.LossOneWay) != nil && !strained(in, node) && !hasOwnerSeenStall(in, node):
+	case findCode(in, api.LossOneWay) != nil && !strained(in, node):
 		in.Cause = api.Cause{Name: "heartbeat.network", Confidence: api.Likely,
 			Text:    node + " was still reachable from here, but it and another node did not hear each other",
 			Because: []string{findCode(in, api.LossOneWay).Text}}
@@ -172,17 +172,6 @@ func diagnoseLiveNode(in *api.Incident) bool {
 		return false
 	}
 	return true
-}
-
-// hasOwnerSeenStall reports whether the incident's owner has missed the node's heartbeats too. The loss then only looks
-// one-way, because another node's timeout expired a moment earlier.
-func hasOwnerSeenStall(in *api.Incident, node string) bool {
-	for _, e := range in.Evidence {
-		if a := e.Alarm; a != nil && a.Name == "heartbeat.stall" && a.Node == in.Owner && a.Subject == node {
-			return true
-		}
-	}
-	return false
 }
 
 func lastVitals(in *api.Incident) []string {
