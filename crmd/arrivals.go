@@ -33,6 +33,7 @@ type arrivals struct {
 	inventory func() map[string]bool
 	control   *control
 	worker    *worker.Worker
+	act       func([]worker.Output)
 	reports   *reports
 	timeline  *timeline
 }
@@ -142,6 +143,7 @@ func (a *arrivals) tryAgain(now time.Time, uptime time.Duration, arrived []strin
 	if come != "" {
 		a.worker.Arrived()
 	}
+	a.act(worker.RepeatProbes(a.worker, int64(uptime.Seconds()), a.control.machine.RunsElsewhere))
 	tried := a.worker.TryAgain(int64(uptime.Seconds()), a.control.machine.RunsElsewhere)
 	for _, rsc := range tried {
 		text := fmt.Sprintf("retrying %s on %s, where it could not run: the missing prerequisite may be available now",

@@ -17,6 +17,7 @@ type refusal struct {
 	next   int64 // when the next attempt may be made, in seconds of a monotonic clock
 	single bool  // it runs on one node at a time
 	timer  retryTimer
+	probe  *failedProbe // or nil
 }
 
 // retryMarker is the line of stderr by which an agent says that its failed start is safe to repeat.
@@ -35,8 +36,9 @@ type retryTimer struct {
 // arm takes the result of a failed start. Any on-fail but the default is a decision against retries.
 func (t *retryTimer) arm(r Result) {
 	t.deadline = 0
-	t.isArmed = r.Status == lrm.Done && slices.Contains(strings.Split(r.Output, "\n"), retryMarker) &&
-		strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
+	isMarked := r.Status == lrm.Done && slices.Contains(strings.Split(r.Output, "\n"), retryMarker)
+	lacksAgent := r.Status == lrm.NotInstalled || r.Status == lrm.Error && r.RC == lrm.RCNoPrivilege
+	t.isArmed = (isMarked || lacksAgent) && strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
 }
 
 // poll reports whether the timer has expired.
@@ -63,13 +65,15 @@ func (w *Worker) note(r Result) {
 	case o.Class == "stonith" || !starts && !isProbe(o):
 	case starts && fine:
 		delete(w.refusals, o.Rsc)
-	case fine || isProbe(o) && (found(r) || r.RC == lrm.RCNotRunning) || w.refusals[o.Rsc] != nil:
+	case fine || isProbe(o) && isConclusive(r) || w.refusals[o.Rsc] != nil:
 	default:
 		_, instance := o.Meta["clone_max"]
 		w.refusals[o.Rsc] = &refusal{due: w.during[o.Key].came, single: !instance}
 	}
-	if failed := w.refusals[o.Rsc]; failed != nil && starts {
-		failed.timer.arm(r)
+	if failed := w.refusals[o.Rsc]; failed != nil {
+		if failed.trackProbe(r); starts {
+			failed.timer.arm(r)
+		}
 	}
 }
 

@@ -55,6 +55,9 @@ func (w *Worker) nextCallID(rsc string) int { return w.calls[rsc] + 1 }
 // Result takes a result of the executor.
 func (w *Worker) Result(r Result) []Output {
 	o := r.Order
+	if w.refusals[o.Rsc].takeReprobe(r) {
+		return nil
+	}
 	opKey := lrm.OpKey(o.Rsc, o.Task, o.Interval)
 	if r.Status == lrm.Cancelled {
 		if _, waits := w.running[o.Key]; waits {
