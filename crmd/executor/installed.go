@@ -46,6 +46,8 @@ func checkMode(path string) string {
 		return path + " does not exist"
 	case info.Mode()&0o111 == 0:
 		return path + " is not executable"
+	case info.Size() == 0:
+		return path + " is empty"
 	}
 	return ""
 }

@@ -212,6 +212,19 @@ func TestOCF_ForeignSignal(t *testing.T) {
 	}
 }
 
+func TestOCF_OnlyAKilledMonitorIsRetriedOnce(t *testing.T) {
+	l := newLab(t, nil)
+	l.agent("Once", `[ -e "$0.$1" ] || { : >"$0.$1"; kill -KILL $$; }`)
+	l.agent("Always", `kill -KILL $$`)
+	for call, want := range map[[2]string]lrm.Status{
+		{"Once", "monitor"}: lrm.Done, {"Once", "stop"}: lrm.Error, {"Always", "monitor"}: lrm.Error,
+	} {
+		if r := l.do(ocfOp(call[0], call[1])); r.Status != want {
+			t.Errorf("%v: got %v, want %v", call, r.Status, want)
+		}
+	}
+}
+
 func TestOCF_OutputIsBounded(t *testing.T) {
 	l := newLab(t, nil)
 	l.agent("Chatty", `i=0; while [ $i -lt 20000 ]; do echo "line $i" >&2; i=$((i+1)); done; echo ocf-exit-reason:`+strings.Repeat("é", 100)+` >&2; exit 1`)

@@ -135,11 +135,18 @@ func (e *Executor) exec(
 		ChangesState: !onlyLooks(task)}
 	var x ocfexec.Exit
 	err := e.awaitAgent(ctx, op, func() (err error) {
-		x, err = e.runAgent(ctx, op, c)
+		if x, err = e.runAgent(ctx, op, c); errors.Is(err, syscall.ENOEXEC) && isEmptyFile(path) {
+			return errEmptyAgent
+		}
 		return err
 	})
 	if errors.Is(err, syscall.ENOEXEC) {
 		c.Path, c.Args = "/bin/sh", []string{path, task}
+		x, err = e.runAgent(ctx, op, c)
+	}
+	// The OOM killer, or a killall for the service that has the agent's name, says nothing about the resource.
+	if err == nil && op.Task == "monitor" && x.Signal != 0 && !x.TimedOut && !x.Cancelled {
+		e.log.Warn("a signal killed a monitor; retrying once", "op", op.Key(), "signal", x.Signal)
 		x, err = e.runAgent(ctx, op, c)
 	}
 	if err == nil {
@@ -182,6 +189,9 @@ func output(x ocfexec.Exit) string {
 
 // notStarted translates the reason why an agent could not be run to the result that Pacemaker reports for it.
 func notStarted(path string, err error) Outcome {
+	if errors.Is(err, errEmptyAgent) {
+		return Outcome{Status: lrm.NotInstalled, RC: lrm.RCNotInstalled, ExitReason: path + ": " + err.Error()}
+	}
 	var errno syscall.Errno
 	if !errors.As(err, &errno) {
 		return Outcome{Status: lrm.Error, RC: lrm.RCError, ExitReason: err.Error()}

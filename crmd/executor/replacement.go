@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"os"
 	"syscall"
 	"time"
 )
@@ -14,9 +15,19 @@ const (
 	replacementPoll    = 200 * time.Millisecond
 )
 
+// errEmptyAgent is what a deployment to a full disk leaves, or one just before a power cut. As a shell script, the file
+// would report success for every action, including the stop of a service that keeps running.
+var errEmptyAgent = errors.New("the file is empty")
+
+func isEmptyFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Size() == 0
+}
+
 // isBeingReplaced reports whether an agent could not be run because of a state that its file has during a deployment.
 func isBeingReplaced(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ETXTBSY)
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ETXTBSY) ||
+		errors.Is(err, errEmptyAgent)
 }
 
 // awaitAgent calls try, which finds or runs an operation's agent. While the resource is active and the agent's file is

@@ -31,6 +31,9 @@ func TestReplacedAgent_IsAwaited(t *testing.T) {
 		"missing": func(path string) (func() error, error) {
 			return func() error { return os.Rename(path+".new", path) }, os.Rename(path, path+".new")
 		},
+		"empty": func(path string) (func() error, error) {
+			return func() error { return os.WriteFile(path, []byte("#!/bin/sh\n"), 0o755) }, os.Truncate(path, 0)
+		},
 		"not executable": func(path string) (func() error, error) {
 			return func() error { return os.Chmod(path, 0o755) }, os.Chmod(path, 0o644)
 		},
