@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/dial"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
 	"github.com/holdfast-ha/holdfast/qdevice/client"
 	"github.com/holdfast-ha/holdfast/qdevice/credentials"
@@ -166,8 +167,7 @@ func (r *reader) tell(ctx context.Context, in client.Input, conn net.Conn) (secu
 
 // run dials and then reads until the connection is over.
 func (r *reader) run(ctx context.Context) {
-	dialer := net.Dialer{Timeout: r.limit}
-	conn, err := dialer.DialContext(ctx, r.network, r.address)
+	conn, err := dial.Default.Dial(ctx, r.network, r.address, r.limit)
 	if err != nil {
 		r.tell(ctx, client.Dialed{Err: err.Error()}, nil)
 		return

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/dial"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/rawio"
 )
@@ -22,7 +23,7 @@ type Resolve func(node string) []string
 const (
 	// patience is how long an address has before the next one is tried as well: a dead link must not use up the time for a
 	// failover, and a node that is only busy still gets its connection.
-	patience = 300 * time.Millisecond
+	patience = dial.FallbackDelay
 	// connectTimeout bounds what the kernels do between them, which takes no time on a LAN, however busy the nodes are.
 	connectTimeout = time.Second
 	// slowConnectTimeout replaces it after it has expired on a link that still carries heartbeats.
@@ -70,7 +71,7 @@ func (d *Dialer) Dial(ctx context.Context, node string, protos ...string) (net.C
 		Certificates: []tls.Certificate{id.Cert}, RootCAs: id.Pool, Time: id.VerifyTime, ServerName: node,
 		MinVersion: tls.VersionTLS13, NextProtos: d.pool.offer(protos),
 	}
-	c, err := race(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
+	c, err := dial.Race(ctx, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
 		c, s, err := d.connect(ctx, addr, config)
 		if s != nil {
 			c, err = s.openStream(ctx, protos)
@@ -130,55 +131,6 @@ func (d *Dialer) dialTCP(ctx context.Context, node, addr string) (net.Conn, erro
 		d.slowAddresses.Delete(addr)
 	}
 	return c, err
-}
-
-// race tries the addresses in their order, each one when the one before has failed or is slow, and returns the first
-// connection that there is.
-func race(ctx context.Context, addrs []string, dial func(ctx context.Context, addr string) (net.Conn, error)) (net.Conn, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	type result struct {
-		conn net.Conn
-		err  error
-	}
-	results, begun := make(chan result), 0
-	begin := func() {
-		if begun == len(addrs) {
-			return
-		}
-		addr := addrs[begun]
-		begun++
-		go func() {
-			c, err := dial(ctx, addr)
-			select {
-			case results <- result{c, err}:
-			case <-ctx.Done(): // another one was first, or the time is up
-				if err == nil {
-					c.Close()
-				}
-			}
-		}()
-	}
-	begin()
-	slow := time.NewTicker(patience)
-	defer slow.Stop()
-	var errs []error
-	for {
-		select {
-		case r := <-results:
-			if r.err == nil {
-				return r.conn, nil
-			}
-			if errs = append(errs, r.err); len(errs) == len(addrs) {
-				return nil, errors.Join(errs...)
-			}
-			begin()
-		case <-slow.C:
-			begin()
-		case <-ctx.Done():
-			return nil, errors.Join(append(errs, ctx.Err())...)
-		}
-	}
 }
 
 // Explain says what to do when a connection has failed because the certificate of that node has ended.

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remoteaddr"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/dial"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/pki"
 	"github.com/holdfast-ha/holdfast/internal/remotelink"
@@ -47,22 +48,29 @@ type Config struct {
 // Host has this node's connections.
 type Host struct {
 	cfg      Config
-	resolver resolver
+	resolver dial.Resolver
 	added    chan struct{} // capacity 1
 
 	mu          sync.Mutex
 	connections map[string]*connection
 }
 
+// freshAnswerWait keeps name servers out of the timeouts of probes and heartbeats.
+const freshAnswerWait = 20 * time.Millisecond
+
 // New returns a host without connections.
 func New(cfg Config) *Host {
 	return &Host{cfg: cfg, added: make(chan struct{}, 1), connections: make(map[string]*connection),
-		resolver: resolver{lookUp: net.DefaultResolver.LookupNetIP, spawn: cfg.Spawn, names: map[string]*hostName{}}}
+		resolver: dial.Resolver{LookUp: net.DefaultResolver.LookupNetIP, Spawn: cfg.Spawn, MaxWait: freshAnswerWait,
+			KeepsDeleted: true}}
 }
 
 func (h *Host) locate(ctx context.Context, address string) (to remotelink.Endpoint, err error) {
 	to.Address = h.cfg.Resolve(address)
-	to.IPs, err = h.resolver.resolve(ctx, to.Address)
+	host, _, err := net.SplitHostPort(to.Address)
+	if err == nil {
+		to.IPs, err = h.resolver.Resolve(ctx, host)
+	}
 	return to, err
 }
 
@@ -181,7 +189,7 @@ func (h *Host) Probe(ctx context.Context, p api.RemoteProbe) api.RemoteProbeResu
 		err = remotelink.Probe(ctx, h.cfg.Identity(), p.Node, to, timeout/3)
 	}
 	switch {
-	case errors.Is(err, errLookupPending):
+	case errors.Is(err, dial.ErrLookupPending):
 		return api.RemoteProbeResult{Error: err.Error()}
 	case err == nil:
 		return api.RemoteProbeResult{Reachability: api.Reachable}

@@ -30,7 +30,7 @@ func newTestHost(t *testing.T) (*Host, nameServer) {
 	server := make(nameServer, 1)
 	h := New(Config{Resolve: func(address string) string { return address },
 		Spawn: func(task func(context.Context)) { go task(t.Context()) }})
-	h.resolver.lookUp = server.lookUp
+	h.resolver.LookUp = server.lookUp
 	return h, server
 }
 
@@ -39,7 +39,7 @@ func TestResolver_KeepsTheLastAddressWhileLookupsAreSlowOrFail(t *testing.T) {
 		h, server := newTestHost(t)
 		expect := func(when, want string) {
 			t.Helper()
-			if addrs, err := h.resolver.resolve(t.Context(), "app.test:3121"); fmt.Sprint(addrs) != want {
+			if addrs, err := h.resolver.Resolve(t.Context(), "app.test"); fmt.Sprint(addrs) != want {
 				t.Errorf("%s: got %v (%v), want %s", when, addrs, err, want)
 			}
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/driver/param"
 	"github.com/holdfast-ha/holdfast/fenced/driver/power"
 	"github.com/holdfast-ha/holdfast/fenced/plan/device"
+	"github.com/holdfast-ha/holdfast/internal/dial"
 )
 
 // Config is what the driver needs of the node.
@@ -156,15 +157,12 @@ func (d *Driver) agreed(address string, s types.CipherSuiteID) {
 
 // resolve finds the card's address once, so that all of a session goes to the same one.
 func resolve(ctx context.Context, host string) (string, error) {
-	if ip := net.ParseIP(host); ip == nil {
-		addrs, err := net.DefaultResolver.LookupIPAddr(ctx, host)
-		if err != nil {
-			var lookup *net.DNSError
-			return "", &native.Problem{Subject: "BMC " + host, Cause: "its name cannot be resolved", Err: err,
-				Transient: errors.As(err, &lookup) && !lookup.IsNotFound,
-				Remedy:    "use its address, so that fencing does not depend on a name server"}
-		}
-		host = addrs[0].String()
+	addrs, err := dial.Default.Resolve(ctx, host)
+	if err != nil {
+		var lookup *net.DNSError
+		return "", &native.Problem{Subject: "BMC " + host, Cause: "its name cannot be resolved", Err: err,
+			Transient: errors.As(err, &lookup) && !lookup.IsNotFound,
+			Remedy:    "use its address, so that fencing does not depend on a name server"}
 	}
-	return host, nil
+	return addrs[0].Unmap().String(), nil
 }

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/fenced/driver/native"
+	"github.com/holdfast-ha/holdfast/internal/dial"
 )
 
 const (
@@ -45,7 +46,9 @@ type client struct {
 
 func newClient(address string, t *tls.Config, user, password string, request time.Duration) *client {
 	transport := &http.Transport{TLSClientConfig: t, Proxy: nil, DisableCompression: true, MaxConnsPerHost: 1,
-		DialContext: (&net.Dialer{Timeout: request}).DialContext}
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			return dial.Default.Dial(ctx, network, address, request)
+		}}
 	return &client{address: address, user: user, password: password, request: request, http: &http.Client{
 		Transport: transport, CheckRedirect: redirect}}
 }
