@@ -143,8 +143,9 @@ type Machine struct {
 	// Patience is how long a primary needs to step down after it has lost its quorum.
 	Patience time.Duration
 
-	missed time.Time // since when this machine misses the primary; zero while there is one
-	rules  rules
+	missed    time.Time // since when this machine misses the primary; zero while there is one
+	rivalSeen time.Time // since when another member than Input.Choice is a primary; zero while none is
+	rules     rules
 }
 
 // rules are the decisions on which safety rests. Tests replace them by wrong ones, and must notice.
@@ -171,7 +172,7 @@ func (m *Machine) Deadline() time.Time {
 // Step says what the members have to do. The same orders come again until the members report that they are carried out.
 func (m *Machine) Step(now time.Time, in Input) []Output {
 	out, primary := m.primaries(in)
-	if len(out) > 0 || !in.Quorate {
+	if out = append(out, m.yieldToRival(now, in)...); len(out) > 0 || !in.Quorate {
 		return out
 	}
 	if primary != nil {

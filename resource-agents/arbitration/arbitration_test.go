@@ -69,6 +69,18 @@ func TestStep(t *testing.T) {
 	}
 }
 
+func TestStep_YieldsToAPrimaryThatHasReturned(t *testing.T) {
+	m, now := New(10*time.Second), time.Unix(100, 0)
+	in := set(Member{Node: "n1", Term: 7, Primary: true}, Member{Node: "n2", Term: 7, Locked: 4})
+	in.Choice = "n2"
+	if got := say(m.Step(now, in)); got != "demote n1" {
+		t.Errorf("while its report may be stale: %q", got)
+	}
+	if got := say(m.Step(now.Add(staleReportTime), in)); got != "demote n1, yield n2" {
+		t.Errorf("later: %q", got)
+	}
+}
+
 // Without proof that the old primary is dead, it gets the time to step down.
 func TestStep_WaitsForAPrimaryThatMayBeAlive(t *testing.T) {
 	m := New(10 * time.Second)

@@ -1,6 +1,9 @@
 package arbitration
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // AsStopped returns the report of a member that is stopped while another one is about to be promoted. If it was locked,
 // the report keeps where its WAL ends.
@@ -42,4 +45,21 @@ func (in Input) explainFutility(isOverdue bool) string {
 		return "too few members have stopped replicating in time"
 	}
 	return ""
+}
+
+// staleReportTime is how long a demoted primary's last report may take to be replaced.
+const staleReportTime = 3 * time.Second
+
+// yieldToRival ends a promotion beside an unfenced primary that has returned. The cluster demotes that only afterwards.
+func (m *Machine) yieldToRival(now time.Time, in Input) []Output {
+	i := slices.IndexFunc(in.Members, func(x Member) bool { return x.Primary && !x.Dead && x.Node != in.Choice })
+	switch {
+	case i < 0 || in.Choice == "":
+		m.rivalSeen = time.Time{}
+	case m.rivalSeen.IsZero():
+		m.rivalSeen = now
+	case now.Sub(m.rivalSeen) >= staleReportTime:
+		return []Output{{Do: Yield, Node: in.Choice, Why: in.Members[i].Node + " is still a primary"}}
+	}
+	return nil
 }
