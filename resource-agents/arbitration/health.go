@@ -40,6 +40,8 @@ type Health struct {
 	Stream      Stream `json:"stream,omitempty"`
 	StreamError string `json:"stream_error,omitempty"`
 	Replay      Replay `json:"replay,omitempty"`
+	// Fallback is the source's address on another cluster link, while the replica cannot reach it by name.
+	Fallback string `json:"fallback,omitempty"`
 
 	// Login is set while the server refuses the agent. The rest of the report is then as old as the last login.
 	Login Login `json:"login,omitempty"`

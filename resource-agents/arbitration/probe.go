@@ -41,20 +41,32 @@ func (r Readiness) probesOf(node string) (list []Probe) {
 	return list
 }
 
-// Unreachable says why clients on other nodes cannot connect to a node's server. It is "" unless that is certain: one
-// probe without an answer may be the prober's own fault.
+// listFailedProbes returns the probes of a node if they have all failed to connect, and otherwise none.
+func (r Readiness) listFailedProbes(node string) []Probe {
+	probes := r.probesOf(node)
+	if slices.ContainsFunc(probes, func(p Probe) bool { return p.Result != ProbeRefused && p.Result != ProbeNoAnswer }) {
+		return nil
+	}
+	return probes
+}
+
+// hasWorkingPath reports whether any server answers another one.
+func (r Readiness) hasWorkingPath() bool {
+	hasAnswered := func(p Probe) bool { return p.Result != ProbeNoAnswer && p.Result != ProbeSuspect }
+	return slices.ContainsFunc(r.Members, func(m Member) bool {
+		return slices.ContainsFunc(r.probesOf(m.Node), hasAnswered)
+	})
+}
+
+// Unreachable says why clients on other nodes cannot connect to a node's server. It is "" unless that is certain. One
+// probe without an answer may be the prober's own fault. If none has an answer, the nodes' DNS or their network has
+// failed, which the clients may not use.
 func (r Readiness) Unreachable(node string) string {
 	if refusal := r.Health[node].Refusal; refusal != "" {
 		return "refuses clients (" + refusal + ")"
 	}
-	probes := r.probesOf(node)
-	if slices.ContainsFunc(probes, func(p Probe) bool {
-		return p.Result != ProbeRefused &&
-			p.Result != ProbeNoAnswer
-	}) {
-		return ""
-	}
-	if len(probes) > 1 || len(probes) == 1 && probes[0].Result == ProbeRefused {
+	probes := r.listFailedProbes(node)
+	if len(probes) > 1 && r.hasWorkingPath() || len(probes) == 1 && probes[0].Result == ProbeRefused {
 		return "is unreachable from the other nodes (" + probes[0].Error + ")"
 	}
 	return ""
@@ -65,7 +77,7 @@ func (r Readiness) NetworkObstacle(node string) string {
 	switch p := r.Health[r.Record.Primary].ProbeOf(node, r.Record.Generation); {
 	case p.Result == ProbeRejected:
 		return "rejects replication from " + r.Record.Primary + " (" + p.Error + ")"
-	case p.Result == ProbeNoAnswer && len(r.probesOf(node)) == 1:
+	case p.Result == ProbeNoAnswer && r.listFailedProbes(node) != nil && r.Unreachable(node) == "":
 		return "is unreachable from " + r.Record.Primary + " (" + p.Error + ")"
 	}
 	return r.Unreachable(node)

@@ -106,7 +106,7 @@ func (s Snapshot) baseScore(node string) int {
 		return 0
 	case r.Generation == 0: // any node with the database can be the first primary
 		return 1
-	case s.Readiness().NetworkObstacle(node) != "":
+	case s.Readiness().NetworkObstacle(node) != "" || h.Fallback != "": // the probes end with the primary
 		return min(score, lastResort)
 	case corrected.Term != m.Term: // it was promoted by hand, and cannot fetch what it lacks
 		return score / 20
@@ -139,7 +139,7 @@ func (s Snapshot) ServesReads(node string) bool {
 	m, h := s.Member(node), s.Health[node]
 	return m.Primary || m.Term != 0 && s.Kinds[strings.ToLower(node)] != Delayed && h.Stream != Disconnected &&
 		h.Replay != ReplayStuck && h.Disk != DiskHung && !h.Retained && s.Readiness().Unreachable(node) == "" &&
-		!s.isLeftBehind(node)
+		h.Fallback == "" && !s.isLeftBehind(node)
 }
 
 // isLeftBehind reports whether the primary commits without a replica, and does not see it receive WAL. The replica

@@ -47,6 +47,7 @@ func TestScore(t *testing.T) {
 			s.Members, s.Online = []Member{s.Members[0].AsRestored(), s.Members[1]}, []string{"n1", "n2"}
 		}},
 		{"not listening", "1000 8 800", func(s *Snapshot) { s.probe("n1", "n2", ProbeRefused) }},
+		{"on the second link", "1000 8 800", func(s *Snapshot) { s.Health["n2"] = Health{Fallback: "10.1.0.1"} }},
 		{"one lost probe", "1000 800 800", func(s *Snapshot) { s.probe("n1", "n2", ProbeSuspect) }},
 		{"a probe of an earlier generation", "1000 800 800", func(s *Snapshot) {
 			s.probe("n1", "n2", ProbeRefused)
@@ -226,6 +227,20 @@ func TestServesReads_OutsideTheQuorumOnlyWhileItReceives(t *testing.T) {
 		s.Health["n2"] = Health{Position: 8}
 		if s.ServesReads("n2") != want || !s.ServesReads("n3") {
 			t.Errorf("with the sender %+v, want %t for n2 and true for n3", sender, want)
+		}
+	}
+}
+
+func TestUnreachable_NeedsAPathThatWorks(t *testing.T) {
+	for between, want := range map[ProbeResult]bool{ProbeOK: true, ProbeSuspect: false, ProbeNoAnswer: false} {
+		s := healthy()
+		for node, other := range map[string]string{"n2": "n3", "n3": "n2"} {
+			s.probe("n1", node, ProbeNoAnswer)
+			s.probe(node, "n1", ProbeNoAnswer)
+			s.probe(node, other, between)
+		}
+		if got := s.Readiness().Unreachable("n1"); (got != "") != want {
+			t.Errorf("the probes between the replicas are %s: got %q", between, got)
 		}
 	}
 }

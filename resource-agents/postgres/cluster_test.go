@@ -36,6 +36,8 @@ type testCluster struct {
 	*pair
 	nodes []string
 	meta  map[string]string
+	// fallbacks are the addresses of the nodes whose names do not answer.
+	fallbacks map[string]string
 
 	mu         sync.Mutex
 	online     []string
@@ -185,7 +187,7 @@ func (c *testCluster) call(node, action string, run func(context.Context, *insta
 	a := Agent()
 	a.Validate = nil
 	a.Actions = []ocf.Action{{Name: action, Run: with(func(ctx context.Context, x *instance) error {
-		x.stack, x.varDir = c, c.dir(node)
+		x.stack, x.varDir, x.routes = c, c.dir(node), fakeRoutes(c.fallbacks, context.DeadlineExceeded)
 		x.background = func(from, how string, _ func(int) bool) error {
 			if how == archiveBacklog {
 				return postgreSQL{x}.archive().runBackfill(ctx)

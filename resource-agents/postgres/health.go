@@ -160,12 +160,12 @@ func (x inspector) awaitStream(ctx context.Context) (facts, error) {
 // inspectStream asks the primary nothing at the first sign of trouble: it may have failed, and a failover waits for
 // this monitor.
 func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.Health) (err error) {
+	h.Fallback = readConninfoValue(f.conninfo, "hostaddr")
 	if h.Source = f.source; f.source == "" || !x.followsPrimary {
 		return nil
 	}
-	// a parameter has changed, or the server was restarted by hand
-	if f.conninfo != x.programs().primaryConninfo(f.source) {
-		err = x.pg().receive(ctx, f.source)
+	if h.Fallback, err = x.pg().updateConninfo(ctx, f); h.Fallback != "" {
+		h.Notes = append(h.Notes, "reaches "+f.source+" through "+h.Fallback+", because a cluster link is down")
 	}
 	before := x.reports[x.node]
 	switch {

@@ -25,6 +25,7 @@ type instance struct {
 	call   *ocf.Call
 	stack  stack
 	engine engine
+	routes *routes
 	node   string
 	rsc    string // the resource, without the number of the instance
 	data   string
@@ -47,7 +48,7 @@ func open(c *ocf.Call) *instance {
 	if x.node == "" {
 		x.node, _ = os.Hostname()
 	}
-	x.varDir = paths.FromEnv().Var
+	x.varDir, x.routes = paths.FromEnv().Var, newRoutes(x.prober().dialServer)
 	x.mayEvict = slices.Contains([]string{"start", "promote", "notify"}, c.Action)
 	x.engine, x.kinds, x.background = engineOf(x), readKinds(c), x.resyncer().spawn
 	return x

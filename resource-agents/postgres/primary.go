@@ -28,18 +28,20 @@ func (x postgreSQL) terminateSenders(ctx context.Context, nodes []string) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	for _, node := range nodes {
-		// With a full socket, a sender blocks on its error message until the next signal.
-		for {
-			out, err := x.sql(ctx, "select pg_terminate_backend(active_pid) from pg_replication_slots "+
-				"where active and slot_name = "+quote(slot(node)))
-			if err != nil {
-				x.call.Logf("cannot terminate the old WAL sender of %s: %v", node, err)
-			}
-			if out == "" || pause(ctx, 20*time.Millisecond) != nil {
-				break
-			}
+		if _, err := x.sql(ctx, formatTerminateSender(node)); err != nil {
+			x.call.Logf("cannot terminate the old WAL sender of %s: %v", node, err)
 		}
 	}
+}
+
+// formatTerminateSender returns the statement that frees a node's slot. It repeats the signal, because a sender with a
+// full socket blocks on its error message.
+func formatTerminateSender(node string) string {
+	return `do $$ declare sender int := active_pid from pg_replication_slots where slot_name = ` + quote(slot(node)) + `;
+ begin for i in 1..100 loop
+  perform pg_terminate_backend(sender) from pg_replication_slots where active_pid = sender;
+  exit when not found; perform pg_sleep(0.02);
+ end loop; end $$`
 }
 
 // heeded reports whether commits wait since the rule was changed. Where there was none, they do so only when the checkpointer has seen the new one, and

@@ -136,12 +136,13 @@ func (c reconnectCheck) run(ctx context.Context, serviceFile, wanted string) err
 	return writeReconnectState(f, reconnectAllowed)
 }
 
-// compareUntilReconfigured does not let a lost primary delay the failover: replay waits for restore_command.
+// compareUntilReconfigured does not let a lost primary delay the failover: replay waits for restore_command. A new
+// route to the same node is checked at once, because the server sleeps after a failure.
 func (c reconnectCheck) compareUntilReconfigured(ctx context.Context, wanted string) error {
-	ctx, cancel := context.WithCancel(ctx)
+	attempt, cancel := context.WithCancel(ctx)
 	defer cancel()
 	result := make(chan error, 1)
-	go func() { result <- c.compare(ctx, wanted) }()
+	go func() { result <- c.compare(attempt, wanted) }()
 	for readPrimaryConninfo() == c.conninfo {
 		select {
 		case err := <-result:
@@ -151,6 +152,10 @@ func (c reconnectCheck) compareUntilReconfigured(ctx context.Context, wanted str
 	}
 	cancel()
 	<-result
+	if next := readPrimaryConninfo(); readConninfoValue(next, "host") == readConninfoValue(c.conninfo, "host") {
+		c.conninfo = next
+		return c.compareUntilReconfigured(ctx, wanted)
+	}
 	return errors.New("primary_conninfo has changed")
 }
 

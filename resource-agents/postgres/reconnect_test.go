@@ -83,6 +83,24 @@ func TestReconnect_WaitsForTheRestartOfAPrimaryOnlyOnce(t *testing.T) {
 	}
 }
 
+func TestReconnect_ContinuesWithANewRouteToTheSameNode(t *testing.T) {
+	for next, isAllowed := range map[string]bool{"host=n1 hostaddr=10.1.0.1": true, "host=n2": false} {
+		t.Chdir(t.TempDir())
+		for name, text := range map[string]string{
+			"postgresql.auto.conf": "primary_conninfo = '" + next + "'\n",
+			"psql":                 "#!/bin/sh\necho '7|1|0/100|'\n",
+		} {
+			if err := os.WriteFile(name, []byte(text), 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		check := reconnectCheck{files: timelineFiles{&instance{data: "."}}, psql: "./psql", conninfo: "host=n1"}
+		if err := check.compareUntilReconfigured(t.Context(), "000000010000000000000001"); (err == nil) != isAllowed {
+			t.Errorf("%s: got %v", next, err)
+		}
+	}
+}
+
 func TestReadPrimaryConninfo(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]string{

@@ -77,8 +77,12 @@ func (x programs) remote(ctx context.Context, node, more string, statements ...s
 // conninfo says how this node connects to the server of another one. That a node is gone is noticed within half a minute, also where nobody
 // waits for an answer.
 func (x programs) conninfo(node string) string {
+	host := node
+	if address := x.routes.findFallback(node); address != "" { // the name still counts for TLS and the password file
+		host += " hostaddr=" + address
+	}
 	return strings.TrimSpace(fmt.Sprintf("host=%s port=%s user=%s application_name=%s connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=3 %s",
-		node, x.call.Text("port"), x.call.Text("replication_user"), x.node, x.call.Text("conninfo")))
+		host, x.call.Text("port"), x.call.Text("replication_user"), x.node, x.call.Text("conninfo")))
 }
 
 // longestName is how many bytes a name may have in PostgreSQL.

@@ -52,11 +52,7 @@ func parseFacts(line string) (f facts, err error) {
 	f.receiver, _ = strconv.Atoi(c[4])
 	// Only after everything on the disk is replayed does a replica receive, or wait for something to retry.
 	f.whole = f.primary || received != 0 || c[5] == "RecoveryRetrieveRetryInterval"
-	for _, word := range strings.Fields(f.conninfo) {
-		if host, ok := strings.CutPrefix(word, "host="); ok {
-			f.source = host
-		}
-	}
+	f.source = readConninfoValue(f.conninfo, "host")
 	return f, nil
 }
 
@@ -117,7 +113,7 @@ func (x postgreSQL) fetch(ctx context.Context, from arbitration.Member) error {
 	if err != nil {
 		return err
 	}
-	if err := x.prober().dialServer(ctx, from.Node); err != nil {
+	if err := x.prober().dialServer(ctx, x.routes.findHost(from.Node)); err != nil {
 		return fmt.Errorf("cannot fetch WAL from %s: %w", from.Node, err)
 	}
 	apart, err := x.apart(ctx, f, x.wal().newestTerm(false), from.Node)

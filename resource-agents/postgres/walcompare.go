@@ -171,7 +171,7 @@ func (x watermarks) checkAgainstReplicas(ctx context.Context, r arbitration.Reco
 
 // lacksWALOf is false for a replica that does not answer.
 func (x watermarks) lacksWALOf(ctx context.Context, node string) bool {
-	if x.prober().dialServer(ctx, node) != nil {
+	if x.prober().dialServer(ctx, x.routes.findHost(node)) != nil {
 		return false
 	}
 	w := x.wal().listWAL()
