@@ -28,6 +28,7 @@ func bootWithMount(options, dir string) action {
 var (
 	bootWithoutData     = bootWithMount("rw", filepath.Dir(postgres.Data))
 	bootWithoutPrograms = bootWithMount("rw", postgres.Programs())
+	bootWithoutAgents   = bootWithMount("rw", agentDir)
 	bootWithoutLog      = bootWithMount("ro", filepath.Dir(databaseLog))
 	bootWithoutMemory   = bootWithMount("size=4k", "/dev/shm")
 )

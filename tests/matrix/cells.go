@@ -47,6 +47,7 @@ func (c cell) isApplicable(peer bool) bool {
 	if c.state.down != nil {
 		running -= c.state.down(running)
 	}
+	hasBrokenLink, breaksLink := strings.HasPrefix(c.state.name, "link"), c.event.family == "link"
 	switch {
 	case running < 2 && c.event.has(onOther|needsPair), running < c.cluster.nodes && c.event.has(needsAll):
 		return false
@@ -55,6 +56,11 @@ func (c cell) isApplicable(peer bool) bool {
 	case c.state.volume && c.event.has(dataVolume): // a node has one volume
 		return false
 	case strings.HasPrefix(c.state.name, "clock") && (peer || c.event.family == "clock"):
+		return false
+	case (hasBrokenLink || breaksLink) && c.cluster.links < 2, hasBrokenLink && breaksLink,
+		c.cluster.links > 1 && peer:
+		return false
+	case c.cluster.database && hasBrokenLink && c.state.name != "link-down": // replication stays on a link that is up
 		return false
 	case c.state.name == "file-typo" && (peer || c.event.family == "restart-stack"): // hcs cluster start refuses it
 		return false
@@ -101,7 +107,8 @@ func listCells(peer bool) []cell {
 // coverageClass names the group of cells of which the standard selection needs one.
 func (c cell) coverageClass() string {
 	switch {
-	case c.cluster.large, c.cluster.remote && c.state.name != "healthy" && !c.event.has(onRemote):
+	case c.cluster.large && c.event.family != "link",
+		c.cluster.remote && c.state.name != "healthy" && !c.event.has(onRemote):
 		return c.cluster.name + " " + c.state.name
 	case c.state.name == "healthy":
 		return c.String()

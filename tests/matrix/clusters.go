@@ -5,6 +5,7 @@ package matrix
 type cluster struct {
 	name    string
 	nodes   int
+	links   int // 0 means one
 	qdevice bool
 	// remote adds a remote node, which runs the primary. The owner hosts its connection.
 	remote bool
@@ -29,6 +30,10 @@ var clusters = []cluster{
 	{name: "postgres-two", nodes: 2, database: true},
 	{name: "postgres-three", nodes: 3, database: true},
 	{name: "postgres-qdevice", nodes: 2, qdevice: true, database: true, large: true},
+	{name: "links-two", nodes: 2, links: 2, large: true},
+	{name: "links-three", nodes: 3, links: 2, large: true},
+	{name: "postgres-links-two", nodes: 2, links: 2, database: true, large: true},
+	{name: "postgres-links-three", nodes: 3, links: 2, database: true, large: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
-	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 )
 
 // event is a row of the third table. Its name is the family followed by the variant.
@@ -79,13 +78,20 @@ var events = append(expandTargets([]event{
 	{"hang", "-crmd-15s", hangDaemon(crmd, long), 0},
 	{"hang", "-crmd-45s", hangDaemon(crmd, 3*long), 0},
 	{"hang", "-fenced-45s", hangDaemon(fenced, 3*long), 0},
-	{"network", "-loss", degradeNetwork(fabric.Impairment{Loss: 0.4}, 4*long), needsPair},
+	{"network", "-loss", degradeNetwork(heavyLoss, 4*long), needsPair},
 	{"network", "-latency", degradeNetwork(highLatency, 4*long), needsPair},
-	{"network", "-mtu", degradeNetwork(fabric.Impairment{MTU: 1200}, 4*long), needsPair},
+	{"network", "-mtu", degradeNetwork(smallMTU, 4*long), needsPair},
 	{"network", "-firewall-15s", degradeNetwork(firewall, long), needsPair},
 	{"network", "-firewall-60s", blockTCP, needsPair},
 	{"network", "-one-path", cutOnePath, needsPair},
 	{"network", "-restart", restartNetwork, 0},
+	{"link", "-down", degradeLink(inbound|outbound, blackHole), needsPair},
+	{"link", "-inbound", degradeLink(inbound, blackHole), needsPair},
+	{"link", "-loss", degradeLink(inbound|outbound, heavyLoss), needsPair},
+	{"link", "-mtu", degradeLink(inbound|outbound, smallMTU), needsPair},
+	{"link", "-firewall", degradeLink(inbound|outbound, firewall), needsPair},
+	{"link", "-in-turn-3s", alternateLinks(short), needsPair},
+	{"link", "-in-turn-15s", alternateLinks(long), needsPair},
 	{"host", "-descriptors", exhaustDescriptors, 0},
 	{"host", "-no-pids", exhaustPIDs(0, 2*long), 0},
 	{"host", "-no-pids-150s", exhaustPIDs(0, 10*long), 0},
@@ -94,6 +100,8 @@ var events = append(expandTargets([]event{
 	{"network", "-stale-flows", dropFlows, needsPair},
 	{"host", "-ports", exhaustPorts, needsPair},
 	{"host", "-agents", replaceAgents, 0},
+	{"host", "-empty-agent", truncateAgent, needsPair},
+	{"link", "-cable", pullCable, needsAll},
 	{"arbiter", "-path", cutArbiterPath, needsArbiter},
 	{"clock", "-back", stepClock(-time.Hour), holdfastOnly},
 	{"clock", "-forward", stepClock(time.Hour), holdfastOnly},
@@ -127,6 +135,7 @@ var events = append(expandTargets([]event{
 	{"blackout", "-together", cycleAllPower(func(_, _ *lab.Node) bool { return true }), 0},
 	{"blackout", "-dc-first", cycleAllPower(func(n, dc *lab.Node) bool { return n == dc }), needsPair},
 	{"blackout", "-dc-last", cycleAllPower(func(n, dc *lab.Node) bool { return n != dc }), needsPair},
+	{"blackout", "-late-agents", bootWithoutAgents, 0},
 	{"blackout", "-late-data", bootWithoutData, needsDatabase},
 	{"blackout", "-late-programs", bootWithoutPrograms, needsDatabase},
 	{"blackout", "-late-log", bootWithoutLog, needsDatabase},
@@ -137,6 +146,7 @@ var events = append(expandTargets([]event{
 	{"bmc", "-pause-0.5s", pauseNode(blip), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-3s", pauseNode(short), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-15s", pauseNode(long), slowBMCs | holdfastOnly | onOther},
+	{"bmc", "-dns-loss", loseNameServer, slowBMCs | holdfastOnly | onOther | needsAll},
 	{"bmc", "-mutual-fence", fenceMutually, slowBMCs | holdfastOnly | needsPair},
 	{"mutual-fence", "", fenceMutually, needsPair},
 	{"pause", "-all", pauseAll, withoutSBD},
@@ -292,43 +302,6 @@ func pauseNode(span time.Duration) action {
 		r.freezeNode(n)
 		r.sleep(span)
 		r.thawNode(n)
-	}
-}
-
-// isolateNode cuts a node off from its peers. The quorum device and the fence device stay reachable.
-func isolateNode(span time.Duration, dropped direction) action {
-	return func(r *rig, n *lab.Node) {
-		if r.justifiesFence(span) {
-			r.takeOut(n)
-			if len(r.nodes) == 2 { // the partition is symmetric
-				r.takeOut(r.nodes...)
-			}
-		}
-		r.dropTraffic(n, dropped)
-		r.sleep(span)
-		r.must(r.lab.Net.Heal())
-	}
-}
-
-// isolateGradually cuts a node's last path just before the grace period of an sbd cluster ends for its first one. The
-// others then declare it lost long before it does the same with them.
-func isolateGradually(r *rig, n *lab.Node) {
-	first := r.nodes[slices.IndexFunc(r.nodes, func(peer *lab.Node) bool { return peer != n })]
-	r.takeOut(n, first)
-	r.dropTrafficBetween(n, first, inbound|outbound)
-	r.sleep(sbdTolerance - 300*time.Millisecond)
-	isolateNode(long, inbound|outbound)(r, n)
-}
-
-// failSwitch cuts all machines off from each other, including the BMCs and the quorum device.
-func failSwitch(span time.Duration) action {
-	return func(r *rig, _ *lab.Node) {
-		if r.justifiesFence(span) {
-			r.takeOut(r.nodes...)
-		}
-		r.must(r.lab.Net.Partition(len(r.lab.Nodes())))
-		r.sleep(span)
-		r.must(r.lab.Net.Heal())
 	}
 }
 

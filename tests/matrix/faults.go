@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/tests/lab"
-	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
 )
 
@@ -134,12 +133,11 @@ func (r *rig) dropTraffic(n *lab.Node, dropped direction) {
 }
 
 func (r *rig) dropTrafficBetween(n, peer *lab.Node, dropped direction) {
-	loss := fabric.Impairment{Loss: 1}
 	if dropped&inbound != 0 {
-		r.must(r.lab.Net.Impair(peer.ID, n.ID, 0, loss))
+		r.impairPath(peer, n, blackHole)
 	}
 	if dropped&outbound != 0 {
-		r.must(r.lab.Net.Impair(n.ID, peer.ID, 0, loss))
+		r.impairPath(n, peer, blackHole)
 	}
 	r.logf("cut %s off from %s", n.Name, peer.Name)
 }

@@ -17,6 +17,8 @@ import (
 
 var (
 	highLatency = fabric.Impairment{Delay: blip, Jitter: blip / 5}
+	heavyLoss   = fabric.Impairment{Loss: 0.4}
+	smallMTU    = fabric.Impairment{MTU: 1200}
 	firewall    = fabric.Impairment{Loss: 1, OnlyTCP: true}
 )
 
@@ -36,7 +38,7 @@ func degradeNetwork(how fabric.Impairment, span time.Duration) action {
 	return func(r *rig, n *lab.Node) {
 		r.impairPaths(n, how)
 		r.sleep(span)
-		r.must(r.lab.Net.Heal())
+		r.healNetwork()
 	}
 }
 
@@ -58,7 +60,7 @@ func cutOnePath(r *rig, n *lab.Node) {
 	}
 	r.dropTrafficBetween(n, peer, inbound|outbound)
 	r.sleep(2 * long)
-	r.must(r.lab.Net.Heal())
+	r.healNetwork()
 }
 
 // restartNetwork takes the interface down and removes its addresses, including the service's.
@@ -130,14 +132,6 @@ func exhaustPIDs(spare int, span time.Duration) action {
 	}
 }
 
-// replaceAgents removes the agents for longer than a monitor's interval, as a slow deployment does.
-func replaceAgents(r *rig, n *lab.Node) {
-	const provider = "/usr/lib/ocf/resource.d/lab"
-	r.mustRun(n, "mount -t tmpfs none "+provider)
-	r.sleep(monitorInterval + time.Second)
-	r.tryRun(n, "umount "+provider)
-}
-
 // upgradeInParallel restarts each daemon on all nodes at once, as configuration management does by default.
 func upgradeInParallel(r *rig, _ *lab.Node) {
 	for _, d := range []daemon{corosyncd, fenced, crmd} {
@@ -195,7 +189,7 @@ func cutArbiterPath(r *rig, n *lab.Node) {
 	r.loseArbiterVote()
 	r.dropTrafficBetween(n, r.arbiter, inbound|outbound)
 	r.sleep(2 * long)
-	r.must(r.lab.Net.Heal())
+	r.healNetwork()
 }
 
 // losePackets drops a fifth of the frames on every path, until the repair or the end of a network event.
@@ -203,15 +197,15 @@ func losePackets(r *rig) {
 	for _, n := range r.lab.Nodes() {
 		r.impairPaths(n, fabric.Impairment{Loss: 0.2})
 	}
-	r.atRepair(func() { r.must(r.lab.Net.Heal()) })
+	r.atRepair(r.healNetwork)
 }
 
 // impairPaths impairs both directions between a node and all other machines.
 func (r *rig) impairPaths(n *lab.Node, how fabric.Impairment) {
 	for _, peer := range r.lab.Nodes() {
 		if peer != n {
-			r.must(r.lab.Net.Impair(n.ID, peer.ID, 0, how))
-			r.must(r.lab.Net.Impair(peer.ID, n.ID, 0, how))
+			r.impairPath(n, peer, how)
+			r.impairPath(peer, n, how)
 		}
 	}
 }
@@ -219,7 +213,7 @@ func (r *rig) impairPaths(n *lab.Node, how fabric.Impairment) {
 // lagNode gives a node's paths a round-trip time just above the token, until the repair or the end of a network event.
 func lagNode(r *rig, n *lab.Node) {
 	r.impairPaths(n, highLatency)
-	r.atRepair(func() { r.must(r.lab.Net.Heal()) })
+	r.atRepair(r.healNetwork)
 }
 
 // breakClusterFiles leaves a syntax error in each node's cluster file, as a faulty template does. Nobody corrects it.
@@ -227,4 +221,15 @@ func breakClusterFiles(r *rig) {
 	for _, n := range r.nodes {
 		r.mustRun(n, "echo 'token =' >>/etc/holdfast/cluster.toml")
 	}
+}
+
+// loseNameServer destroys a node together with the name server, as when both are guests of one hypervisor.
+func loseNameServer(r *rig, n *lab.Node) {
+	r.sleep(short) // each node has checked the fence devices
+	for _, node := range r.listRunning() {
+		r.tryRun(node, fmt.Sprintf(`echo nameserver %s >/var/resolv.conf; mount --bind /var/resolv.conf /etc/resolv.conf
+			grep -vw %s /etc/hosts >/var/hosts; mount --bind /var/hosts /etc/hosts`,
+			n.Addr(0), r.lab.Nodes()[len(r.lab.Nodes())-1].Name))
+	}
+	destroyNode(r, n)
 }

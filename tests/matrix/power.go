@@ -95,7 +95,7 @@ func (r *rig) startBMCs() string {
 		r.bmcs[n] = card
 		r.configureFenceDevice(n)
 		fmt.Fprintf(&devices, bmcXML,
-			n.Name, host.Addr(0), card.Addr().Port, bmc.User, bmc.Password, card.Fingerprint())
+			n.Name, host.Name, card.Addr().Port, bmc.User, bmc.Password, card.Fingerprint())
 	}
 	return devices.String()
 }

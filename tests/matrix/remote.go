@@ -1,12 +1,10 @@
 package matrix
 
 import (
-	"errors"
 	"fmt"
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
-	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 )
 
@@ -31,10 +29,9 @@ func killRemoteDaemon(r *rig, n *lab.Node) { r.signalProcess(n, "holdfast-remote
 
 // cutPathFromOwner leaves the other cluster nodes their paths to the remote node.
 func cutPathFromOwner(r *rig, n *lab.Node) {
-	loss := fabric.Impairment{Loss: 1}
-	r.must(errors.Join(r.lab.Net.Impair(n.ID, r.owner.ID, 0, loss), r.lab.Net.Impair(r.owner.ID, n.ID, 0, loss)))
+	r.dropTrafficBetween(n, r.owner, inbound|outbound)
 	r.sleep(long)
-	r.must(r.lab.Net.Heal())
+	r.healNetwork()
 }
 
 func disableConnection(r *rig, n *lab.Node) {

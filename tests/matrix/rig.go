@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/tests/bmc"
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/journal"
 	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
 )
@@ -49,6 +50,8 @@ type rig struct {
 	unfenced  nodeSet // has a broken fence device
 	paused    nodeSet
 	departed  *nodeSet // has left in either event of an overlap; nil in other cells
+
+	brokenLink *fabric.Impairment // how the state has broken the first link, or nil
 
 	hasDatabase     bool
 	isInMaintenance bool

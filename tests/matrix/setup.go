@@ -39,7 +39,7 @@ func addWorkload(software *lab.Layer) error {
 
 // createMachines makes the cell's machines, which are off. The quorum device and the BMCs get one each.
 func (r *rig) createMachines(c cell) {
-	machines := lab.Options{Nodes: c.cluster.nodes, Log: slog.New(slog.DiscardHandler)}
+	machines := lab.Options{Nodes: c.cluster.nodes, Links: c.cluster.links, Log: slog.New(slog.DiscardHandler)}
 	if c.state.volume {
 		machines.Volume = &lab.Volume{At: r.stack.stateDir, Size: volumeSize}
 	} else if c.event.has(dataVolume) {
