@@ -78,6 +78,12 @@ func (x prober) probePeers(ctx context.Context, r arbitration.Record, all []arbi
 	return probes
 }
 
+// reachesAnyReplica repeats the primary's probes.
+func (x prober) reachesAnyReplica(ctx context.Context, r arbitration.Record, all []arbitration.Member) bool {
+	return slices.ContainsFunc(x.probePeers(ctx, r, all, true),
+		func(p arbitration.Probe) bool { return p.Result == arbitration.ProbeOK })
+}
+
 // isStreaming reports whether a node says that it streams from this one, so its server is not just starting.
 func (x prober) isStreaming(node string) bool {
 	return x.reports[node].Source == x.node && x.reports[node].Stream == arbitration.Streaming

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // fakeRoutes has these fallbacks, and each name gives the same error.
@@ -72,4 +73,29 @@ func TestReplica_SwitchesOnlyToARouteThatWorks(t *testing.T) {
 	c.fallbacks = nil
 	c.awaitAnswer(nodeB, host, "f")
 	c.await("the score is restored", func() bool { return c.score(nodeB) == score })
+}
+
+func TestPrimary_ProbesAgainBeforeItGivesUpItsRole(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.await("both replicas report a stream", func() bool {
+		return c.health(nodeB).Stream == arbitration.Streaming && c.health(nodeC).Stream == arbitration.Streaming
+	})
+	c.must(nodeA, "monitor")
+	for _, node := range c.nodes {
+		h := c.health(node)
+		h.Probes = nil
+		for _, peer := range c.nodes {
+			p := arbitration.Probe{Node: peer, Generation: c.record().Generation, Result: arbitration.ProbeOK}
+			if node == nodeA || peer == nodeA {
+				p.Result = arbitration.ProbeNoAnswer
+			}
+			if peer != node {
+				h.Probes = append(h.Probes, p)
+			}
+		}
+		c.attrs[[2]string{node, arbitration.HealthAttribute(testResource)}] = h.Text()
+	}
+	if c.must(nodeA, "monitor"); c.score(nodeA) <= 0 {
+		t.Error("the primary has given up its role on outdated probes")
+	}
 }

@@ -152,6 +152,9 @@ func (x quorum) rate(ctx context.Context, c configuration, all []arbitration.Mem
 				return err
 			}
 		} else if score == 0 {
+			if x.prober().reachesAnyReplica(ctx, c.record, all) { // the reports may be from the end of an outage
+				continue
+			}
 			x.call.Logf("giving up the primary role: the other servers reach each other, but not this one")
 		}
 		if err := x.scores().prefer(ctx, node, score); err != nil {
