@@ -67,6 +67,7 @@ type operation struct {
 
 	// wasLost and hasRejoined record that the target's incarnation has been missing from the view, and back in it since.
 	wasLost, hasRejoined bool
+	lackedQuorum         bool
 }
 
 // offer is a device that a node has.
@@ -186,7 +187,7 @@ func (f *Fencer) advance(op *operation) {
 	f.trackTarget(op)
 	late := func(t time.Time) bool { return !t.IsZero() && !t.After(f.now) }
 	switch {
-	case op.forwardedTo != "":
+	case op.forwardedTo != "", f.cancelIfQuorumIsBack(op):
 		return
 	case op.original != "":
 		if !late(op.limit) {

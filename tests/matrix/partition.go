@@ -43,3 +43,10 @@ func failSwitch(span time.Duration) action {
 		r.healNetwork()
 	}
 }
+
+// failSwitchWithSelfFencing makes every node fence itself, through a BMC that it reaches only after the outage.
+func failSwitchWithSelfFencing(r *rig, n *lab.Node) {
+	r.tryRun(n, "crm_attribute -n no-quorum-policy -v suicide")
+	failSwitch(long)(r, n)
+	r.sleep(3 * long) // a fence may still be in its delay
+}
