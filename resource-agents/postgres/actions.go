@@ -46,7 +46,7 @@ func (x lifecycle) startServer(ctx context.Context) error {
 		return err
 	}
 	m := arbitration.Member{Node: x.node}
-	m.Site, m.Priority = x.scores().site(ctx)
+	x.scores().updateSite(ctx, &m)
 	if x.dir().empty() {
 		if x.call.Logf("there is no database in %s yet; a base backup will be taken from the primary",
 			x.data); exists(x.dir().copying()) {

@@ -41,6 +41,7 @@ type testCluster struct {
 
 	mu         sync.Mutex
 	online     []string
+	sites      map[string]string    // by node
 	attrs      map[[2]string]string // by node and name
 	properties map[string]*cibxml.Element
 	removed    bool // the resource is no longer configured
@@ -108,7 +109,12 @@ func (c *testCluster) query(_ context.Context, xpath string) (string, error) {
 		}
 		return `<resources><clone id="c"><primitive id="` + testResource + `"/></clone></resources>`, nil
 	case "nodes":
-		return `<nodes><node uname="` + strings.Join(c.nodes, `"/><node uname="`) + `"/></nodes>`, nil
+		nodes := ""
+		for _, node := range c.nodes {
+			nodes += fmt.Sprintf(`<node uname=%q><instance_attributes><nvpair name="site" value=%q/>`+
+				`</instance_attributes></node>`, node, c.sites[node])
+		}
+		return "<nodes>" + nodes + "</nodes>", nil
 	}
 	return "", errors.New("no such object")
 }

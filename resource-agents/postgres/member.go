@@ -70,13 +70,15 @@ func lsn(text string) uint64 {
 func (x supervisor) self(ctx context.Context, f facts, all []arbitration.Member) arbitration.Member {
 	m := arbitration.Member{Node: x.node, Primary: f.primary, Position: f.position, Source: f.source,
 		Term: x.engine.term(f), Claim: x.dir().claimed()}
-	if i := at(all, x.node); i >= 0 {
+	i := at(all, x.node)
+	if i >= 0 {
 		m.Site, m.Priority = all[i].Site, all[i].Priority
 		if !f.primary && !all[i].Dead && all[i].Locked != 0 {
 			m.Locked, m.Source = all[i].Locked, ""
 		}
-	} else {
-		m.Site, m.Priority = x.scores().site(ctx)
+	}
+	if i < 0 || x.call.Action == "monitor" { // clients wait for the other actions
+		x.scores().updateSite(ctx, &m)
 	}
 	return m
 }

@@ -108,7 +108,7 @@ func (m *mending) replayed(ctx context.Context, x *instance) error {
 		return err
 	}
 	lost := arbitration.Member{Node: x.node}
-	lost.Site, lost.Priority = x.scores().site(ctx)
+	x.scores().updateSite(ctx, &lost)
 	return x.lifecycle().surrender(ctx, lost)
 }
 

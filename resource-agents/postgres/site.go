@@ -14,19 +14,15 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
-// site is where this node stands, and the place of that in the order of sites.
-func (x scores) site(ctx context.Context) (string, int) {
-	site, order := "", strings.Fields(x.call.Text("sites"))
+// updateSite reads this node's site, and its rank in the parameter sites. After an error, the member keeps its site.
+func (x scores) updateSite(ctx context.Context, m *arbitration.Member) {
 	if config, err := fetchSection(ctx, x.stack, "nodes"); err == nil {
-		site = word(config.NodeAttributes(x.node).Get("site"))
+		m.Site = word(config.NodeAttributes(x.node).Get("site"))
 	}
-	for i := range order {
-		order[i] = word(order[i])
+	order := strings.Fields(x.call.Text("sites"))
+	if m.Priority = slices.IndexFunc(order, func(name string) bool { return word(name) == m.Site }); m.Priority < 0 {
+		m.Priority = len(order)
 	}
-	if i := slices.Index(order, site); i >= 0 {
-		return site, i
-	}
-	return site, len(order)
 }
 
 // word makes the name of a site one that the record can have, which is a part of XML and of an XPath.

@@ -53,3 +53,12 @@ func TestRank_TheOtherSiteWaits(t *testing.T) {
 		}
 	}
 }
+
+func TestMonitor_AppliesSitesWithoutARestart(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.sites = map[string]string{nodeA: "north", nodeB: "south"}
+	c.params["sites"], c.params["site_wait"] = "north south", "1h"
+	c.await("the other site waits", func() bool { return c.record().Site == "north" && c.score(nodeB) <= 0 })
+	c.sites[nodeB] = "north"
+	c.await("the replica is a candidate", func() bool { return c.score(nodeB) > 0 })
+}

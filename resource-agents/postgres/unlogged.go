@@ -59,7 +59,7 @@ func (x lifecycle) stayParked(ctx context.Context) bool {
 		return false
 	}
 	m := arbitration.Member{Node: x.node, Term: pg.term(f), Position: f.position, Locked: c.record.Generation}
-	m.Site, m.Priority = x.scores().site(ctx)
+	x.scores().updateSite(ctx, &m)
 	x.peers().publishHealth(ctx, x.inspector().baseHealth(f.position))
 	if err = x.peers().publish(ctx, m); err == nil {
 		err = x.peers().loadReports(ctx)

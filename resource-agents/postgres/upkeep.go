@@ -73,6 +73,9 @@ func (x quorum) correctRecord(ctx context.Context, c configuration, f facts, all
 ) (configuration, error) {
 	next := c.record
 	next.Term = max(next.Term, x.engine.term(f)) // a restore by hand begins a timeline
+	if i := at(all, x.node); i >= 0 {
+		next.Site = all[i].Site
+	}
 	if next.Copies > 1 && !parseNames(f.names, x.node).Implies(next.Rule) {
 		if err := x.watermarks().checkAgainstReplicas(ctx, c.record, all); err != nil {
 			return c, err
@@ -81,7 +84,7 @@ func (x quorum) correctRecord(ctx context.Context, c configuration, f facts, all
 			"caught up", quote(f.names))
 		next.Rule = arbitration.Rule{Copies: 1, Members: []string{x.node}}
 	}
-	if next.Term == c.record.Term && next.Equal(c.record.Rule) {
+	if next.Term == c.record.Term && next.Site == c.record.Site && next.Equal(c.record.Rule) {
 		return c, nil
 	}
 	return x.peers().record(ctx, c, next)
