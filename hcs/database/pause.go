@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"net/http"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -37,12 +38,16 @@ database switchover still works. hcs database resume ends the pause.`,
 			// The agents take back the scores of the replicas with their next monitor. Until then one of them could be promoted.
 			crm := s.CRM()
 			defer crm.Close()
-			for _, m := range x.members {
-				if m.Node == x.record.Primary {
+			scores, err := published(ctx, crm, "master-"+x.name)
+			if err != nil {
+				return err
+			}
+			for _, v := range scores {
+				if score, _ := strconv.Atoi(v.Value); score <= 0 || v.Node == x.record.Primary { // 0 for -INFINITY
 					continue
 				}
-				err := crm.Call(ctx, http.MethodPost, api.PathAttrs, api.AttrUpdate{Op: "update",
-					Name: "master-" + x.name, Value: arbitration.NoPromotion, Node: m.Node, Dampen: -1}, nil)
+				err := crm.Call(ctx, http.MethodPost, api.PathAttrs, api.AttrUpdate{Op: "update", Node: v.Node,
+					Name: "master-" + x.name, Value: strconv.Itoa(arbitration.PromotionOnRequest), Dampen: -1}, nil)
 				if err != nil {
 					return err
 				}

@@ -41,6 +41,10 @@ func CommitAttribute(set string) string { return Property(set) + ".commit" }
 // the promoted role would still make it a candidate.
 const NoPromotion = "-INFINITY"
 
+// PromotionOnRequest is the score of a safe candidate that a pause or site_wait holds back. The INFINITY of a
+// switchover's constraint outweighs it, and an ordinary preference does not.
+const PromotionOnRequest = -500000
+
 // UnfitAttribute is set on a node whose replica should not have the read address.
 func UnfitAttribute(set string) string { return Property(set) + ".unfit" }
 

@@ -14,11 +14,20 @@ import (
 // rank sets this node's promotion score.
 func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
 	all = withMember(all, m)
-	score := x.scoringSnapshot(ctx, c, all).Score(m.Node)
+	s := x.scoringSnapshot(ctx, c, all)
+	score := s.Score(m.Node)
+	isPaused := score == 0 && s.Paused
+	if isPaused {
+		s.Paused = false
+		score = s.Score(m.Node)
+	}
 	all = arbitration.WithoutForeignTerms(c.record, all, x.reports)
-	if x.defers(c.record, m, all) || x.peers().checkFirstPrimary(c, all) != nil || x.peers().usurps(c, all) != nil ||
-		score != 0 && x.outdated(ctx, c.record, m, all) {
+	switch isHeldBack := x.defers(c.record, m, all) || isPaused; {
+	case score == 0, x.peers().checkFirstPrimary(c, all) != nil, x.peers().usurps(c, all) != nil,
+		x.outdated(ctx, c.record, m, all):
 		score = 0
+	case isHeldBack:
+		score = arbitration.PromotionOnRequest
 	}
 	if x.preferred(ctx) == score {
 		return nil
@@ -142,6 +151,8 @@ func findScore(scores []attribute, node string) int {
 	}
 	return sumOf(scores, node)
 }
+
+func isCandidateScore(score int) bool { return score > 0 || score == arbitration.PromotionOnRequest }
 
 // promotionBackoff is how long a failed candidate leaves the promotion to the others, whatever the constraints say.
 const promotionBackoff = 10 * time.Second

@@ -20,12 +20,12 @@ func TestRank_TheOtherSiteWaits(t *testing.T) {
 		ago       time.Duration // since the primary was missed
 		want      string
 	}{
-		{"the primary works", "primary 0 7 50 - north 0", 0, "-INFINITY"},
-		{"it is lost", "", 0, "-INFINITY"},
-		{"for less than site_wait", "", 50 * time.Second, "-INFINITY"},
+		{"the primary works", "primary 0 7 50 - north 0", 0, "-500000"},
+		{"it is lost", "", 0, "-500000"},
+		{"for less than site_wait", "", 50 * time.Second, "-500000"},
 		{"for longer", "", 70 * time.Second, "480"},
-		{"it is back", "primary 0 7 50 - north 0", 0, "-INFINITY"},
-		{"it is lost again", "", 0, "-INFINITY"},
+		{"it is back", "primary 0 7 50 - north 0", 0, "-500000"},
+		{"it is lost again", "", 0, "-500000"},
 		{"it was stopped on purpose", "stopped 0 0 0 - - 0", 0, "480"},
 	} {
 		known["n2 replication-holdfast-test"] = c.old

@@ -139,7 +139,7 @@ func (x quorum) rate(ctx context.Context, c configuration, all []arbitration.Mem
 	}
 	s := x.snapshot(c, all)
 	for _, m := range all { // a stopped server cannot withdraw its score when it leaves the quorum
-		if m.Dead && !slices.Contains(c.record.Members, m.Node) && findScore(scores, m.Node) > 0 {
+		if m.Dead && !slices.Contains(c.record.Members, m.Node) && isCandidateScore(findScore(scores, m.Node)) {
 			if err := x.scores().prefer(ctx, m.Node, 0); err != nil {
 				return err
 			}
@@ -147,7 +147,7 @@ func (x quorum) rate(ctx context.Context, c configuration, all []arbitration.Mem
 	}
 	for _, node := range present {
 		score, has := s.Score(node), findScore(scores, node)
-		if score == has || node != x.node && (has > 0 || x.scores().defers(c.record, s.Member(node), all)) {
+		if score == has || node != x.node && (isCandidateScore(has) || x.scores().defers(c.record, s.Member(node), all)) {
 			continue
 		}
 		if node != x.node { // a pause may have begun since the configuration was read

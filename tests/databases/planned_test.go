@@ -62,6 +62,9 @@ func TestPlannedWork(t *testing.T) {
 	w.whole(2)
 
 	w.hcs(first, "database", "pause", "db")
+	w.hcs(first, "database", "switchover", "db", first.Name) // a pause stops only automatic failovers
+	w.whole(2)
+	first, second = second, first
 	w.Power.Behave(second.Name, power.Behaviour{KeepOff: true})
 	w.Must(second.PowerOff())
 	w.settles(second.Name+" is fenced", func() (bool, error) {
