@@ -44,7 +44,8 @@ func (r Readiness) probesOf(node string) (list []Probe) {
 // listFailedProbes returns the probes of a node if they have all failed to connect, and otherwise none.
 func (r Readiness) listFailedProbes(node string) []Probe {
 	probes := r.probesOf(node)
-	if slices.ContainsFunc(probes, func(p Probe) bool { return p.Result != ProbeRefused && p.Result != ProbeNoAnswer }) {
+	mayConnect := func(p Probe) bool { return p.Result != ProbeRefused && p.Result != ProbeNoAnswer }
+	if slices.ContainsFunc(probes, mayConnect) {
 		return nil
 	}
 	return probes
