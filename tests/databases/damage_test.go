@@ -53,8 +53,17 @@ func startBackupByHand(w *world, primary *lab.Node) error {
 		trial.Others(w.Nodes(), primary)...)
 }
 
+// startReplicaAsPrimary needs a restartpoint on the primary's timeline. Without one, the server would continue the
+// previous timeline, and be rewound like a former primary.
 func startReplicaAsPrimary(w *world, primary *lab.Node) error {
-	return restartByHand(w, w.anyReplica(primary), `rm "$1/standby.signal"`)
+	const timeline = "select timeline_id from pg_control_checkpoint()"
+	replica := w.anyReplica(primary)
+	w.sql(primary, "checkpoint")
+	w.settles(replica.Name+" has a restartpoint", func() (bool, error) {
+		w.sql(replica, "checkpoint")
+		return w.sql(replica, timeline) == w.sql(primary, timeline), nil
+	})
+	return restartByHand(w, replica, `rm "$1/standby.signal"`)
 }
 
 // restartByHand changes a server's files in maintenance mode, and lets it write its own version of the timeline.
