@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// FallbackDelay is how long Race waits for an address before it also tries the next one.
+// FallbackDelay is how long Race waits for an address before it also tries the next one. A dead link must not delay a
+// failover, and a host that is only busy still gets its connection.
 const FallbackDelay = 300 * time.Millisecond
 
 // Race tries one or more addresses in order, each when the previous one has failed or is slow, and returns the first

@@ -21,9 +21,6 @@ import (
 type Resolve func(node string) []string
 
 const (
-	// patience is how long an address has before the next one is tried as well: a dead link must not use up the time for a
-	// failover, and a node that is only busy still gets its connection.
-	patience = dial.FallbackDelay
 	// connectTimeout bounds what the kernels do between them, which takes no time on a LAN, however busy the nodes are.
 	connectTimeout = time.Second
 	// slowConnectTimeout replaces it after it has expired on a link that still carries heartbeats.

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/dial"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/pki"
 )
@@ -202,10 +203,10 @@ func TestDial_WaitsForASlowNodeButNotForADeadLink(t *testing.T) {
 	ca := authority(t, "shop")
 	direct := start(t, identity(t, ca, "n1"))("n1")[0]
 	for name, addrs := range map[string][]string{
-		"slow":           {late(t, direct, 3*patience)},
+		"slow":           {late(t, direct, 3*dial.FallbackDelay)},
 		"silent link":    {late(t, direct, 0), direct},
 		"refusing link":  {"127.0.0.1:1", direct},
-		"slow, then not": {late(t, direct, 3*patience), direct},
+		"slow, then not": {late(t, direct, 3*dial.FallbackDelay), direct},
 	} {
 		c := NewDialer(identity(t, ca, "n2"), func(string) []string { return addrs }, &Links{}).Client("n1")
 		var who string

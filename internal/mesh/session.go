@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/yamux"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/dial"
 )
 
 // session is one TLS connection on which both ends open streams. A stream begins with the protocols that the opener
@@ -85,7 +87,7 @@ func (s *session) openStream(ctx context.Context, protos []string) (net.Conn, er
 			}
 		}
 	}()
-	slow := time.NewTicker(patience)
+	slow := time.NewTicker(dial.FallbackDelay)
 	defer slow.Stop()
 	for {
 		select {
