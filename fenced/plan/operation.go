@@ -67,7 +67,8 @@ type operation struct {
 
 	// wasLost and hasRejoined record that the target's incarnation has been missing from the view, and back in it since.
 	wasLost, hasRejoined bool
-	lackedQuorum         bool
+	// lackedQuorum records that this node has been without quorum during the operation.
+	lackedQuorum bool
 }
 
 // offer is a device that a node has.

@@ -35,7 +35,7 @@ func word(name string) string {
 	}, name)
 }
 
-// defers reports whether this replica leaves the next promotion to the site of the primary for now.
+// defers reports whether site_wait keeps this replica from an automatic promotion.
 func (x scores) defers(r arbitration.Record, m arbitration.Member, all []arbitration.Member) bool {
 	if m.Site == r.Site {
 		return false
