@@ -43,6 +43,7 @@ type entry struct {
 	// stoppedAfter is the last failure that a successful stop has followed.
 	stoppedAfter *lrm.Op
 	last         *lrm.Op   // last operation that does not recur
+	newest       *lrm.Op   // the same, or a later part of a migration
 	recurring    []*lrm.Op // by record id
 	migrations   []*lrm.Op // migrate_to and migrate_from
 }
@@ -138,6 +139,7 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 	case op.Task == "migrate_to" || op.Task == "migrate_from":
 		o := set(lrm.OpKey(r.Resource.ID, op.Task, 0))
 		e.migrations = append(slices.DeleteFunc(e.migrations, func(m *lrm.Op) bool { return m.ID == o.ID }), o)
+		e.newest = o
 	case op.IntervalMs > 0:
 		if failure {
 			break // the failure record alone shows it
@@ -149,6 +151,7 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 			op.Origin = lrm.OriginPromoted
 		}
 		e.last = set(r.Resource.ID + "_last_0")
+		e.newest = e.last
 		// A failure that no operation has caused may share its call ID with the recovery, and has to stay the older.
 		if f := e.lastFailure; f != nil && f.CallID == op.CallID && f.Key != op.Key && op.LastRCChange > 0 {
 			f.LastRCChange = min(f.LastRCChange, op.LastRCChange-1)
@@ -365,10 +368,10 @@ func (h *History) Degraded(rsc string) (reason string, ok bool) {
 // leaves with resources.
 func (h *History) Active(rsc string) bool {
 	e := h.resources[rsc]
-	if e == nil || e.last == nil {
+	if e == nil || e.newest == nil {
 		return false
 	}
-	op := e.last
+	op := e.newest
 	switch op.Task {
 	case "stop", "migrate_to":
 		return op.Failed()

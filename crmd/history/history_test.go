@@ -213,3 +213,21 @@ func TestRecord_MarksOnlyAFailureThatAStopHasFollowed(t *testing.T) {
 		}
 	}
 }
+
+func TestActive_FollowsLiveMigrations(t *testing.T) {
+	h := New("n1")
+	for _, step := range []struct {
+		result Result
+		want   bool
+	}{
+		{result("monitor", 0, 7, 7), false},
+		{result("migrate_from", 0, 0, 0), true},
+		{result("migrate_to", 0, 1, 0), true},
+		{result("migrate_to", 0, 0, 0), false},
+		{result("start", 0, 0, 0), true},
+	} {
+		if h.Record(step.result); h.Active("d1") != step.want {
+			t.Errorf("active is %t after %s", !step.want, ids(h))
+		}
+	}
+}
