@@ -161,6 +161,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if err := os.WriteFile(d.cfg.Dirs.Joined(), nil, 0o644); err != nil {
 		d.log.Warn("cannot record that this node may run resources; do not stop corosyncd while crmd is down", "err", err)
 	}
+	ctx, cancel := d.delayExit(ctx)
+	defer cancel()
 	g, ctx := errgroup.WithContext(ctx)
 	d.tasks.ctx = ctx
 	d.peers.Handle(d.peerHandler())

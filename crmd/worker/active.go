@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/history"
 )
 
@@ -62,4 +63,18 @@ func (w *Worker) HasParameter(matches func(value string) bool) bool {
 // Active lists the resources that this node is known to run, for the log entry when it leaves.
 func (w *Worker) Active() []string {
 	return slices.DeleteFunc(w.hist.Known(), func(rsc string) bool { return !w.hist.Active(rsc) })
+}
+
+// ListMigrating returns the resources for which a node is running a part of a live migration, including the stop that
+// cleans up the source.
+func ListMigrating(w *Worker) (resources []string) {
+	for _, o := range w.running {
+		isCleanup := o.Task == "stop" && w.runs[o.Rsc] != nil && w.runs[o.Rsc].SentTo != ""
+		if (o.Task == "migrate_to" || o.Task == "migrate_from" || isCleanup) &&
+			!lrm.IsConnectionAgent(o.Class, o.Provider, o.Type) {
+			resources = append(resources, o.Rsc)
+		}
+	}
+	slices.Sort(resources)
+	return resources
 }
