@@ -1,6 +1,7 @@
 package history
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
@@ -104,8 +105,8 @@ func (p *progress) unknownOn(node string) bool {
 	return true
 }
 
-// partners returns the names of the nodes of a migration, and sets recordedAs. The result is not ok when a name is missing or the record is on
-// the wrong node.
+// partners returns the names of the nodes of a migration, and sets recordedAs. The result is not ok when a name is
+// missing, or the record is on the wrong node or superseded.
 func (p *progress) partners(o *model.Op, here string) (source, target string, ok bool) {
 	source, okS := o.XML.Lookup("migrate_source")
 	target, okT := o.XML.Lookup("migrate_target")
@@ -121,7 +122,15 @@ func (p *progress) partners(o *model.Op, here string) (source, target string, ok
 	if p.recordedAs = p.x.ID; p.x.HistoryName != "" && o.XML.Get("crm-debug-origin") == lrm.OriginMigration {
 		p.recordedAs = p.x.HistoryName
 	}
-	return source, target, true
+	return source, target, !p.isSuperseded(o, target)
+}
+
+// isSuperseded reports whether a part of a migration says nothing about the other node any more, because its own node
+// has acted since and the DC does not wait for the target. Pacemaker compares the two nodes' clocks instead.
+func (p *progress) isSuperseded(o *model.Op, target string) bool {
+	isOpen := func(m lrm.Migration) bool { return m.Target == lrm.Place{Node: target, Resource: p.recordedAs} }
+	return o.XML.Get("crm-debug-origin") == lrm.OriginMigration && p.actedAfter(p.node.Name, o, true) &&
+		!slices.ContainsFunc(p.reader.input.Migrations, isOpen)
 }
 
 // migrateToSuccess determines where a resource is after its source has sent it away.

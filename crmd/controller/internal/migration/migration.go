@@ -82,7 +82,8 @@ type Machine struct {
 	graph     *graph.Graph
 	announced map[string]Begin // by the key of the announcement
 	// By resource:
-	sent     map[string]api.Order // the migrate_to, until the target has taken the resource over or stopped it
+	sent     map[string]api.Order // the migrate_to, until the target has reported on the resource
+	closing  map[string]string    // the key of a probe or start that the target has got since then
 	arrivals map[string]api.Order // the migrate_from that is due
 	orphaned map[string]string    // the target of a migration whose source cannot report its result
 }
@@ -90,7 +91,8 @@ type Machine struct {
 // New returns a machine without migrations.
 func New(c *cluster.State, incarnations *incarnation.Machine, members *join.Machine, f *inflight.Machine) *Machine {
 	return &Machine{c: c, incarnations: incarnations, members: members, flights: f, announced: make(map[string]Begin),
-		sent: make(map[string]api.Order), arrivals: make(map[string]api.Order), orphaned: make(map[string]string)}
+		sent: make(map[string]api.Order), arrivals: make(map[string]api.Order), orphaned: make(map[string]string),
+		closing: make(map[string]string)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -165,6 +167,9 @@ func (m *Machine) noteDispatch(a *inflight.Action) {
 	if a.Task != "monitor" {
 		delete(m.arrivals, a.Order.Rsc)
 	}
+	if m.sent[a.Order.Rsc].Meta["migrate_target"] == a.Node && (a.IsProbe() || a.Task == "start") {
+		m.closing[a.Order.Rsc] = a.Order.Key
+	}
 	if m.orphaned[a.Order.Rsc] == a.Node {
 		delete(m.orphaned, a.Order.Rsc)
 	}
@@ -177,7 +182,8 @@ func (m *Machine) noteResult(a *inflight.Action, ok bool) {
 		if ok {
 			m.arrivals[o.Rsc] = a.Arrival
 		}
-	case ok && m.endsMigration(a.Node, o):
+	case ok && (m.endsMigration(a.Node, o) || m.closing[o.Rsc] == o.Key):
+		delete(m.closing, o.Rsc)
 		delete(m.sent, o.Rsc)
 	}
 }
