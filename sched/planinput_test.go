@@ -2,6 +2,7 @@ package sched
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -45,6 +46,39 @@ func TestPlanInput_DecidesWhetherAResourceMigrates(t *testing.T) {
 		}
 		if slices.Contains(tasks, "migrate_to") != c.migrates || !slices.Contains(tasks, "start") {
 			t.Errorf("%s: the plan has %v", name, tasks)
+		}
+	}
+}
+
+func TestPlanInput_MigratesAGuestConnectionWithItsContainer(t *testing.T) {
+	const guest = `<nvpair id="g" name="remote-node" value="g1"/></meta_attributes>`
+	const connection = `<lrm_resource id="g1" class="ocf" provider="pacemaker" type="remote" container="vm">
+<lrm_rsc_op id="g1_last_0" operation="start" call-id="2" rc-code="0" op-status="0" interval="0"
+ transition-key="2:1:0:u" op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource></lrm_resources>`
+	text := strings.NewReplacer("</meta_attributes>", guest, "</lrm_resources>", connection).Replace(movingVM)
+	for name, c := range map[string]struct {
+		input    lrm.PlanInput
+		migrates bool
+	}{
+		"as in Pacemaker":       {lrm.PlanInput{}, false},
+		"in a running cluster":  {lrm.PlanInput{MigrateGuestConnections: true}, true},
+		"a restarted container": {lrm.PlanInput{MigrateGuestConnections: true, NoLiveMigration: true}, false},
+	} {
+		doc, err := cibxml.Parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e := c.input.XML(); e != nil {
+			doc.Child("status").Append(e)
+		}
+		var tasks []string
+		for _, a := range Schedule(Input{Doc: doc}, Options{}).Transition.Steps {
+			if a.Rsc != nil && a.Rsc.ID == "g1" {
+				tasks = append(tasks, a.Task)
+			}
+		}
+		if slices.Contains(tasks, "migrate_to") != c.migrates || !slices.Contains(tasks, "stop") {
+			t.Errorf("%s: the connection has %v", name, tasks)
 		}
 	}
 }

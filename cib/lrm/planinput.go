@@ -16,6 +16,9 @@ const PlanInputTag = "plan_input"
 type PlanInput struct {
 	// NoLiveMigration makes resources stop and start where they would migrate.
 	NoLiveMigration bool
+	// MigrateGuestConnections makes the connection of a guest node migrate with its container. Otherwise the guest
+	// is offline during the migration, and a plan made meanwhile recovers its resources.
+	MigrateGuestConnections bool
 	// InFlight are the operations that change a resource's state and have no result yet, oldest first.
 	InFlight []InFlight
 	// Migrations have not been completed by their targets.
@@ -86,6 +89,9 @@ func (p *PlanInput) XML() *cibxml.Element {
 	if p.NoLiveMigration {
 		e.Set("live-migration", "false")
 	}
+	if p.MigrateGuestConnections {
+		e.Set("migrate-guest-connections", "true")
+	}
 	if p.NoRemoteNodes {
 		e.Set("remote-nodes", "false")
 	}
@@ -120,7 +126,8 @@ func (p *PlanInput) XML() *cibxml.Element {
 func ParsePlanInput(status *cibxml.Element) PlanInput {
 	stored := status.Child(PlanInputTag)
 	p := PlanInput{NoLiveMigration: stored.Get("live-migration") == "false",
-		NoRemoteNodes: stored.Get("remote-nodes") == "false"}
+		NoRemoteNodes:           stored.Get("remote-nodes") == "false",
+		MigrateGuestConnections: stored.Get("migrate-guest-connections") == "true"}
 	for e := range stored.Tags() {
 		at := Place{Node: e.Get("node"), Resource: e.Get("resource")}
 		switch e.Name {

@@ -65,6 +65,7 @@ func (m *Machine) buildSchedulerInput(noLiveMigration bool) *cibxml.Element {
 		Unprobed:      m.histories.ListUnprobed(),
 		Unconfirmed:   append(m.remotes.ListUnconfirmed(), m.members.ListUnclean()...),
 		NoRemoteNodes: len(m.members.ListLackingRemoteNodes()) > 0 && len(m.attributes.Store.ListConnected()) == 0}
+	in.MigrateGuestConnections = m.remotes.HasGuests()
 	m.migrations.AddToPlanInput(&in)
 	doc := m.documents.Get()
 	if e, section := in.XML(), doc.Child("status"); e != nil {

@@ -168,6 +168,9 @@ func (b *Builder) containers(r *model.Resource) {
 	if !r.RunInside(c) {
 		b.log.ConfigError("Resource %s: its container %s runs inside it", r.ID, id)
 	}
+	if r.Connection && b.plan.MigrateGuestConnections && c.AllowMigrate {
+		r.AllowMigrate = true
+	}
 }
 
 // linkConnection connects a top-level connection with its node.

@@ -127,7 +127,7 @@ func (b *Builder) fields(r *model.Resource) {
 	r.Connection = isRemoteAgent(r.Agent)
 	guest := r.Connection && meta.Has("container")
 	v, set = meta.Lookup("allow-migrate")
-	r.AllowMigrate = scalar.IsTrue(v) && !b.noLiveMigration || !set && r.Connection && !guest
+	r.AllowMigrate = scalar.IsTrue(v) && !b.plan.NoLiveMigration || !set && r.Connection && !guest
 	if v, set = meta.Lookup("is-managed"); set && !strings.EqualFold(v, "default") {
 		st.Managed = scalar.IsTrue(v)
 	}

@@ -29,8 +29,8 @@ type Builder struct {
 	st    *model.State
 	world *rule.World
 	log   *report.Log
-	// noLiveMigration overrides allow-migrate; see lrm.PlanInput.
-	noLiveMigration bool
+	// plan can override allow-migrate.
+	plan lrm.PlanInput
 	// templates contains, by id, the elements to which a resource's template attribute can refer.
 	templates *cibxml.Element
 	defaults  *cibxml.Element // rsc_defaults
@@ -56,7 +56,7 @@ func Configuration(in Input) *Builder {
 		Templates:     map[string][]string{}, Tags: map[string][]string{}, Tickets: map[string]*model.Ticket{},
 	}
 	b := &Builder{m: m, st: m.State, world: world, log: in.Log, internal: map[string]bool{}}
-	b.noLiveMigration = lrm.ParsePlanInput(in.Doc.Child("status")).NoLiveMigration
+	b.plan = lrm.ParsePlanInput(in.Doc.Child("status"))
 	resources := Section(in.Doc, "resources")
 	m.OpDefaults = Section(in.Doc, "op_defaults")
 	b.defaults = Section(in.Doc, "rsc_defaults")

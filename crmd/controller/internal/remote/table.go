@@ -16,6 +16,9 @@ type table struct {
 // Has reports whether a node is a remote or guest node.
 func (t *table) Has(name string) bool { return t.nodes[name] != nil }
 
+// HasGuests reports whether any remote node runs in a container.
+func (t *table) HasGuests() bool { return len(t.guests) > 0 }
+
 // FindNodeOf returns the node whose connection or container a resource is, "" for any other resource.
 func (t *table) FindNodeOf(resource string) string {
 	if t.Has(resource) {
