@@ -53,6 +53,10 @@ type simulation struct {
 	// thinks: the scheduler takes its time, and plan is what it works on.
 	thinks bool
 	plan   *controller.Plan
+	// skew is how far each node's clock is ahead.
+	skew map[string]time.Duration
+	// fences are the requests that have no answer yet.
+	fences []api.FenceRequest
 }
 
 type submitted struct {
@@ -137,6 +141,8 @@ func (s *simulation) step(in controller.Input) {
 			if s.plan = &o; !s.thinks {
 				s.decide()
 			}
+		case controller.Fence:
+			s.fences = append(s.fences, o.Request)
 		case controller.Note:
 			s.log("%s", o.Text)
 		}
@@ -221,7 +227,9 @@ func (s *simulation) finish(op submitted) {
 		}
 	}
 	s.log("%s of %s on %s: %s", op.order.Task, op.order.Rsc, op.node, rc)
-	for _, again := range s.workers[op.node].Result(worker.Result{Order: op.order, CallID: s.calls, Status: lrm.Done, RC: rc, LastChange: s.now.Unix(), Agent: s.agent}) {
+	result := worker.Result{Order: op.order, CallID: s.calls, Status: lrm.Done, RC: rc,
+		LastChange: s.now.Add(s.skew[op.node]).Unix(), Agent: s.agent}
+	for _, again := range s.workers[op.node].Result(result) {
 		if x, ok := again.(worker.Submit); ok {
 			s.finish(submitted{op.node, x.Order})
 		}
@@ -231,7 +239,7 @@ func (s *simulation) finish(op submitted) {
 
 func (s *simulation) report(node string) {
 	up := s.workers[node].Unsent()
-	if n := len(up.Updates); n > 0 && s.m.Takes(node, "s-"+node) {
+	if n := len(up.Updates); n > 0 && s.m.Takes(node, up.Session) {
 		s.workers[node].Sent(up.Updates[n-1].Seq)
 		s.step(controller.NodeReported{Updates: up})
 	}

@@ -158,6 +158,8 @@ type Relations struct {
 	Rebalanced map[string]bool
 	// Forced are the stops and demotions that depend on no other resource, such as those for a failure or a standby.
 	Forced []*graph.Action
+	// Migratable are the stops that move a healthy resource which allows live migration.
+	Migratable []*graph.Action
 	// HasDependents are the resources whose stop or demotion is ordered after an action of another resource.
 	HasDependents map[string]bool
 	// Reaches reports whether a component may have a resource on a remote node. nil means that every one may.

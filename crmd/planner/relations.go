@@ -23,8 +23,11 @@ func findRelations(r *sched.Result, g *graph.Graph) controller.Relations {
 	if r.Model.HasRemoteNodes {
 		out.Reaches = findReach(r, out.Components)
 	}
-	forced := make(map[int]bool)
+	forced, migratable := make(map[int]bool), make(map[int]bool)
 	for _, a := range r.Transition.Steps {
+		if a.Task == "stop" && couldMigrate(r, a) {
+			migratable[a.ID] = true
+		}
 		switch {
 		case a.Task != "stop" && a.Task != "demote" || a.Node == nil || a.Rsc == nil || a.Rsc.Kind != model.Primitive:
 		case isForced(r, a):
@@ -36,6 +39,9 @@ func findRelations(r *sched.Result, g *graph.Graph) controller.Relations {
 	for _, s := range g.Synapses {
 		if forced[s.Action.ID] {
 			out.Forced = append(out.Forced, s.Action)
+		}
+		if migratable[s.Action.ID] && s.Action.Resource != nil {
+			out.Migratable = append(out.Migratable, s.Action)
 		}
 	}
 	return out
@@ -146,4 +152,14 @@ func isRebalanced(r *sched.Result, stop *action.Action) bool {
 	here, isListed := allowed.Score(stop.Node)
 	there, _ := allowed.Score(target)
 	return isListed && here >= there
+}
+
+// couldMigrate reports whether a stop moves a healthy resource that allows live migration.
+func couldMigrate(r *sched.Result, stop *action.Action) bool {
+	x := stop.Rsc
+	if x == nil || stop.Node == nil || !x.AllowMigrate || x.Connection || r.Model.State.Rsc(x).Failed {
+		return false
+	}
+	target := r.Assignment.Location(x, false)
+	return target != nil && target != stop.Node && r.Model.State.Good(stop.Node)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -49,14 +50,18 @@ type Doubts struct {
 	// unlocated are the resources with a doubt that no probe of this plan resolves, and blocked their components.
 	unlocated, blocked map[string]bool
 	// misjudged are the components with a resource that was active when its history was lost.
-	misjudged map[string]bool
+	misjudged  map[string]bool
+	migrations migrations
+	// resolving are actions of the plan whose results end a doubt.
+	resolving map[transition.Work]bool
 }
 
 // Find collects the doubts about a plan, and orders the actions of its graph after the probes that resolve them.
 func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 	d := &Doubts{from: from, Silent: from.Members.ListSilent(), Awaited: from.Remotes.ListDoubtful(remote.Awaited),
 		awaits: make(map[string]bool), nodes: make(map[string]bool),
-		unlocated: make(map[string]bool), blocked: make(map[string]bool), misjudged: make(map[string]bool)}
+		unlocated: make(map[string]bool), blocked: make(map[string]bool), misjudged: make(map[string]bool),
+		migrations: newMigrations(), resolving: make(map[transition.Work]bool)}
 	d.plan = newPlan(g, relations, func(node string) bool {
 		x := from.Members.Member(node)
 		return x != nil && (!x.IsRemote || x.IsReady())
@@ -67,12 +72,14 @@ func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 		d.add(p, d.plan.probes[p] != nil)
 	}
 	for a := range from.Flights.All() {
-		if a.IsProbe() || a.IsMigration() || from.Migrations.NeedsProbeAfter(a) {
-			d.add(lrm.Place{Node: a.Node, Resource: a.Order.Rsc}, d.plan.locating[a.Work])
+		if a.IsProbe() || from.Migrations.NeedsProbeAfter(a) {
+			d.add(lrm.Place{Node: a.Node, Resource: a.Order.Rsc}, d.plan.locating[a.Work] != nil)
 		}
 		// The plan does not wait for it if the resource is unmanaged by now.
 		d.nodes[a.Node] = d.nodes[a.Node] || a.ChangesState()
 	}
+	d.findChangingClones()
+	d.findMigrations()
 	d.orderAfterProbes()
 	return d
 }
@@ -156,6 +163,9 @@ func (d *Doubts) mayRunUnfenced(a *graph.Action) bool {
 			(!config.InBundle || announcedTask(a) == "promote") && d.plan.reaches(a.Resource.ID, node)
 	})
 }
+
+// IsResolvedBy reports whether the result of an action lets a new plan do what this one defers.
+func (d *Doubts) IsResolvedBy(a *inflight.Action) bool { return d.resolving[a.Work] }
 
 // Concerns reports whether a node may be running something that the plan does not stop, or may be needed to find out.
 func (d *Doubts) Concerns(node string) bool {

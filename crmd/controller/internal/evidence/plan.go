@@ -18,6 +18,7 @@ type Relations struct {
 	Components    map[string]string
 	Rebalanced    map[string]bool
 	Forced        []*graph.Action
+	Migratable    []*graph.Action
 	HasDependents map[string]bool
 	Reaches       func(component, node string) bool
 }
@@ -36,9 +37,9 @@ func (r Relations) componentOf(resource string) string {
 type plan struct {
 	Relations
 	graph    *graph.Graph
-	synapses map[int]*graph.Synapse   // by action
-	fences   map[string]bool          // by target
-	locating map[transition.Work]bool // the probes and migrations
+	synapses map[int]*graph.Synapse            // by action
+	fences   map[string]bool                   // by target
+	locating map[transition.Work]*graph.Action // the probes and migrations
 	// probes are those that wait for no other operation of a resource. Anything may wait for them without a cycle.
 	probes map[lrm.Place]*graph.Action
 	// beforeProbes and forced are the probes and the forced stops, each with all that they wait for.
@@ -51,7 +52,7 @@ type plan struct {
 
 func newPlan(g *graph.Graph, relations Relations, isReachable func(node string) bool) *plan {
 	p := &plan{Relations: relations, graph: g, synapses: make(map[int]*graph.Synapse, len(g.Synapses)),
-		fences: g.FindFenced(), locating: make(map[transition.Work]bool),
+		fences: g.FindFenced(), locating: make(map[transition.Work]*graph.Action),
 		probes: make(map[lrm.Place]*graph.Action), forcedResources: make(map[string]bool)}
 	var probes, connections []*graph.Action
 	for _, s := range g.Synapses {
@@ -67,7 +68,7 @@ func newPlan(g *graph.Graph, relations Relations, isReachable func(node string) 
 			probes = append(probes, a)
 		}
 		if ophistory.IsProbe(a) || strings.HasPrefix(a.Task, "migrate_") {
-			p.locating[transition.WorkOf(a)] = true
+			p.locating[transition.WorkOf(a)] = a
 		}
 	}
 	p.beforeProbes, p.forced = g.FindPrerequisites(probes), g.FindPrerequisites(relations.Forced)
@@ -111,6 +112,9 @@ func isStop(a *graph.Action) bool {
 // stopWaits reports whether an action takes a resource down, and waits for the probes of its component. A forced stop
 // does so if the plan has missed an active resource there, and other resources are ordered to stop first.
 func (d *Doubts) stopWaits(a *graph.Action) bool {
+	if d.migrations.cleanups[a.ID] {
+		return false
+	}
 	id := livestatus.TrimInstance(a.Resource.ID)
 	return d.plan.isOptionalStop(a) ||
 		isStop(a) && d.plan.HasDependents[id] && d.misjudged[d.plan.componentOf(id)] &&

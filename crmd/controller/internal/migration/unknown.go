@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
 func isPending(op *lrm.Op) bool { return op != nil && op.Status == lrm.Pending }
@@ -66,15 +67,31 @@ func isTask(task string) func(*inflight.Action) bool {
 	return func(a *inflight.Action) bool { return a.Task == task }
 }
 
-// IsUnresolved reports whether a resource is migrating outside the running transition. A stop on one of the two nodes
-// might leave it on the other.
-func (m *Machine) IsUnresolved(node, resource string) bool {
-	for a := range m.flights.All() {
-		if a.Order.Rsc == resource && a.IsMigration() {
-			return a.ID == 0 || a.Outdated
+// FindTarget returns the target of a migration whose source a plan stops, if neither half is in flight. Either its
+// result is unknown, or the resource has arrived and only that stop is missing. Otherwise it returns "".
+func (m *Machine) FindTarget(stop *graph.Action) (target string, hasArrived bool) {
+	id := stop.Resource.ID
+	isActiveOn := func(node string) bool { return m.c.StatusOf(node).Resource(id).IsActive() }
+	source := m.c.StatusOf(stop.Node).Resource(id)
+	if source == nil && stop.Meta("clone") == "" && slices.ContainsFunc(m.flights.List(stop.Node, id), isTask("stop")) {
+		for _, node := range m.members.Names() { // a refresh has deleted the record that names the target
+			if isActiveOn(node) {
+				return node, true
+			}
 		}
 	}
-	return isPending(m.c.StatusOf(node).Resource(resource).MigrateTo())
+	sent := source.MigrateTo()
+	if sent == nil || slices.ContainsFunc(m.flights.List("", id), (*inflight.Action).IsMigration) {
+		return "", false
+	}
+	if isPending(sent) {
+		return sent.MigrateTarget, false
+	}
+	if last := source.Last(); sent.Failed() || last != nil && last.CallID > sent.CallID ||
+		!isActiveOn(sent.MigrateTarget) {
+		return "", false
+	}
+	return sent.MigrateTarget, true
 }
 
 // IsTarget reports whether a resource is migrating to a node.

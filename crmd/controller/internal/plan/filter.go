@@ -29,8 +29,8 @@ var filters = []filter{
 	{"it is not known yet what the node runs", func(m *Machine, a *graph.Action) bool {
 		return a.Task == graph.TaskShutdown && m.current.doubts.Concerns(a.Node)
 	}},
-	{"the resource is migrating, and may be on either node", func(m *Machine, a *graph.Action) bool {
-		return a.Task == "stop" && a.Resource != nil && m.parts.Migrations.IsUnresolved(a.Node, a.Resource.ID)
+	{"a live migration is unfinished, or waits for a clone", func(m *Machine, a *graph.Action) bool {
+		return m.current.doubts.AwaitsMigration(a)
 	}},
 	{"the remote node has yet to be probed", func(m *Machine, a *graph.Action) bool {
 		return a.Task == "stop" && remote.IsConnectionAction(a) && m.parts.Histories.HasUnprobed(a.Resource.ID) &&

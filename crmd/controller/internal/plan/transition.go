@@ -171,6 +171,9 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		if a.Outdated {
 			m.replan("Result of an earlier transition: " + ev.Op.Key)
 		}
+		if m.current.hasDeferred && m.current.doubts.IsResolvedBy(a) {
+			m.replan("Actions were deferred")
+		}
 		m.stepEngine(now, transition.Done{Action: a.ID, OK: in.OK && !a.Outdated})
 	case a != nil && a.Task == graph.TaskNotify && !m.run.busy:
 		// The running transition contains the notification that is needed, if any.

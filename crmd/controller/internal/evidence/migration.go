@@ -1,0 +1,96 @@
+package evidence
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/crmd/transition"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// A live migration lasts from migrate_to until the stop that cleans up its source. The scheduler can continue one
+// unchanged, but answers anything else with a restart, and does not know that the target may already need its storage.
+// So such a migration ends first, and the next plan decides again.
+
+// migrations are the live migrations that a plan does not continue.
+type migrations struct {
+	// resources also has those whose migration has to wait for a clone.
+	resources map[string]bool
+	// ends are their sources and targets.
+	ends map[componentOnNode]bool
+	// cleanups are the stops that end them, and beforeStops what the resources' stops wait for. Both are by action.
+	cleanups, beforeStops map[int]bool
+}
+
+type componentOnNode struct{ component, node string }
+
+func newMigrations() migrations {
+	return migrations{resources: map[string]bool{}, ends: map[componentOnNode]bool{}, cleanups: map[int]bool{}}
+}
+
+// findMigrations also lets the cleanups run at once.
+func (d *Doubts) findMigrations() {
+	m := &d.migrations
+	for a := range d.from.Flights.All() {
+		if !a.IsMigration() {
+			continue
+		}
+		planned, target := d.plan.locating[a.Work], a.Order.Meta["migrate_target"]
+		if d.nodes[a.Node] = true; planned == nil || planned.Meta("migrate_target") != target {
+			d.addMigration(a.Order.Rsc, a.Order.Meta["migrate_source"], target)
+		}
+	}
+	var stops []*graph.Action
+	for _, s := range d.plan.graph.Synapses {
+		a := s.Action
+		if a.Task != "stop" || a.Kind != graph.Resource || a.Resource == nil {
+			continue
+		}
+		if !remote.IsConnectionAction(a) {
+			stops = append(stops, a)
+		}
+		target, hasArrived := d.from.Migrations.FindTarget(a)
+		if target == "" || hasArrived && (remote.IsConnectionAction(a) || a.Meta("notify") == "true") {
+			continue
+		}
+		d.addMigration(a.Resource.ID, a.Node, target)
+		m.cleanups[a.ID] = hasArrived
+	}
+	m.beforeStops = d.plan.graph.FindPrerequisites(slices.DeleteFunc(stops,
+		func(a *graph.Action) bool { return !m.resources[a.Resource.ID] }))
+	for id, isCleanup := range m.cleanups {
+		if isCleanup {
+			s := d.plan.synapses[id]
+			s.Inputs, d.resolving[transition.WorkOf(s.Action)] = nil, true
+		}
+	}
+}
+
+func (d *Doubts) addMigration(resource, source, target string) {
+	d.migrations.resources[resource] = true
+	for _, node := range []string{source, target} {
+		d.migrations.ends[componentOnNode{d.plan.componentOf(resource), node}] = true
+		d.add(lrm.Place{Node: node, Resource: resource}, false)
+	}
+}
+
+// AwaitsMigration reports whether an action concerns a migrating resource, stops a clone that it may need on either
+// node, or prepares its stop. Without quorum, its dependents do not wait.
+func (d *Doubts) AwaitsMigration(a *graph.Action) bool {
+	m := &d.migrations
+	if len(m.resources) == 0 || a.Resource == nil || ophistory.IsProbe(a) || m.cleanups[a.ID] {
+		return false
+	}
+	id := a.Resource.ID
+	switch {
+	case m.resources[id]:
+		return true
+	case !isStop(a) && a.Task != "stop":
+		return false
+	case m.beforeStops[a.ID]:
+		return d.from.Cluster.View.Quorum.Quorate
+	}
+	return a.Meta("clone") != "" && m.ends[componentOnNode{d.plan.componentOf(id), a.Node}]
+}

@@ -1,0 +1,275 @@
+package crmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/worker"
+)
+
+var hypervisorNames = []string{"n1", "n2", "n3"}
+
+// hypervisors is a cluster of virtual machines that live-migrate, and may need a storage clone on their node.
+type hypervisors struct {
+	replans
+	draw       *rapid.T
+	machines   []string
+	hasStorage bool
+	stickiness int
+	preferred  map[string]string // by machine
+	standby    string
+	// mayRestart are the machines that a fault has hit since the cluster was last idle.
+	mayRestart map[string]bool
+	// broken are the keys of the migrations that have lost their target.
+	broken map[string]bool
+}
+
+func newHypervisors(t *rapid.T) *hypervisors {
+	h := &hypervisors{replans: replans{simulation: simulate(t, noResources)}, draw: t,
+		machines:   []string{"vm1", "vm2"}[:rapid.IntRange(1, 2).Draw(t, "machines")],
+		hasStorage: rapid.Bool().Draw(t, "storage"), stickiness: rapid.IntRange(0, 1).Draw(t, "stickiness"),
+		preferred: map[string]string{}, mayRestart: map[string]bool{}, broken: map[string]bool{}}
+	h.clones["storage"] = true
+	h.skew = map[string]time.Duration{h.drawNode(): time.Duration(rapid.IntRange(-1, 1).Draw(t, "skew")) * time.Hour}
+	h.options = `<nvpair id="f" name="stonith-enabled" value="true"/>`
+	h.lasts = func(o api.Order) bool { return o.Task != "monitor" && o.Class != "stonith" }
+	h.applyConfiguration()
+	h.settle()
+	return h
+}
+
+func (h *hypervisors) drawNode() string {
+	return rapid.SampledFrom(hypervisorNames).Draw(h.draw, "node")
+}
+
+func (h *hypervisors) applyConfiguration() {
+	const agent = `class="ocf" provider="pacemaker" type="Dummy"`
+	resources, constraints := `<primitive id="fence" class="stonith" type="fence_lab"/>`, ""
+	if h.hasStorage {
+		resources += `<clone id="storage-clone"><primitive id="storage" ` + agent + `/></clone>`
+	}
+	for _, vm := range h.machines {
+		resources += fmt.Sprintf(`<primitive id="%[1]s" %[2]s><meta_attributes id="%[1]s-meta">
+			<nvpair id="%[1]s-live" name="allow-migrate" value="true"/>
+			<nvpair id="%[1]s-sticky" name="resource-stickiness" value="%[3]d"/></meta_attributes>
+			<operations><op id="%[1]s-monitor" name="monitor" interval="10s"/></operations></primitive>`,
+			vm, agent, h.stickiness)
+		if node := h.preferred[vm]; node != "" {
+			constraints += fmt.Sprintf(`<rsc_location id="%[1]s-on" rsc="%[1]s" node="%s" score="100"/>`, vm, node)
+		}
+		if h.hasStorage {
+			constraints += fmt.Sprintf(`<rsc_order id="%[1]s-after" first="storage-clone" then="%[1]s"/>
+				<rsc_colocation id="%[1]s-with" rsc="%[1]s" with-rsc="storage-clone" score="INFINITY"/>`, vm)
+		}
+	}
+	h.configure("<resources>" + resources + "</resources><constraints>" + constraints + "</constraints>")
+}
+
+// handOver moves a machine as its hypervisor does, some time before migrate_to returns.
+func (h *hypervisors) handOver(op submitted) {
+	if source := op.order.Rsc + "@" + op.node; h.active[source] && !h.broken[op.order.Key] {
+		delete(h.active, source)
+		h.active[op.order.Rsc+"@"+op.order.Meta["migrate_target"]] = true
+	}
+}
+
+func (h *hypervisors) endOperation(op submitted, fails bool) {
+	vm, isHere := op.order.Rsc, h.active[op.order.Rsc+"@"+op.node]
+	switch op.order.Task {
+	case "migrate_to":
+		if fails = fails || isHere && h.broken[op.order.Key]; !fails {
+			h.handOver(op)
+		}
+	case "migrate_from":
+		fails = fails || !isHere
+	case "stop":
+		if isHere && slices.Contains(h.machines, vm) && !h.mayRestart[vm] {
+			h.t.Fatalf("%s was stopped on %s without a fault", vm, op.node)
+		}
+	}
+	h.refuses = func(o api.Order) lrm.RC {
+		if fails && o.Key == op.order.Key {
+			return lrm.RCError
+		}
+		return lrm.RCOK
+	}
+	h.end(op)
+	for _, vm := range h.machines {
+		for _, node := range h.where(vm) {
+			if h.hasStorage && !h.active["storage@"+node] {
+				h.t.Fatalf("%s runs on %s without its storage", vm, node)
+			}
+		}
+	}
+}
+
+func (h *hypervisors) forceReplan() {
+	h.load++
+	h.attribute(h.dc, "load", fmt.Sprint(h.load))
+	h.pass(controller.DefaultTimes().AbortWait)
+}
+
+// settle ends all operations. Each machine must then run once, and stay as it is in another plan.
+func (h *hypervisors) settle() {
+	h.thinks = false
+	h.decide()
+	for range 40 {
+		if h.pass(time.Second); len(h.running) > 0 {
+			h.endOperation(h.running[0], false)
+		}
+	}
+	for _, vm := range h.machines {
+		if on := h.where(vm); len(on) != 1 || on[0] == h.standby || len(h.running) > 0 {
+			h.t.Fatalf("%s runs on %v, with %d operations in flight", vm, on, len(h.running))
+		}
+	}
+	clear(h.mayRestart)
+	h.forceReplan()
+}
+
+// administer does something that is no reason to restart a machine.
+func (h *hypervisors) administer() {
+	switch what := rapid.IntRange(0, 11).Draw(h.draw, "change"); what {
+	case 0, 1:
+		h.preferred[rapid.SampledFrom(h.machines).Draw(h.draw, "machine")] = h.drawNode()
+		h.applyConfiguration()
+	case 2:
+		if h.standby != "" {
+			h.attribute(h.standby, "standby", "off")
+			h.standby = ""
+		} else {
+			if h.hasStorage && !h.isStorageComing() {
+				h.settle() // as in Pacemaker, nothing migrates while the clone both starts and stops
+			}
+			h.standby = h.drawNode()
+			h.attribute(h.standby, "standby", "on")
+		}
+	case 3:
+		h.forceReplan()
+	case 4:
+		h.takeOver(hypervisorNames[(slices.Index(hypervisorNames, h.dc)+1)%3])
+	case 5:
+		h.thinks = !h.thinks
+		h.decide()
+	case 6:
+		h.log("refresh")
+		h.step(controller.Cleanup{Request: api.CleanupRequest{Resource: "vm1", Refresh: true}})
+	case 7:
+		h.settle()
+	default:
+		if ops := h.first(); len(ops) > 0 {
+			op := ops[rapid.IntRange(0, len(ops)-1).Draw(h.draw, "operation")]
+			if what == 8 && op.order.Task == "migrate_to" {
+				h.handOver(op)
+			} else {
+				h.endOperation(op, false)
+			}
+		}
+	}
+}
+
+// isStorageComing reports whether the storage runs on every node once the operations in flight have ended.
+func (h *hypervisors) isStorageComing() bool {
+	count := len(h.where("storage"))
+	for _, op := range h.running {
+		if op.order.Rsc == "storage" {
+			count += map[string]int{"start": 1, "stop": -1}[op.order.Task]
+		}
+	}
+	return count == len(hypervisorNames) && h.plan == nil
+}
+
+func (h *hypervisors) failMigration() {
+	for _, op := range h.first() {
+		if strings.HasPrefix(op.order.Task, "migrate_") {
+			h.mayRestart[op.order.Rsc] = true
+			h.endOperation(op, true)
+			return
+		}
+	}
+}
+
+// resetNode has a node lose power, be fenced, and return.
+func (h *hypervisors) resetNode(node string) {
+	h.thinks = false
+	h.decide()
+	h.log("%s loses power", node)
+	for _, vm := range h.machines {
+		h.mayRestart[vm] = h.mayRestart[vm] || len(h.running) > 0 || h.active[vm+"@"+node]
+	}
+	for _, resource := range append([]string{"fence", "storage"}, h.machines...) {
+		delete(h.active, resource+"@"+node)
+	}
+	h.running = slices.DeleteFunc(h.running, func(op submitted) bool { return op.node == node })
+	for _, op := range h.running {
+		if op.order.Meta["migrate_target"] == node {
+			h.broken[op.order.Key] = true
+		}
+	}
+	if h.standby == node {
+		h.standby = ""
+	}
+	members, i := slices.Clone(h.view.Members), slices.Index(hypervisorNames, node)
+	h.changeView(slices.Delete(slices.Clone(members), i, i+1),
+		api.Departed{ID: members[i].ID, Name: node, Incarnation: members[i].Incarnation, How: api.DepartureLost})
+	h.pass(2 * time.Second)
+	if len(h.fences) != 1 || h.fences[0].Target != node {
+		h.t.Fatalf("fence requests: %+v", h.fences)
+	}
+	h.step(controller.FenceDone{ID: h.fences[0].ID, Result: api.FenceResult{Delegate: h.dc, Action: "reboot"}})
+	h.fences = nil
+	if rapid.Bool().Draw(h.draw, "slow boot") || h.hasStorage && h.standby != "" {
+		h.settle()
+	}
+	members[i].Incarnation++
+	h.workers[node] = worker.New(node, fmt.Sprint("boot-", members[i].Incarnation), 2)
+	h.changeView(members)
+}
+
+func (h *hypervisors) changeView(members []api.Member, departed ...api.Departed) {
+	h.view.Ring.Seq++
+	h.view.Members, h.view.Departed = members, departed
+	h.thinks = true // so that no action overtakes a join
+	h.step(controller.ViewChanged{View: h.view})
+	h.thinks = false
+	h.decide()
+}
+
+func TestLiveMigration_ChangesRestartNoMachine(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		h := newHypervisors(t)
+		for range rapid.IntRange(1, 40).Draw(t, "steps") {
+			h.administer()
+		}
+		h.settle()
+		h.settle()
+	})
+}
+
+func TestLiveMigration_FaultsHaveNoLateEffects(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		h := newHypervisors(t)
+		for range rapid.IntRange(1, 40).Draw(t, "steps") {
+			switch rapid.IntRange(0, 7).Draw(t, "fault") {
+			case 6:
+				h.failMigration()
+			case 7:
+				if node := h.drawNode(); node != h.dc {
+					h.resetNode(node)
+				}
+			default:
+				h.administer()
+			}
+		}
+		h.settle()
+		h.settle()
+	})
+}
