@@ -1,7 +1,8 @@
 #!/bin/sh
-# The agent of the fault matrix, installed as ocf:lab:app and ocf:lab:db.
+# The agent of the fault matrix, installed as ocf:lab:app, db, vm and storage.
 # app is a writer and a listener. Its monitor sees only the listener, so an interrupted start or stop leaves a writer
 # behind while the monitor says "not running". db is promotable: its promoted instance runs the primary process.
+# vm can live-migrate (vm.go), and needs storage, which cannot stop while vm runs.
 type=${0##*/} op=$1 dir=/run/matrix
 if [ "$op" = meta-data ]; then
 	cat <<-XML
@@ -28,9 +29,14 @@ stop_process() {
 }
 # The test makes an operation slow by creating its gate file.
 pass_gate() {
-	gate=/run/lab/gate.$op.$node
+	gate=/run/lab/gate.${1:-$op}.$node
 	[ ! -e "$gate" ] || : >"$gate.reached"
 	while [ -e "$gate" ]; do sleep 0.2; done
+}
+hand_over() {
+	echo "$node $OCF_RESKEY_CRM_meta_migrate_target" >/run/lab/handover
+	while [ -e /run/lab/handover ]; do sleep 0.1; done
+	! is_running vm
 }
 
 run_operation() {
@@ -47,6 +53,15 @@ run_operation() {
 		[ -e $dir/replica ] || return 7
 		[ ! -e $dir/promoted ] || return 8
 		;;
+	vm.start | vm.receive) start_process vm 83 ;;
+	vm.release) stop_process vm ;;
+	vm.stop) stop_process vm && sleep 0.3 ;; # in which the guest loses power
+	vm.monitor | vm.probe) is_running vm || return 7 ;;
+	vm.migrate_to) pass_gate copy && hand_over && pass_gate ;;
+	vm.migrate_from) pass_gate && is_running vm ;;
+	storage.start) : >$dir/mounted ;;
+	storage.stop) pass_gate unmount && ! is_running vm && rm -f $dir/mounted ;;
+	storage.probe | vm.prepare) [ -e $dir/mounted ] || return 7 ;;
 	*.validate-all) ;;
 	*) return 3 ;;
 	esac

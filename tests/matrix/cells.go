@@ -51,6 +51,9 @@ func (c cell) isApplicable(peer bool) bool {
 	switch {
 	case running < 2 && c.event.has(onOther|needsPair), running < c.cluster.nodes && c.event.has(needsAll):
 		return false
+	case (c.state.vm || c.event.has(needsVM)) && !c.cluster.vm,
+		c.cluster.vm && (!c.state.vm && c.state.name != "healthy" || !slices.Contains(vmFamilies, c.event.family)):
+		return false
 	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
 		return false
 	case c.state.volume && c.event.has(dataVolume): // a node has one volume
@@ -110,6 +113,7 @@ func (c cell) coverageClass() string {
 	case c.cluster.large && c.event.family != "link",
 		c.cluster.remote && c.state.name != "healthy" && !c.event.has(onRemote):
 		return c.cluster.name + " " + c.state.name
+	case c.cluster.vm && !c.event.has(needsVM):
 	case c.state.name == "healthy":
 		return c.String()
 	}

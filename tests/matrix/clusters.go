@@ -14,6 +14,8 @@ type cluster struct {
 	sbd       sbdMode
 	// database adds PostgreSQL, with its primary on the owner.
 	database bool
+	// vm adds a virtual machine on the owner. With remote, that is a guest node.
+	vm bool
 	// large clusters get a smaller share of the standard selection.
 	large bool
 }
@@ -34,6 +36,8 @@ var clusters = []cluster{
 	{name: "links-three", nodes: 3, links: 2, large: true},
 	{name: "postgres-links-two", nodes: 2, links: 2, database: true, large: true},
 	{name: "postgres-links-three", nodes: 3, links: 2, database: true, large: true},
+	{name: "vm", nodes: 3, vm: true},
+	{name: "guest", nodes: 3, vm: true, remote: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -35,6 +35,7 @@ const (
 	needsDatabase                   // acts on PostgreSQL
 	dataVolume                      // needs the database on a file system of its own
 	withoutSBD                      // would let every watchdog expire
+	needsVM                         // acts on the storage of the virtual machine
 	losesPower                      // is the failure that hcs doctor forecasts
 )
 
@@ -168,6 +169,7 @@ var events = append(expandTargets([]event{
 	{"database", "-disks-full", fillAllDataDisks, needsDatabase | dataVolume},
 	{"database", "-restart", restartDatabase, needsDatabase},
 	{"database", "-reinit", reinitReplica, needsDatabase | needsPair},
+	{"standby", "-revoked", revokeStandby, needsVM},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},
 	{"configure", "", changeParameter, 0},

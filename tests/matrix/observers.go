@@ -52,6 +52,9 @@ func (r *rig) recordSighting(subject string, nodes []string) {
 	r.logf("the %s is on %v", subject, nodes)
 	r.withEvidence(func(e *judge.Evidence) {
 		e.Sightings = append(e.Sightings, judge.Sighting{At: r.readClock(), Subject: subject, Nodes: nodes})
+		if role(subject) == vmRole && !r.isHandingOver.Load() {
+			e.VMBoots = append(e.VMBoots, r.readClock())
+		}
 	})
 }
 
@@ -99,6 +102,9 @@ func (r *rig) requestService() string {
 		return isAnswering(r.lab.Node(name).Addr(0), primaryPort)
 	}) {
 		return primaryDown
+	}
+	if r.hasVM && len(r.witness.listHolders(vmRole)) == 0 && !r.isHandingOver.Load() {
+		return vmDown
 	}
 	if r.hasDatabase && !r.isCommitting() {
 		return databaseDown

@@ -54,9 +54,11 @@ type rig struct {
 	brokenLink *fabric.Impairment // how the state has broken the first link, or nil
 
 	hasDatabase     bool
+	hasVM           bool
 	isInMaintenance bool
 	isOwnerPending  bool
 	isFencingBroken bool
+	isHandingOver   atomic.Bool
 
 	gates      []string
 	repairs    []func()

@@ -31,9 +31,10 @@ const hideLoad = "echo 0.10 0.10 0.10 1/100 100 >/run/loadavg; mount --bind /run
 
 func addWorkload(software *lab.Layer) error {
 	root, err := room.Root()
-	software.File("/usr/sbin/matrix-workload", filepath.Join(root, buildDir, "workload")).
-		Text("/usr/lib/ocf/resource.d/lab/app", agentScript, 0o755).
-		Text("/usr/lib/ocf/resource.d/lab/db", agentScript, 0o755)
+	software.File("/usr/sbin/matrix-workload", filepath.Join(root, buildDir, "workload"))
+	for _, agent := range []string{"app", "db", "vm", "storage"} {
+		software.Text("/usr/lib/ocf/resource.d/lab/"+agent, agentScript, 0o755)
+	}
 	return err
 }
 
@@ -125,7 +126,9 @@ func (r *rig) formCluster(c cell) {
 	r.mustRun(r.dc, "cibadmin --modify -o configuration -X '"+fmt.Sprintf(workloadXML, &scores, devices,
 		r.stack.addressAgent, r.lab.Net.Float(0), monitorInterval.Milliseconds(), monitorInterval.Milliseconds()-500,
 		fmt.Sprintf(preferenceXML, r.owner.Name))+"'")
-	if r.remote != nil {
+	if c.cluster.vm {
+		r.createVM()
+	} else if r.remote != nil {
 		r.mustRun(r.dc, r.formatAddRemote())
 	}
 	r.awaitServicesOn(r.owner)

@@ -24,6 +24,8 @@ type state struct {
 	volume bool
 	// database states need PostgreSQL.
 	database bool
+	// vm states need a virtual machine.
+	vm bool
 }
 
 const (
@@ -54,6 +56,9 @@ var states = []state{
 	{name: "slow-promote", enter: holdArrival("promote")},
 	{name: "slow-stop", enter: holdStop},
 	{name: "slow-probe", enter: holdProbe},
+	{name: "vm-copying", enter: holdMigration("copy", pickSource), vm: true},
+	{name: "vm-sent", enter: holdMigration("migrate_to", pickSource), vm: true},
+	{name: "vm-arriving", enter: holdMigration("migrate_from", pickTarget), vm: true},
 	{name: "disk-full", enter: func(r *rig) { r.fillDisk(r.owner) }, volume: true},
 	{name: "disk-full-dc", enter: func(r *rig) { r.fillDisk(r.dc) }, volume: true},
 	{name: "disk-readonly", enter: func(r *rig) { r.writeProtectDisk(r.owner) }, volume: true},
@@ -222,11 +227,16 @@ func holdProbe(r *rig) {
 // holdOperation returns when trigger has caused an operation on the owner, which then waits at its gate.
 func (r *rig) holdOperation(op string, trigger func()) {
 	r.disrupt(r.nodes...)
-	gate := r.locateGate(op, r.owner)
+	r.gates = append(r.gates, r.closeGate(op, r.owner, trigger))
+}
+
+// closeGate returns the file of a gate when trigger has made an operation wait at it.
+func (r *rig) closeGate(op string, n *lab.Node, trigger func()) string {
+	gate := r.locateGate(op, n)
 	r.must(os.WriteFile(gate, nil, 0o644))
 	trigger()
 	r.await("a "+op+" is in flight", func() bool { return fileExists(gate + ".reached") })
-	r.gates = append(r.gates, gate)
+	return gate
 }
 
 func (r *rig) locateGate(op string, n *lab.Node) string {

@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/tests/matrix/judge"
 )
 
 // role names a process of the workload. Each may exist only once in the cluster.
@@ -18,6 +20,7 @@ type role string
 const (
 	writerRole  role = "writer"
 	primaryRole role = "primary"
+	vmRole      role = judge.VMSubject
 )
 
 // witness knows which workload processes are alive, because each keeps a connection to it. A process starts to work

@@ -200,7 +200,7 @@ func checkContinuity(e Evidence) string {
 	causes := slices.Concat(e.Disruptions, e.Fences)
 	holders := map[string][]string{}
 	for _, s := range e.Sightings {
-		if s.At < e.Injected {
+		if s.At < e.Injected || s.Subject == VMSubject {
 			holders[s.Subject] = s.Nodes
 			continue
 		}
@@ -210,6 +210,16 @@ func checkContinuity(e Evidence) string {
 		})
 		if len(before) > 0 && !isJustified {
 			return fmt.Sprintf("the %s on %s was interrupted at %.1f s", s.Subject, before[0], s.At.Seconds())
+		}
+	}
+	return findNeedlessBoot(e)
+}
+
+// findNeedlessBoot allows no planned change to reboot the virtual machine, because it can migrate.
+func findNeedlessBoot(e Evidence) string {
+	for _, at := range e.VMBoots {
+		if at >= e.Injected && !slices.ContainsFunc(e.Harms, func(h NodeEvent) bool { return h.At <= at }) {
+			return fmt.Sprintf("the virtual machine was rebooted at %.1f s", at.Seconds())
 		}
 	}
 	return ""

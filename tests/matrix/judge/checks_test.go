@@ -71,6 +71,8 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 		{"service stays down", Recovery, func(e *Evidence) { e.Requests = e.Requests[:30] }},
 		{"service flaps", Recovery, func(e *Evidence) { e.Requests[37].Failure = "down" }},
 		{"answers only before the repair", Recovery, func(e *Evidence) { e.FaultsEnded = 41 * s }},
+		{"VM boots after a harm", none, func(e *Evidence) { e.VMBoots = []time.Duration{0, 30 * s} }},
+		{"VM boots unharmed", Continuity, func(e *Evidence) { e.Injected, e.VMBoots = 5*s, []time.Duration{6 * s} }},
 		{"no client", Recovery, func(e *Evidence) { e.Requests = nil }},
 		{"healthy in an outage", Truthful, sayHealthy(20 * s)},
 		{"healthy before the next monitor", none, sayHealthy(14 * s)},

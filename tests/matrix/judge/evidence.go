@@ -8,6 +8,8 @@ type Evidence struct {
 	// Nodes are the cluster's nodes, without those that are lost permanently.
 	Nodes     []string
 	Sightings []Sighting
+	// VMBoots are the times at which the virtual machine has started other than by a live migration.
+	VMBoots []time.Duration
 	// Acknowledged are the markers of the configuration changes whose command succeeded.
 	Acknowledged []string
 	// Announcements are the texts in which the cluster reports discarded changes.
@@ -39,6 +41,9 @@ type Evidence struct {
 	Injected    time.Duration
 	FaultsEnded time.Duration
 }
+
+// VMSubject is the subject of the virtual machine's sightings.
+const VMSubject = "vm"
 
 // Sighting lists the nodes that had an exclusive process or address at the same moment. A process is sighted
 // when it starts, and the address whenever its nodes change.
