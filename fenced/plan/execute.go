@@ -61,66 +61,6 @@ func (op *operation) deviceTimeout(o *offer, action string) time.Duration {
 	return op.timeout()
 }
 
-// tieMargin is how much later than a heartbeat the other side of a cut cluster may begin to shoot.
-const tieMargin = 100 * time.Millisecond
-
-// headStart is the delay of the request in ms: what the other side of a cut cluster gets to shoot first. It is not
-// less than what its shot takes to have its effect: the cut is noticed, its devices' own delays pass, the device acts.
-// This device's pcmk_delay_base follows the delay, and counts towards it.
-func (f *Fencer) headStart(op *operation, o *offer) int64 {
-	if !op.req.HeadStart || op.req.Delay <= 0 || o.Notice == 0 {
-		return max(op.req.Delay, 0)
-	}
-	shot := tieMargin + f.reachOfTheLost(op.req.Target, ms(o.Notice)) + f.delayAgainstUs() - ms(o.MinDelay)
-	if f.view != nil {
-		shot += ms(f.view.TokenInterval)
-	}
-	return max(op.req.Delay, shot.Milliseconds())
-}
-
-// reachOfTheLost is how long a shot of the other side at this one takes to have its effect: what the nodes there have said while they were
-// members, or what is assumed.
-func (f *Fencer) reachOfTheLost(target string, assumed time.Duration) time.Duration {
-	shooters := []string{target}
-	for _, d := range f.view.Departed {
-		if d.How == api.DepartureLost {
-			shooters = append(shooters, d.Name)
-		}
-	}
-	longest := time.Duration(0)
-	for _, shooter := range shooters {
-		reach := f.guards[strings.ToLower(shooter)].Reach
-		for _, us := range append(f.peers(), f.local) {
-			t, told := reach[strings.ToLower(us)]
-			if !told {
-				t, told = reach[""]
-			}
-			if !told {
-				t = assumed
-			}
-			longest = max(longest, t)
-		}
-	}
-	return longest
-}
-
-// delayAgainstUs is the longest that a device waits before it fences a node of this side.
-func (f *Fencer) delayAgainstUs() time.Duration {
-	longest := time.Duration(0)
-	for _, name := range append(f.peers(), f.local) {
-		longest = max(longest, f.delayAgainst(name))
-	}
-	return longest
-}
-
-// delayAgainst is the longest that a device waits before it fences a node.
-func (f *Fencer) delayAgainst(node string) time.Duration {
-	if d, named := f.config.Delays[strings.ToLower(node)]; named {
-		return d
-	}
-	return f.config.Delays[""]
-}
-
 // delay is how long the devices' delays can last: the request's for the first device, and the device's own.
 func (f *Fencer) delay(op *operation, o *offer, action string, first bool) time.Duration {
 	var d time.Duration
@@ -148,18 +88,20 @@ func (f *Fencer) execute(op *operation, o offer, action string) {
 		f.note(false, op, "%s of %s: its watchdog has %v to reset it", action, op.req.Target, f.config.Watchdog)
 		return
 	}
+	fallback := f.computeFallbackDelay(op, &o)
+	op.total = op.total.Add(fallback)
 	if op.acted = append(op.acted, o); len(op.done) == 0 {
 		op.wasMember = f.targetIsMember(op)
 	}
 	timeout := op.deviceTimeout(&o, action)
-	valid := op.share(timeout) + f.delay(op, &o, action, first)
+	valid := op.share(timeout) + f.delay(op, &o, action, first) + fallback
 	op.cur = &execution{step: step, peer: o.peer, device: o.Device, deadline: f.now.Add(valid)}
 	order := api.FenceOrder{Op: op.req.ID, Device: o.Device, Action: action, Target: op.req.Target,
 		Timeout: timeout.Milliseconds(), NoDelay: op.req.Delay < 0, Wait: valid.Milliseconds()}
 	if action != actionOn {
 		order.Incarnation, order.HeadStart = op.incarnation, op.req.HeadStart
 	}
-	if first {
+	if order.Delay = fallback.Milliseconds(); first {
 		order.Delay = f.headStart(op, &o)
 	}
 	op.wake = op.cur.deadline

@@ -145,6 +145,7 @@ var events = append(expandTargets([]event{
 	{"bmc", "-partition-3s", failSwitch(short), slowBMCs | holdfastOnly},
 	{"bmc", "-partition-15s", failSwitch(long), slowBMCs | holdfastOnly},
 	{"bmc", "-partition-self-fence", failSwitchWithSelfFencing, slowBMCs | holdfastOnly | needsAll},
+	{"bmc", "-partition-second-level", failSwitchWithSecondLevel, slowBMCs | holdfastOnly | needsAll},
 	{"bmc", "-pause-0.5s", pauseNode(blip), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-3s", pauseNode(short), slowBMCs | holdfastOnly | onOther},
 	{"bmc", "-pause-15s", pauseNode(long), slowBMCs | holdfastOnly | onOther},

@@ -116,3 +116,22 @@ const bmcXML = `<primitive id="bmc-%[1]s" class="stonith" type="fence_redfish"><
 <nvpair id="%[1]s-port" name="ipport" value="%[3]d"/><nvpair id="%[1]s-user" name="username" value="%[4]s"/>
 <nvpair id="%[1]s-password" name="password" value="%[5]s"/><nvpair id="%[1]s-tls" name="ssl_fingerprint" value="%[6]s"/>
 </instance_attributes><operations><op id="%[1]s-monitor" name="monitor" interval="60s"/></operations></primitive>`
+
+const switchLatency = 700 * time.Millisecond
+
+// failSwitchWithSecondLevel leaves each node a power switch on another network.
+func failSwitchWithSecondLevel(r *rig, dc *lab.Node) {
+	var names, levels []string
+	for _, n := range r.nodes {
+		r.lab.Power.Behave(n.Name, power.Behaviour{Slow: switchLatency})
+		names = append(names, n.Name)
+		levels = append(levels, fmt.Sprintf(levelsXML, n.Name))
+	}
+	r.tryRun(dc, "cibadmin --modify -o configuration -X '<configuration><resources>"+power.XML(names...)+
+		"</resources><fencing-topology>"+strings.Join(levels, "")+"</fencing-topology></configuration>'")
+	r.sleep(long) // for the nodes to measure the switch
+	failSwitch(3*long)(r, dc)
+}
+
+const levelsXML = `<fencing-level id="%[1]s-first" target="%[1]s" index="1" devices="bmc-%[1]s"/>
+<fencing-level id="%[1]s-second" target="%[1]s" index="2" devices="power"/>`
