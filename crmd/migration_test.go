@@ -191,7 +191,14 @@ func (h *hypervisors) failMigration() {
 	for _, op := range h.first() {
 		if strings.HasPrefix(op.order.Task, "migrate_") {
 			h.mayRestart[op.order.Rsc] = true
-			h.endOperation(op, true)
+			if op.order.Task == "migrate_to" && rapid.Bool().Draw(h.draw, "after the handover") {
+				h.handOver(op)
+			}
+			h.thinks = h.thinks || rapid.Bool().Draw(h.draw, "slow plan")
+			if h.endOperation(op, true); rapid.Bool().Draw(h.draw, "cleanup") {
+				h.log("cleanup")
+				h.step(controller.Cleanup{})
+			}
 			return
 		}
 	}

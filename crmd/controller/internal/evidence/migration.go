@@ -71,26 +71,23 @@ func (d *Doubts) findMigrations() {
 func (d *Doubts) addMigration(resource, source, target string) {
 	d.migrations.resources[resource] = true
 	for _, node := range []string{source, target} {
-		d.migrations.ends[componentOnNode{d.plan.componentOf(resource), node}] = true
+		if !d.from.Remotes.Has(resource) { // a connection needs no clone
+			d.migrations.ends[componentOnNode{d.plan.componentOf(resource), node}] = true
+		}
 		d.add(lrm.Place{Node: node, Resource: resource}, false)
 	}
 }
 
 // AwaitsMigration reports whether an action concerns a migrating resource, stops a clone that it may need on either
-// node, or prepares its stop. Without quorum, its dependents do not wait.
+// node, or prepares its stop. Without quorum, only the resource itself waits.
 func (d *Doubts) AwaitsMigration(a *graph.Action) bool {
 	m := &d.migrations
 	if len(m.resources) == 0 || a.Resource == nil || ophistory.IsProbe(a) || m.cleanups[a.ID] {
 		return false
 	}
-	id := a.Resource.ID
-	switch {
-	case m.resources[id]:
+	if m.resources[a.Resource.ID] {
 		return true
-	case !isStop(a) && a.Task != "stop":
-		return false
-	case m.beforeStops[a.ID]:
-		return d.from.Cluster.View.Quorum.Quorate
 	}
-	return a.Meta("clone") != "" && m.ends[componentOnNode{d.plan.componentOf(id), a.Node}]
+	mayBeNeeded := a.Meta("clone") != "" && m.ends[componentOnNode{d.plan.componentOf(a.Resource.ID), a.Node}]
+	return (isStop(a) || a.Task == "stop") && (mayBeNeeded || m.beforeStops[a.ID]) && d.from.Cluster.View.Quorum.Quorate
 }

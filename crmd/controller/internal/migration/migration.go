@@ -179,6 +179,7 @@ func (m *Machine) noteResult(a *inflight.Action, ok bool) {
 	switch o := a.Order; {
 	case o.Task == "migrate_to":
 		m.sent[o.Rsc] = o // even after a failure, the resource may be on either node
+		delete(m.closing, o.Rsc)
 		if ok {
 			m.arrivals[o.Rsc] = a.Arrival
 		}

@@ -43,7 +43,19 @@ func (m *Machine) findUndelivered(node string, a *api.Enlisted) {
 	}
 }
 
+// findUnrecorded records the open migrations that the scheduler can no longer see, because a cleanup, a fence or a
+// restart of crmd has deleted the source's history.
+func (m *Machine) findUnrecorded() {
+	for resource, o := range m.sent {
+		if m.closing[resource] == "" && m.c.StatusOf(o.Meta["migrate_source"]).Resource(resource).MigrateTo() == nil &&
+			len(m.flights.List(o.Meta["migrate_target"], resource)) == 0 {
+			m.orphaned[resource] = o.Meta["migrate_target"]
+		}
+	}
+}
+
 func (m *Machine) reprobe() {
+	m.findUnrecorded()
 	for _, resource := range slices.Sorted(maps.Keys(m.orphaned)) {
 		node := m.orphaned[resource]
 		here := m.flights.List(node, resource)
