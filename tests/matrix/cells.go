@@ -37,6 +37,7 @@ var sample = []string{
 	"three/unclean-hung/remove",
 	"watchdog/healthy/maintenance-stop-other",
 	"two/fence-broken/partition-15s-other",
+	"guest/vm-copying/restart-crmd-other",
 }
 
 // peerSampleSize is the size of the standard selection on Pacemaker.

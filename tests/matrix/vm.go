@@ -21,8 +21,8 @@ const (
 )
 
 // vmFamilies are the families of events that clusters with a virtual machine get.
-var vmFamilies = []string{"kill-crmd", "restart-crmd", "restart-stack", "upgrade", "power", "pause", "partition", "hang",
-	"standby", "refresh", "configure"}
+var vmFamilies = []string{"kill-crmd", "restart-crmd", "restart-stack", "upgrade", "power", "pause", "partition",
+	"hang", "standby", "refresh", "configure"}
 
 const vmXML = `<configuration><resources>
 <clone id="storage-clone"><primitive id="storage" class="ocf" provider="lab" type="storage"/></clone>

@@ -23,6 +23,9 @@ func TestHosts_PackagesUnitsAndRemoteControl(t *testing.T) {
 	})
 	x.step("cpgd starts on demand", checkCPGDaemon)
 	x.step("a daemon restarts alone", checkDaemonRestart)
+	if isLongRun {
+		x.step("a restart of crmd waits for a live migration", checkRestartDuringMigration)
+	}
 	x.step("crmd waits for the clock and the mounts", checkStartOrder)
 	x.step("named nodes", checkNamedNodes)
 	x.step("reboot", func(x *cluster) {

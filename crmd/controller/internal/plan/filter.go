@@ -69,9 +69,9 @@ func (m *Machine) unorderEscapes(g *graph.Graph) {
 	}
 }
 
-// orderDeletesAfterStops keeps the history of a resource until it has stopped on that node. After a change of its agent,
-// the scheduler has every instance of an anonymous clone delete that history, and only one of them waits. The next
-// probe would find the resource again, and two nodes could take turns at that forever.
+// orderDeletesAfterStops keeps the history of a resource until it has stopped on that node. After a change of its
+// agent, the scheduler has every instance of an anonymous clone delete that history, and only one of them waits. The
+// next probe would find the resource again, and two nodes could take turns at that forever.
 func orderDeletesAfterStops(g *graph.Graph) {
 	stops := make(map[lrm.Place]*graph.Action)
 	for _, s := range g.Synapses {
@@ -85,7 +85,7 @@ func orderDeletesAfterStops(g *graph.Graph) {
 			continue
 		}
 		stop := stops[lrm.Place{Node: a.Node, Resource: a.Resource.ID}]
-		if stop != nil && !slices.ContainsFunc(s.Inputs, func(input *graph.Action) bool { return input.ID == stop.ID }) {
+		if stop != nil && !slices.ContainsFunc(s.Inputs, func(x *graph.Action) bool { return x.ID == stop.ID }) {
 			s.Inputs = append(slices.Clip(s.Inputs), stop)
 		}
 	}
