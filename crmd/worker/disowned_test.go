@@ -25,3 +25,17 @@ func TestStop_DisownedByOurOwnAgentIsNoReasonToFence(t *testing.T) {
 		}
 	}
 }
+
+func TestStop_TimeoutAfterAFailedStartIsAReasonToFence(t *testing.T) {
+	for rc, want := range map[lrm.RC]bool{lrm.RCError: true, lrm.RCNotConfigured: false} {
+		n, start, stop := newNode(t), op(1, "start", 0), op(2, "stop", 0)
+		give(t, n.w, start)
+		n.act(n.w.Result(Result{Order: start, CallID: 1, RC: rc}))
+		give(t, n.w, stop)
+		n.act(n.w.Result(Result{Order: stop, CallID: 2, Status: lrm.Timeout, RC: lrm.RCError}))
+		last := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0"))
+		if got := last.Origin != lrm.OriginNeverRan; got != want {
+			t.Errorf("after a start with %s: fenced instead of blocked = %t", rc, got)
+		}
+	}
+}

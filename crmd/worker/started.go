@@ -223,6 +223,9 @@ func (w *Worker) learn(r Result) (*Result, []Output) {
 	case o.Task == "stop" && answered(r) && lrm.StopDisowned(o.Provider, r.RC):
 		l.NeverRan = true // the probe that found it was wrong, so its parameters must not outlive a correction
 		return &r, []Output{Remember{l.Started}}
+	case o.Task == "stop" && r.Status == lrm.Timeout && l.NeverRan && !l.over && l.refused == lrm.RCOK:
+		l.NeverRan = false // the failed start has left something that does not stop
+		return &r, []Output{Remember{l.Started}}
 	case o.Task == "stop" && ok && !w.starts(o.Rsc):
 		return &r, append(w.ended(o.Rsc), w.renamed(l)...)
 	}
