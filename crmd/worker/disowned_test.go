@@ -39,3 +39,21 @@ func TestStop_TimeoutAfterAFailedStartIsAReasonToFence(t *testing.T) {
 		}
 	}
 }
+
+func TestTryAgain_RepeatsAFailedStop(t *testing.T) {
+	for stopRC, want := range map[lrm.RC]bool{lrm.RCError: true, lrm.RCOK: false} {
+		n := newNode(t)
+		n.refuses["start"], n.refuses["stop"] = lrm.RCError, stopRC
+		n.run("start", "IPaddr2", "10.0.0.1")
+		n.run("stop", "IPaddr2", "10.0.0.1")
+		n.w.Arrived()
+		if retried := n.w.TryAgain(1, func(string) bool { return false }); len(retried) != 1 {
+			t.Fatalf("retried %v", retried)
+		}
+		n.run("monitor", "IPaddr2", "10.0.0.1")
+		last := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0"))
+		if got := last.Origin == lrm.OriginInconclusive; got != want {
+			t.Errorf("after a stop with %s: the probe is inconclusive = %t", stopRC, got)
+		}
+	}
+}
