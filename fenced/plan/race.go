@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 )
 
-// tieMargin is how much later than a heartbeat the other side of a cut cluster may begin to shoot.
+// tieMargin is how much later than a heartbeat the other side of a partition may begin its fence.
 const tieMargin = 100 * time.Millisecond
 
 // fallbackMargin covers the pause before the other side retries a failed device.
