@@ -57,3 +57,27 @@ func TestTryAgain_RepeatsAFailedStop(t *testing.T) {
 		}
 	}
 }
+
+func TestRestart_RepeatsAFailedStopAfterAFailedStart(t *testing.T) {
+	n := newNode(t)
+	n.refuses["start"], n.refuses["stop"] = lrm.RCError, lrm.RCError
+	n.run("start", "IPaddr2", "10.0.0.1")
+	n.run("stop", "IPaddr2", "10.0.0.1")
+	n.restart()
+	n.run("monitor", "IPaddr2", "10.0.0.1")
+	last := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0"))
+	if last.Origin != lrm.OriginInconclusive {
+		t.Errorf("the probe counts: %+v", last)
+	}
+}
+
+func TestStop_TimeoutWithoutAStartIsNoReasonToFence(t *testing.T) {
+	n, stop := newNode(t), op(9, "stop", 0)
+	n.refuses["monitor"] = lrm.RCError
+	n.run("monitor", "IPaddr2", "10.0.0.1")
+	give(t, n.w, stop)
+	n.act(n.w.Result(Result{Order: stop, CallID: 9, Status: lrm.Timeout, RC: lrm.RCError}))
+	if last := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0")); last.Origin != lrm.OriginNeverRan {
+		t.Errorf("the stop is recorded as %+v", last)
+	}
+}

@@ -112,9 +112,6 @@ func (w *Worker) TryAgain(nowSeconds int64, elsewhere func(rsc string) bool) []s
 			r.due, r.next = false, nowSeconds+int64(min(maxRetry, firstRetry<<min(r.tries, 10)))
 			r.tries++
 		}
-		if l := w.runs[rsc]; l != nil && !l.over && w.hist.Active(rsc) {
-			l.Unfinished = "stop" // nobody has checked what the failed start has left, so a probe is not enough
-		}
 		w.hist.Delete(rsc)
 		w.report(rsc, nil)
 		out = append(out, rsc)

@@ -58,6 +58,8 @@ type run struct {
 	interrupted bool
 	// unreported: it belongs to an earlier session, and this one has not reported it as a failure yet.
 	unreported bool
+	// mayHaveStarted says that the agent may have done a part of a start, even if NeverRan is set.
+	mayHaveStarted bool
 }
 
 // environment are the meta attributes that say which group, clone or bundle the resource is part of. The others belong to
@@ -75,7 +77,8 @@ func isProbe(o api.Order) bool { return o.Task == "monitor" && o.Interval == 0 }
 // knows whether something has appeared since.
 func (w *Worker) Recall(all []Started) {
 	for _, s := range all {
-		w.runs[s.Resource] = &run{Started: s, interrupted: s.Unfinished != "", unreported: s.Unfinished != ""}
+		w.runs[s.Resource] = &run{Started: s, interrupted: s.Unfinished != "",
+			mayHaveStarted: s.Unfinished != "", unreported: s.Unfinished != ""}
 		if _, instance := s.Meta["clone_max"]; s.NeverRan {
 			w.refusals[s.Resource] = &refusal{due: true, single: !instance}
 		}
@@ -214,6 +217,7 @@ func (w *Worker) learn(r Result) (*Result, []Output) {
 		if refused && slices.Contains([]lrm.RC{lrm.RCInvalidParam, lrm.RCNotInstalled, lrm.RCNotConfigured}, r.RC) {
 			l.refused = r.RC
 		}
+		l.mayHaveStarted = l.refused == lrm.RCOK
 		if refused != l.NeverRan || len(r.Secrets) > 0 {
 			l.NeverRan, l.Secrets = refused, r.Secrets
 			return &r, []Output{Remember{l.Started}}
@@ -223,7 +227,7 @@ func (w *Worker) learn(r Result) (*Result, []Output) {
 	case o.Task == "stop" && answered(r) && lrm.StopDisowned(o.Provider, r.RC):
 		l.NeverRan = true // the probe that found it was wrong, so its parameters must not outlive a correction
 		return &r, []Output{Remember{l.Started}}
-	case o.Task == "stop" && r.Status == lrm.Timeout && l.NeverRan && !l.over && l.refused == lrm.RCOK:
+	case o.Task == "stop" && r.Status == lrm.Timeout && l.NeverRan && !l.over && l.mayHaveStarted:
 		l.NeverRan = false // the failed start has left something that does not stop
 		return &r, []Output{Remember{l.Started}}
 	case o.Task == "stop" && ok && !w.starts(o.Rsc):

@@ -39,9 +39,10 @@ func (l *run) markUnfinished(o api.Order) bool {
 func (l *run) finishOperation(r Result) []Output {
 	switch {
 	case l == nil || l.Unfinished == "":
-	case l.NeverRan || r.Status == lrm.Done && r.RC == lrm.RCOK:
+	case r.Status == lrm.Done && r.RC == lrm.RCOK,
+		l.NeverRan && (r.Order.Task != "stop" || !l.mayHaveStarted || lrm.StopDisowned(r.Order.Provider, r.RC)):
 		return l.clearUnfinished()
-	case !answered(r):
+	case !answered(r) && !l.NeverRan:
 		l.interrupted = true
 	case r.Order.Task == "stop":
 		l.interrupted = false
