@@ -50,7 +50,8 @@ func (s side) told() (map[string]string, error) {
 		if !n.Powered() {
 			continue
 		}
-		text, err := n.Exec(context.Background(), "sh", "-c", "cd "+eventsDir+" 2>/dev/null && for f in *; do [ -f $f ] && echo \"=== $f\" && cat $f; done; true")
+		text, err := n.Exec(context.Background(), "sh", "-c",
+			"cd "+eventsDir+` 2>/dev/null && for f in *; do [ -f "$f" ] && echo "=== $f" && cat "$f"; done; true`)
 		if err != nil {
 			return nil, err
 		}
