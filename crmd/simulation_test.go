@@ -159,7 +159,7 @@ func (s *simulation) decide() {
 	if p.Err != nil {
 		s.t.Fatal(p.Err)
 	}
-	s.step(controller.Planned{Run: asked.Run, Graph: p.Graph, Load: p.Load, Relations: p.Relations})
+	s.step(p.Answer(asked.Run))
 }
 
 func (s *simulation) deliver(o controller.Send) {

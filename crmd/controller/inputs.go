@@ -148,6 +148,10 @@ type Planned struct {
 	Relations  Relations
 	// Unmanaged are the cluster nodes on which unmanaged resources are active.
 	Unmanaged []string
+	// LeavesInactive is set if a start or promotion that the configuration asks for is still missing after the plan.
+	LeavesInactive bool
+	// IsGain is set if the plan probes something, or has more starts and promotions than stops and demotions.
+	IsGain bool
 }
 
 // Relations say which of a plan's decisions depend on the state of which resources, so that only those wait for a probe.

@@ -159,7 +159,8 @@ func (m *Machine) routeInput(in Input) {
 		}
 		tell[plan.Input](m, m.plans, plan.Scheduled{Run: in.Run, Graph: in.Graph, Err: in.Err, Source: in.Source,
 			Changes: in.Changes, Duplicates: in.Duplicates, Load: in.Load, FenceReasons: in.FenceReasons,
-			Relations: evidence.Relations(in.Relations), Unmanaged: in.Unmanaged})
+			Relations: evidence.Relations(in.Relations), Unmanaged: in.Unmanaged,
+			LeavesInactive: in.LeavesInactive, IsGain: in.IsGain})
 	case FenceDone:
 		if tell[fence.Input](m, m.fences, fence.Result{ID: in.ID, Result: in.Result}); in.IsFencedDown {
 			tell[voters.Input](m, m.voters, voters.CannotFence{})

@@ -59,6 +59,8 @@ func (s Send) Orders(dc string) api.Orders {
 type Plan struct {
 	Run int
 	Doc *cibxml.Element
+	// IsFollowUp is set if the plan is going to be discarded unless Planned.IsGain is set.
+	IsFollowUp bool
 }
 
 // Fence asks fenced to fence a node; FenceDone answers.

@@ -31,7 +31,7 @@ func (m *Machine) routePlan(o effect.Output) bool {
 		tell[migration.Input](m, m.migrations, migration.Reprobe{})
 		tell[ophistory.Input](m, m.histories, ophistory.ShowRemoved{})
 		m.documents.Count()
-		m.emit(Plan{Run: o.Run, Doc: m.buildSchedulerInput(o.NoLiveMigration)})
+		m.emit(Plan{Run: o.Run, Doc: m.buildSchedulerInput(o.NoLiveMigration), IsFollowUp: o.IsFollowUp})
 	case plan.Accepted:
 		tell[attribute.Input](m, m.attributes, attribute.Planned{Unmanaged: o.Unmanaged, Load: o.Load})
 		tell[ophistory.Input](m, m.histories, ophistory.Planned{Graph: o.Graph, Outdated: m.plans.IsPlanning()})

@@ -45,14 +45,16 @@ type Plan struct {
 	LeaseSteps map[string][]api.LeaseStep
 	// Relations say which decisions depend on the state of which resources.
 	Relations controller.Relations
-	Err       error
+	// LeavesInactive and IsGain are those of controller.Planned.
+	LeavesInactive, IsGain bool
+	Err                    error
 }
 
 // Answer is the plan as the controller takes it.
 func (p *Plan) Answer(run int) controller.Planned {
 	return controller.Planned{Run: run, Graph: p.Graph, Load: p.Load, Changes: p.Changes, Duplicates: p.Duplicates,
 		FenceReasons: p.FenceReasons, RemoteNodes: p.RemoteNodes, LeaseSteps: p.LeaseSteps, Relations: p.Relations,
-		Unmanaged: p.Unmanaged, Err: p.Err}
+		Unmanaged: p.Unmanaged, LeavesInactive: p.LeavesInactive, IsGain: p.IsGain, Err: p.Err}
 }
 
 // Planner runs the scheduler and remembers its last run.
@@ -88,6 +90,9 @@ func (p *Planner) Plan(o controller.Plan) controller.Planned {
 	now := time.Now()
 	r := p.schedule(o.Doc, now)
 	out := r.Answer(o.Run)
+	if o.IsFollowUp && !r.IsGain { // the controller discards it
+		return out
+	}
 	p.mu.Lock()
 	p.doc, p.at = o.Doc, now
 	if len(r.Notes) > 0 {

@@ -39,6 +39,7 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
 	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
 	p.RemoteNodes, p.LeaseSteps, p.Relations = listRemoteNodes(r), listLeaseSteps(d), findRelations(r, p.Graph)
+	p.LeavesInactive, p.IsGain = leavesInactive(r), isGain(p.Graph)
 	for _, w := range d.Withheld {
 		p.Notes = append(p.Notes, api.Note{Subject: w.ID, Stage: "order", Why: w.Why()})
 	}

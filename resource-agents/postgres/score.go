@@ -36,7 +36,7 @@ func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member,
 }
 
 // withdraw rules this node out, so that the cluster chooses again after a failed promotion. The next start sets
-// a new score, which makes the cluster plan once more if there is no other candidate.
+// a new score.
 func (x scores) withdraw(ctx context.Context) {
 	if err := x.prefer(ctx, x.node, 0); err != nil {
 		x.call.Logf("cannot withdraw the promotion score: %v", err)

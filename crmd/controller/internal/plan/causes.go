@@ -56,7 +56,7 @@ func (m *Machine) reportDuplicates(found []incident.MultiplyActive) {
 
 // reportIdle reports once. A recovery is not over while its starts wait for the probes of a joining node.
 func (m *Machine) reportIdle() {
-	if c := &m.causes; c.idlePending && m.current.engine == nil && !m.IsPlanning() &&
+	if c := &m.causes; c.idlePending && m.current.engine == nil && !m.IsPlanning() && m.followUp.at.IsZero() &&
 		!(m.current.leavesStopped && m.parts.Members.HasNewMember()) {
 		c.idlePending, c.triggers, c.scheduled = false, nil, 0
 		m.reportUnrecovered()

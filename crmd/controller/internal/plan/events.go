@@ -43,7 +43,8 @@ type (
 		FenceReasons map[string]string
 		Relations    evidence.Relations
 		// Unmanaged are the nodes on which unmanaged resources are active.
-		Unmanaged []string
+		Unmanaged              []string
+		LeavesInactive, IsGain bool
 	}
 	// Load follows Accepted, and makes the transition. Loaded follows.
 	Load struct{ Scheduled }
@@ -76,6 +77,7 @@ type (
 	Schedule struct {
 		Run             int
 		NoLiveMigration bool
+		IsFollowUp      bool
 	}
 	// Accepted says that a plan is going to be carried out.
 	Accepted struct{ Scheduled }

@@ -62,12 +62,14 @@ type Machine struct {
 	abortWait time.Duration
 	out       effect.List
 
-	wanted  request
-	run     run
-	current current
-	recheck time.Time // when to plan although nothing has happened
+	wanted   request
+	run      run
+	current  current
+	recheck  time.Time // when to plan although nothing has happened
+	followUp followUp
 	// noLiveMigration is set for the plan after a dependency cycle, of which live migrations are the usual cause.
 	noLiveMigration bool
+	lastSize        int // the number of actions in the last transition that has ended
 	recovery        recovery
 	causes          causes
 }
@@ -146,7 +148,7 @@ func (m *Machine) Deadline() (next time.Time) {
 	case m.wanted.reason != "" && m.wanted.awaitsMembers:
 		next = deadline.Earliest(next, m.wanted.awaitUntil)
 	case t.engine == nil:
-		next = deadline.Earliest(next, m.recheck, m.parts.Fences.RetryAt())
+		next = deadline.Earliest(next, m.recheck, m.followUp.at, m.parts.Fences.RetryAt())
 	case !t.abortedAt.IsZero():
 		next = deadline.Earliest(next, t.abortedAt.Add(m.abortWait))
 	}
@@ -179,7 +181,7 @@ func (m *Machine) Limits() transition.Limits {
 }
 
 func (m *Machine) replan(reason string) {
-	if m.parts.Role.Leads() && m.wanted.reason == "" {
+	if m.parts.Role.Leads() && reason != "" && (m.wanted.reason == "" || m.wanted.reason == reasonFollowUp) {
 		m.wanted.reason = reason
 	}
 }
@@ -221,6 +223,10 @@ func (m *Machine) expireTimers(now time.Time) {
 	if t.engine == nil && !m.run.busy && expired(m.parts.Fences.RetryAt()) {
 		m.replan("Fencing failed")
 	}
+	if expired(m.followUp.at) {
+		m.followUp.at = time.Time{}
+		m.replan(reasonFollowUp)
+	}
 	if m.wanted.reason != "" && !m.run.busy && m.parts.Cluster.Config != nil {
 		m.out.Add(Due{})
 	}
@@ -240,9 +246,10 @@ func (m *Machine) schedule(now time.Time) {
 	}
 	m.run = run{number: m.run.number + 1, busy: true, reason: m.wanted.reason, stale: m.run.stale,
 		changed: make(map[string]bool)}
-	m.wanted, t.replanAfter = request{}, ""
+	m.wanted, t.replanAfter, m.followUp.at = request{}, "", time.Time{}
 	m.causes.markScheduled()
-	m.out.Add(Schedule{Run: m.run.number, NoLiveMigration: m.noLiveMigration})
+	m.out.Add(Schedule{Run: m.run.number, NoLiveMigration: m.noLiveMigration,
+		IsFollowUp: m.run.reason == reasonFollowUp})
 }
 
 // canSupersede reports whether a new plan is made around the in-flight actions of an aborted transition. They get a
@@ -272,6 +279,8 @@ func (m *Machine) accept(in Scheduled) {
 	switch {
 	case in.Err != nil:
 		m.out.Warnf("plan", c.Node, "the scheduler rejected the configuration: %v", in.Err)
+	case m.run.reason == reasonFollowUp && !in.IsGain:
+		m.followUp = followUp{}
 	case m.wanted.reason != "" && (m.run.stale < maxStale || c.View.Stale):
 		m.run.stale++
 	default:

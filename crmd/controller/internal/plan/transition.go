@@ -29,6 +29,7 @@ type current struct {
 	// awaited and unfenced are the remote nodes for which actions are deferred, and spared those whose fences are.
 	awaited, unfenced, spared []string
 	leavesStopped             bool // a resource stays stopped
+	needsFollowUp             bool
 }
 
 func (t *current) hasAction(matches func(*graph.Action) bool) bool {
@@ -41,7 +42,8 @@ func (t *current) shutsDown(node string) bool {
 }
 
 const (
-	reasonProbed = "Resources were probed"
+	reasonProbed   = "Resources were probed"
+	reasonDeadlock = "The last plan could not be completed"
 	// probeRetry is the pause after a transition in which none of the awaited probes could run.
 	probeRetry = 500 * time.Millisecond
 )
@@ -50,7 +52,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	c, t := m.parts.Cluster, &m.current
 	c.Transition++
 	unprobed := m.parts.Histories.Misjudged()
-	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter,
+	*t = current{graph: in.Graph, source: in.Source, replanAfter: t.replanAfter, needsFollowUp: in.LeavesInactive,
 		leavesStopped: slices.ContainsFunc(in.Changes,
 			func(x incident.Change) bool { return x.Blocked || x.Verb == "Stop" })}
 	m.reportDuplicates(in.Duplicates)
@@ -203,12 +205,15 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 		m.out.Warnf("transition", c.Node, "transition %d cannot be completed: %d actions have unsatisfiable "+
 			"dependencies", c.Transition, s.Incomplete)
 	}
-	// Progress may have broken the cycle. Without any, the same plan would come again.
-	m.noLiveMigration = deadlocked && !progressed && !m.noLiveMigration &&
+	// Progress may have broken the cycle. Without any, the same plan would come again. A plan that is no smaller than
+	// the one it retries may only have restarted the same resources.
+	converges := progressed && (m.run.reason != reasonDeadlock || len(t.graph.Synapses) < m.lastSize)
+	m.lastSize = len(t.graph.Synapses)
+	m.noLiveMigration = deadlocked && !converges && !m.noLiveMigration &&
 		t.hasAction(func(a *graph.Action) bool { return a.Task == "migrate_to" })
 	if fenceBackoff := !m.parts.Fences.RetryAt().IsZero(); !fenceBackoff {
-		if deadlocked && (m.noLiveMigration || progressed) {
-			m.replan("The last plan could not be completed")
+		if deadlocked && (m.noLiveMigration || converges) {
+			m.replan(reasonDeadlock)
 		}
 		if s.AbortPriority > 0 && t.abortedAt.IsZero() { // by a failed action
 			m.replan(s.Reason)
@@ -219,6 +224,13 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 	}
 	if m.replan(t.replanAfter); t.hasDeferred && progressed && m.wanted.reason == "" {
 		m.replan("Actions were deferred") // a result may have ended the doubt
+	}
+	switch {
+	case m.wanted.reason != "":
+	case t.needsFollowUp && progressed && m.parts.Fences.RetryAt().IsZero():
+		m.followUp.arm(now)
+	default:
+		m.followUp = followUp{}
 	}
 	t.engine, t.abortedAt = nil, time.Time{}
 	m.causes.idlePending = true
