@@ -71,6 +71,25 @@ func TestRestart_RepeatsAFailedStopAfterAFailedStart(t *testing.T) {
 	}
 }
 
+func TestProbe_IsInconclusiveBetweenAFailedStartAndItsStop(t *testing.T) {
+	for event, loseHistory := range map[string]func(*node){
+		"restart": (*node).restart,
+		"cleanup": func(n *node) { n.act(n.w.order(api.Order{Kind: api.OrderDelete, Rsc: "d1"})) },
+	} {
+		for rc, want := range map[lrm.RC]bool{lrm.RCError: true, lrm.RCNotConfigured: false} {
+			n := newNode(t)
+			n.refuses["start"] = rc
+			n.run("start", "IPaddr2", "10.0.0.1")
+			loseHistory(n)
+			n.run("monitor", "IPaddr2", "10.0.0.1")
+			last := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0"))
+			if got := last.Origin == lrm.OriginInconclusive; got != want {
+				t.Errorf("after a start with %s and a %s: inconclusive = %t", rc, event, got)
+			}
+		}
+	}
+}
+
 func TestStop_TimeoutWithoutAStartIsNoReasonToFence(t *testing.T) {
 	n, stop := newNode(t), op(9, "stop", 0)
 	n.refuses["monitor"] = lrm.RCError

@@ -54,7 +54,8 @@ type run struct {
 	found bool
 	// refused is the code with which the agent has refused to start it: something is missing here, or configured wrongly.
 	refused lrm.RC
-	// interrupted: the unfinished operation has no answer from its agent, so a cleanup does not acknowledge it.
+	// interrupted: the unfinished operation has no answer from its agent, or is a failed start that no stop has
+	// followed. A cleanup does not acknowledge it.
 	interrupted bool
 	// unreported: it belongs to an earlier session, and this one has not reported it as a failure yet.
 	unreported bool

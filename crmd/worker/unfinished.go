@@ -40,9 +40,9 @@ func (l *run) finishOperation(r Result) []Output {
 	switch {
 	case l == nil || l.Unfinished == "":
 	case r.Status == lrm.Done && r.RC == lrm.RCOK,
-		l.NeverRan && (r.Order.Task != "stop" || !l.mayHaveStarted || lrm.StopDisowned(r.Order.Provider, r.RC)):
+		l.NeverRan && (!l.mayHaveStarted || r.Order.Task == "stop" && lrm.StopDisowned(r.Order.Provider, r.RC)):
 		return l.clearUnfinished()
-	case !answered(r) && !l.NeverRan:
+	case !answered(r) && !l.NeverRan, begins(r.Order.Task):
 		l.interrupted = true
 	case r.Order.Task == "stop":
 		l.interrupted = false
