@@ -12,17 +12,26 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/planner"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
+	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
 // services is a cluster whose agents fail now and then. They set no node attributes, which would cause new plans.
 type services struct {
 	replans
-	monitors map[string]submitted // the recurring monitors, by "RSC@NODE"
+	monitors map[string]recurringMonitor // by "RSC@NODE"
+}
+
+type recurringMonitor struct {
+	submitted
+	call int
 }
 
 func newServices(t rapid.TB) *services {
-	s := &services{replans: replans{simulation: simulate(t, noResources)}, monitors: map[string]submitted{}}
+	s := &services{replans: replans{simulation: simulate(t, noResources)}, monitors: map[string]recurringMonitor{}}
+	s.agent.Reloads = true
 	s.lasts = func(api.Order) bool { return true }
 	return s
 }
@@ -31,20 +40,17 @@ func newServices(t rapid.TB) *services {
 func (s *services) endOperation(op submitted, rc lrm.RC) {
 	key := op.order.Rsc + "@" + op.node
 	if delete(s.monitors, key); op.order.Interval > 0 {
-		s.monitors[key] = op
+		s.monitors[key] = recurringMonitor{op, s.calls + 1}
 	}
 	s.refuses = func(api.Order) lrm.RC { return rc }
 	s.end(op)
 }
 
-// crash ends a service, and has its monitor report that.
-func (s *services) crash(key string) {
+// failMonitor has a later run of a recurring monitor fail.
+func (s *services) failMonitor(key string) {
 	op := s.monitors[key]
-	s.log("%s crashes", key)
-	delete(s.active, key)
-	delete(s.promoted, key)
-	s.calls++
-	s.workers[op.node].Result(worker.Result{Order: op.order, CallID: s.calls, Status: lrm.Done, RC: lrm.RCNotRunning,
+	s.log("the monitor of %s fails", key)
+	s.workers[op.node].Result(worker.Result{Order: op.order, CallID: op.call, Status: lrm.Done, RC: lrm.RCError,
 		LastChange: s.now.Unix(), Again: true})
 	s.report(op.node)
 }
@@ -92,7 +98,9 @@ func drawServices(t *rapid.T, s *services) string {
 		}
 		primitive := func(id string) string {
 			return fmt.Sprintf(`<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Stateful"><operations>
-				<op id="%[1]s-m" name="monitor" interval="10s" on-fail="%s"/>%s</operations></primitive>`,
+				<op id="%[1]s-m" name="monitor" interval="10s" on-fail="%s"/>%s</operations>
+				<instance_attributes id="%[1]s-parameters"><nvpair id="%[1]s-log" name="log" value="info"/>
+				</instance_attributes></primitive>`,
 				id, pick("restart", "restart", "restart", "standby", "stop"), operations)
 		}
 		switch kind {
@@ -103,8 +111,8 @@ func drawServices(t *rapid.T, s *services) string {
 			resources += `<group id="` + top + `">` + primitive(id) + primitive(id+"2") + `</group>`
 		default:
 			top, s.clones[id] = id+"-clone", true
-			resources += `<clone id="` + top + `">` + primitive(id) + formatMeta(id, "interleave="+pick("true", "false"),
-				"clone-max="+pick("3", "2"), fmt.Sprint("promotable=", kind == "promotable")) + `</clone>`
+			resources += `<clone id="` + top + `">` + primitive(id) + formatMeta(id, "clone-max="+pick("3", "2"),
+				"interleave="+pick("true", "false"), fmt.Sprint("promotable=", kind == "promotable")) + `</clone>`
 		}
 		constraints += fmt.Sprintf(`<rsc_location id="%s-on" rsc="%s" node="%s" score="%s"/>`,
 			id, top, pick(hypervisorNames...), pick("0", "50", "-INFINITY"))
@@ -159,11 +167,52 @@ func TestRecovery_LeavesNothingToTheRecheck(t *testing.T) {
 				t.Fatalf("an irrelevant change has brought back a service: %v, promoted %v", s.active, s.promoted)
 			}
 			s.settle(failOnce(""))
-			if rapid.Bool().Draw(t, "crash") && len(s.monitors) > 0 {
-				s.crash(rapid.SampledFrom(slices.Sorted(maps.Keys(s.monitors))).Draw(t, "instance"))
-			} else {
-				s.attribute(rapid.SampledFrom(hypervisorNames).Draw(t, "node"), "standby",
-					rapid.SampledFrom([]string{"on", "off"}).Draw(t, "standby"))
+			s.disturb(t)
+		}
+	})
+}
+
+func (s *services) disturb(t *rapid.T) {
+	if rapid.Bool().Draw(t, "failure") && len(s.monitors) > 0 {
+		s.failMonitor(rapid.SampledFrom(slices.Sorted(maps.Keys(s.monitors))).Draw(t, "instance"))
+	} else {
+		s.attribute(rapid.SampledFrom(hypervisorNames).Draw(t, "node"), "standby",
+			rapid.SampledFrom([]string{"on", "off"}).Draw(t, "standby"))
+	}
+}
+
+// Every change of state ends a resource's monitors. However a transition is interrupted, they must come back.
+func TestRecovery_LeavesNothingUnmonitored(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newServices(t)
+		configuration := drawServices(t, s)
+		t.Log(configuration)
+		s.configure(configuration)
+		s.settle(failOnce(""))
+		for range rapid.IntRange(1, 6).Draw(t, "steps") {
+			event := rapid.SampledFrom([]string{"", "", "debug", "info", "DC", "cleanup"}).Draw(t, "event")
+			switch event {
+			case "":
+				s.disturb(t)
+			case "DC":
+				s.takeOver(hypervisorNames[(slices.Index(hypervisorNames, s.dc)+1)%3])
+			case "cleanup":
+				s.step(controller.Cleanup{})
+			default:
+				s.configure(strings.Replace(configuration, `value="info"`, `value="`+event+`"`, 1))
+			}
+			s.pass(time.Duration(rapid.IntRange(0, 2).Draw(t, "seconds")) * time.Second)
+			for n := rapid.IntRange(0, 8).Draw(t, "operations"); n > 0 && len(s.running) > 0; n-- {
+				s.endOperation(s.running[0], lrm.RCOK)
+			}
+		}
+		s.settle(failOnce(rapid.SampledFrom([]string{"", "promote", "reload-agent"}).Draw(t, "failing task")))
+		if len(planner.Schedule(s.m.Document(), s.now).Changes) > 0 {
+			return // as in Pacemaker, a monitor waits for a blocked promotion
+		}
+		for _, key := range slices.Sorted(maps.Keys(s.active)) {
+			if resource, node, _ := strings.Cut(key, "@"); !s.workers[node].Monitored(resource) {
+				t.Fatalf("%s is not monitored", key)
 			}
 		}
 	})
@@ -205,24 +254,41 @@ func TestRecovery_DoesNotFailBackToTheFailedCandidate(t *testing.T) {
 	}
 }
 
-// With these constraints, every plan restarts c and then waits for a promotion that cannot run.
-func TestRecovery_DoesNotRepeatADeadlockedPlan(t *testing.T) {
-	s, resources := newServices(t), ""
-	for _, id := range []string{"a", "b", "c"} {
-		s.clones[id] = true
-		resources += fmt.Sprintf(`<clone id="%[1]s-clone">
-			<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Stateful"/>%s</clone>`,
-			id, formatMeta(id, "clone-max=2", "interleave=true", fmt.Sprint("promotable=", id == "c")))
+func TestRecovery_MonitorsAfterARepeatedPromotion(t *testing.T) {
+	s := newServices(t)
+	s.clones["db"] = true
+	s.attribute("n1", "master-db", "10")
+	s.configure(`<resources><clone id="db-clone"><primitive id="db" class="ocf" provider="pacemaker" type="Stateful">
+		<operations><op id="db-p" name="monitor" interval="11s" role="Promoted" on-fail="demote"/></operations>
+		</primitive>` + formatMeta("db", "promotable=true") + `</clone>
+		<primitive id="ip" class="ocf" provider="pacemaker" type="Dummy">
+		<operations><op id="ip-m" name="monitor" interval="10s"/></operations></primitive></resources>
+		<constraints><rsc_order id="o" first="ip" then="db-clone" then-action="promote"/></constraints>`)
+	s.settle(failOnce(""))
+	for _, key := range []string{"db@n1", "ip@" + s.where("ip")[0]} {
+		s.failMonitor(key)
+		if s.settle(failOnce("")); !s.promoted["db@n1"] || !s.workers["n1"].Monitored("db") {
+			t.Fatalf("no monitored primary after a failure of %s", key)
+		}
 	}
-	s.attribute("n2", "master-c", "10")
-	s.attribute("n3", "master-c", "10")
-	s.configure(`<resources>` + resources + `</resources><constraints>
-		<rsc_location id="c-on" rsc="c-clone" node="n3" score="50"/>
-		<rsc_location id="a-off" rsc="a-clone" node="n3" score="-INFINITY"/>
-		<rsc_location id="b-off" rsc="b-clone" node="n3" score="-INFINITY"/>
-		<rsc_order id="c-after-a" first="a-clone" then="c-clone"/>
-		<rsc_colocation id="c-without-b" rsc="c-clone" with-rsc="b-clone" score="-INFINITY"/></constraints>`)
+}
+
+// Some constraints between clones make every plan restart a resource, and then wait for an action that cannot run.
+func TestRecovery_DoesNotRepeatADeadlockedPlan(t *testing.T) {
+	s := newDatabase(t, "10")
 	s.settle(failOnce(""))
-	s.attribute("n1", "irrelevant", "1")
-	s.settle(failOnce(""))
+	s.thinks = true
+	s.failMonitor("db@n2")
+	restart := planner.Schedule(s.plan.Doc, s.now)
+	restart.Graph.Synapses = append(restart.Graph.Synapses, &graph.Synapse{ID: len(restart.Graph.Synapses),
+		Action: &graph.Action{ID: 1000, Kind: graph.Pseudo}, Inputs: []*graph.Action{{ID: 1001, Kind: graph.Pseudo}}})
+	for plans := 1; s.plan != nil; plans++ {
+		if plans > 2 {
+			t.Fatal("the same plan is requested again and again")
+		}
+		run := s.plan.Run
+		s.plan = nil
+		s.step(restart.Answer(run))
+		s.settle(failOnce(""))
+	}
 }

@@ -28,7 +28,7 @@ type PlanInput struct {
 	StaleArrivals []Place
 	// Unprobed were active when their history was lost. They are probed even where resource discovery is disabled.
 	Unprobed []Place
-	// Repromote are promoted instances whose restart has to end with a promotion.
+	// Repromote are promoted instances that have to be promoted again, and to get their monitors again.
 	Repromote []Place
 	// Unconfirmed are the nodes that may be running more than the status shows: remote nodes on which another DC may
 	// have started resources, and members whose crmd has failed.

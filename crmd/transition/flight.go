@@ -82,7 +82,7 @@ func (e *Engine) adopt(inFlight []Work, now time.Time) {
 }
 
 // begunAnew reports whether an action comes after its resource was stopped on the same node. Work of the same name that is
-// in flight was then started before that stop, and is not this action's.
+// in flight was then started before that stop, and is not this action's. Any other change of state also ends a monitor.
 func (e *Engine) begunAnew(s *synapse) bool {
 	a := s.Action
 	if a.Resource == nil || ends(a) {
@@ -96,7 +96,7 @@ func (e *Engine) begunAnew(s *synapse) bool {
 			continue
 		}
 		seen[in.ID] = true
-		if ends(in) && in.Node == a.Node && in.Resource != nil && in.Resource.ID == a.Resource.ID {
+		if supersedes(in, a) && in.Node == a.Node && in.Resource != nil && in.Resource.ID == a.Resource.ID {
 			return true
 		}
 		if before := e.byAction[in.ID]; before != nil {
@@ -104,6 +104,11 @@ func (e *Engine) begunAnew(s *synapse) bool {
 		}
 	}
 	return false
+}
+
+func supersedes(first, then *graph.Action) bool {
+	return ends(first) || Class(then) == "monitor" && first.Kind == graph.Resource &&
+		!slices.Contains([]string{"monitor", graph.TaskNotify, graph.TaskCancel}, first.Task)
 }
 
 func ends(a *graph.Action) bool {

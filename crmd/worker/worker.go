@@ -261,8 +261,8 @@ func (w *Worker) op(o api.Order) []Output {
 			w.recurring[o.Rsc] = make(map[string]api.Order)
 		}
 		w.recurring[o.Rsc][lrm.OpKey(o.Rsc, o.Task, o.Interval)] = o
-	} else if o.Task != "monitor" && o.Task != "notify" {
-		w.endRecurring(o.Rsc) // the executor ends them before it runs the operation
+	} else if submit.Op().EndsRecurring() {
+		w.endRecurring(o.Rsc)
 	}
 	if o.Meta["record_pending"] != "false" && w.hist.Begin(w.result(Result{Order: o})) {
 		w.report(o.Rsc, nil)

@@ -107,7 +107,7 @@ func (m *Maker) whileActive(r *model.Resource, op recurringOp, start *action.Act
 
 // keepsRunning reports whether the operation is running already and can continue.
 func (m *Maker) keepsRunning(r *model.Resource, op recurringOp, start *action.Action, n *model.Node) bool {
-	if !start.Is(action.Optional) {
+	if !start.Is(action.Optional) || m.S.Rsc(r).Repromote && op.role == model.Promoted {
 		return false
 	}
 	known := m.B.Exactly(r, op.Op, n)

@@ -11,18 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
 
-// findLostPromotions returns the promoted instances that an order constraint restarts, and that the plan does not
-// promote again. Their monitors would fail, and they would be restarted a second time.
+// findLostPromotions returns the instances that stay promoted, but whose restart lacks the promotion, or whose repeated
+// promotion lacks the monitor. The former would fail and be restarted again, and the latter would run unmonitored.
 func findLostPromotions(r *sched.Result) (lost []lrm.Place) {
 	for _, a := range r.Transition.Steps {
-		if a.Task != "start" || a.Rsc == nil || a.Rsc.Kind != model.Primitive || a.Is(action.Optional) {
+		if a.Rsc == nil || a.Rsc.Kind != model.Primitive || a.Is(action.Optional) {
 			continue
 		}
 		st := r.Assignment.S.Rsc(a.Rsc)
 		if st.Role != model.Promoted || st.NextRole != model.Promoted {
 			continue
 		}
-		if p := r.Transition.B.Newest(a.Rsc, "promote", a.Node); p != nil && p.Is(action.Optional) {
+		p := r.Transition.B.Newest(a.Rsc, "promote", a.Node)
+		isLeftOut := func(l action.Link) bool { return l.Action.Task == "monitor" && l.Action.Is(action.Optional) }
+		if a.Task == "start" && p != nil && p.Is(action.Optional) || a == p && slices.ContainsFunc(p.After, isLeftOut) {
 			lost = append(lost, lrm.Place{Node: a.Node.Name, Resource: cmp.Or(a.Rsc.HistoryName, a.Rsc.ID)})
 		}
 	}

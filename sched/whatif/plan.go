@@ -28,7 +28,7 @@ type Decision struct {
 //   - What needs a remote node is left out while a member's version does not know them.
 //   - A renamed resource does not start while it cannot be stopped under its old name.
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
-//   - A promoted instance that an order constraint restarts is promoted again.
+//   - A promoted instance that an order constraint restarts is promoted again, and every promotion is monitored.
 //   - Without quorum, no stop waits for a resource on a lost node.
 func Plan(in sched.Input, opt sched.Options) *Decision {
 	in.Doc = upgrade.Readable(in.Doc)

@@ -37,6 +37,10 @@ func (o Op) Key() string { return lrm.OpKey(o.Rsc, o.Task, o.IntervalMs) }
 // Recurring operations run until they are cancelled.
 func (o Op) Recurring() bool { return o.IntervalMs > 0 }
 
+// EndsRecurring reports whether an operation cancels the recurring ones of its resource. They expect the role and the
+// parameters that it changes.
+func (o Op) EndsRecurring() bool { return !o.Recurring() && o.Task != "monitor" && o.Task != "notify" }
+
 // isConnecting reports whether an operation opens the connection to a remote node. It changes nothing while it waits,
 // which over a broken path lasts for its whole timeout. So a stop need not wait for it.
 func (o Op) isConnecting() bool {

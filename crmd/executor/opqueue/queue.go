@@ -119,7 +119,8 @@ type operation struct {
 	// reason is the exit reason that was reported last, at reportedAt.
 	reason     string
 	reportedAt time.Time
-	cancelled  bool // it is being killed
+	cancelled  bool // the result of its present run does not count
+	killed     bool
 	deleted    bool // its resource was unregistered while it ran
 	again      bool // run it again at once, because the present run has outdated parameters
 	triggered  bool // skip the next interval, because an event came during the present run

@@ -184,6 +184,21 @@ func TestQueue_StopTakesBackRecurringOperations(t *testing.T) {
 	}
 }
 
+func TestQueue_OtherChangesCancelMonitorsWithoutKillingThem(t *testing.T) {
+	s := newScript(t)
+	s.step(Submit{op("a", "monitor", 500)})
+	s.step(Submit{op("a", "reload-agent", 0)})
+	s.done("a_monitor_500", lrm.RCOK)
+	s.done("a_reload-agent_0", lrm.RCOK)
+	s.want("0 accepted 1", "0 begin a_monitor_500", "0 accepted 2", "0 report 1 a_monitor_500 Cancelled rc 0 cancelled",
+		"0 begin a_reload-agent_0", "0 report 2 a_reload-agent_0 complete rc 0 first")
+
+	s.step(Submit{op("a", "monitor", 500)})
+	s.step(Submit{op("a", "demote", 0)})
+	s.step(Submit{op("a", "stop", 0)})
+	s.want("0 accepted 3", "0 begin a_monitor_500", "0 accepted 4", "0 accepted 5", "0 kill")
+}
+
 func TestQueue_StopCancelsOnlyTheStartOfAConnection(t *testing.T) {
 	s, start := newScript(t), op("a", "start", 0)
 	s.step(Submit{start})

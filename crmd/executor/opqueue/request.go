@@ -20,6 +20,8 @@ func (q *Queue) submit(now time.Time, op Op) {
 	q.emit(Accepted{CallID: q.calls})
 	if op.Task == "stop" {
 		q.drop(now, r, func(o *operation) bool { return o.op.Recurring() || o.op.isConnecting() })
+	} else if op.EndsRecurring() {
+		q.withdraw(now, r, func(o *operation) bool { return o.op.Recurring() })
 	}
 	if op.Recurring() && q.merge(now, r, op) {
 		return
@@ -86,6 +88,16 @@ func (q *Queue) unregister(now time.Time, name string) {
 
 // drop cancels the operations that match: waiting ones at once, a running one by killing it.
 func (q *Queue) drop(now time.Time, r *resource, match func(*operation) bool) (found bool) {
+	found = q.withdraw(now, r, match)
+	if o := r.active; o != nil && match(o) && !o.killed {
+		o.killed = true
+		q.emit(Kill{Run: o.run})
+	}
+	return found
+}
+
+// withdraw cancels the operations that match, but lets a running one finish.
+func (q *Queue) withdraw(now time.Time, r *resource, match func(*operation) bool) (found bool) {
 	gone := func(o *operation) bool {
 		if !match(o) {
 			return false
@@ -97,11 +109,7 @@ func (q *Queue) drop(now time.Time, r *resource, match func(*operation) bool) (f
 	r.queue = slices.DeleteFunc(r.queue, gone)
 	r.waiting = slices.DeleteFunc(r.waiting, gone)
 	if o := r.active; o != nil && match(o) {
-		found = true
-		if !o.cancelled {
-			o.cancelled = true
-			q.emit(Kill{Run: o.run})
-		}
+		found, o.cancelled = true, true
 	}
 	return found
 }
