@@ -273,6 +273,33 @@ func TestRecovery_MonitorsAfterARepeatedPromotion(t *testing.T) {
 	}
 }
 
+func TestRecovery_KeepsTheRoleDuringAReload(t *testing.T) {
+	for _, pending := range []string{"true", "false"} {
+		s := newServices(t)
+		s.clones["db"] = true
+		s.attribute("n1", "master-db", "10")
+		configuration := `<resources><clone id="db-clone">
+			<primitive id="db" class="ocf" provider="pacemaker" type="Stateful">
+			<instance_attributes id="db-i"><nvpair id="db-log" name="log" value="info"/></instance_attributes>
+			</primitive>` + formatMeta("db", "promotable=true") + `</clone></resources><constraints/>
+			<op_defaults>` + formatMeta("ops", "record-pending="+pending) + `</op_defaults>`
+		s.configure(configuration)
+		s.settle(failOnce(""))
+		s.configure(strings.Replace(configuration, "info", "debug", 1))
+		s.attribute("n2", "master-db", "20")
+		s.pass(controller.DefaultTimes().AbortWait)
+		s.settle(func(submitted) bool {
+			if len(s.promoted) > 1 {
+				t.Fatalf("record-pending=%s: promoted are %v", pending, s.promoted)
+			}
+			return false
+		})
+		if len(s.promoted) != 1 || !s.promoted["db@n2"] {
+			t.Errorf("record-pending=%s: promoted are %v", pending, s.promoted)
+		}
+	}
+}
+
 // Some constraints between clones make every plan restart a resource, and then wait for an action that cannot run.
 func TestRecovery_DoesNotRepeatADeadlockedPlan(t *testing.T) {
 	s := newDatabase(t, "10")

@@ -28,3 +28,9 @@ const OriginInconclusive = "inconclusive"
 // AttrStoppedSince is true on the record of a failure after which the resource was stopped. The record of that stop is
 // overwritten, and after a later demotion nothing else would say that the failure is over. Pacemaker does not have it.
 const AttrStoppedSince = "stopped-since"
+
+// LeavesPromoted reports whether the instance is promoted after this operation.
+func (o *Op) LeavesPromoted() bool {
+	return o != nil &&
+		(o.Task == "promote" && o.RC == RCOK || o.RC.Effective() == RCPromoted || o.Origin == OriginPromoted)
+}

@@ -147,7 +147,7 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 		o := set(lrm.OpKey(r.Resource.ID, op.Task, op.IntervalMs))
 		e.recurring = append(slices.DeleteFunc(e.recurring, func(m *lrm.Op) bool { return m.ID == o.ID }), o)
 	default:
-		if lrm.Reloads(r.Op.Task) && e.promoted() {
+		if lrm.Reloads(r.Op.Task) && e.last.LeavesPromoted() {
 			op.Origin = lrm.OriginPromoted
 		}
 		e.last = set(r.Resource.ID + "_last_0")
@@ -179,12 +179,6 @@ func (e *entry) backdateBefore(failure *lrm.Op) {
 func foundRunning(op lrm.Op) bool {
 	rc := op.RC.Effective()
 	return op.Task == "monitor" && op.IntervalMs == 0 && (rc == lrm.RCOK || rc == lrm.RCPromoted)
-}
-
-// promoted tells whether the last operation has left the instance promoted.
-func (e *entry) promoted() bool {
-	o := e.last
-	return o != nil && (o.Task == "promote" && o.RC == lrm.RCOK || o.RC == lrm.RCPromoted || o.Origin == lrm.OriginPromoted)
 }
 
 // digests adds the digests of the parameters.

@@ -171,6 +171,9 @@ func (p *progress) fail(out *outcome) {
 
 // pending handles an operation that has not finished.
 func (p *progress) pending(out *outcome) {
+	if lrm.Reloads(out.task) && (out.rc == lrm.RCPromoted || out.XML.Get("crm-debug-origin") == lrm.OriginPromoted) {
+		p.st.Role = model.Promoted
+	}
 	if out.XML.Get("crm-debug-origin") == lrm.OriginUnderWay {
 		p.underWay(out)
 		return
