@@ -80,6 +80,7 @@ type Machine struct {
 }
 
 type told struct {
+	order  string // the DC waits for the first result of each order, even an unchanged one
 	status lrm.Status
 	rc     lrm.RC
 }
@@ -218,14 +219,14 @@ func (m *Machine) answered(now time.Time, key string, d *doubt, r worker.Result)
 		delete(m.doubts, key)
 	}
 	// What counted last was the same answer: there is nothing new.
-	if m.told[key] != (told{r.Status, r.RC}) {
+	if m.told[key] != (told{r.Order.Key, r.Status, r.RC}) {
 		r.Again = true
 		m.deliver(key, r)
 	}
 }
 
 func (m *Machine) deliver(key string, r worker.Result) {
-	m.told[key] = told{r.Status, r.RC}
+	m.told[key] = told{r.Order.Key, r.Status, r.RC}
 	m.out = append(m.out, Deliver{r})
 }
 

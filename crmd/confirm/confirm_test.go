@@ -24,6 +24,9 @@ func script(m *Machine, words ...string) []string {
 		switch {
 		case w == "ok":
 			in = Ended{Result: r}
+		case w == "redefined":
+			r.Order.Key = "new"
+			in = Ended{Result: r}
 		case w == "bad":
 			r.RC = lrm.RCNotRunning
 			in = Ended{Result: r}
@@ -71,6 +74,8 @@ func TestConfirm_NoAnswerAndBadAnswerDiffer(t *testing.T) {
 			[]string{good, "held 1 of 4", "again", "held 2 of 4", "again", "answered", "held 2 of 4", "again", "answered"}},
 		{"a bad answer ends the doubt", []string{"ok", "starved", "bad"}, []string{good, "held 1 of 4", "again", "answered", bad}},
 		{"the host has recovered, the monitor has not", []string{"ok", "starved", "none"}, []string{good, "held 1 of 4", "again", late}},
+		{"the timeout is raised meanwhile", []string{"ok", "starved", "redefined"},
+			[]string{good, "held 1 of 4", "again", "answered", good}},
 		{"the deadline", []string{"ok", "starved", "wait:59s", "wait:1s"}, []string{good, "held 1 of 4", "again", late}},
 		{"a stop ends the doubt", []string{"ok", "starved", "stop", "wait:90s"}, []string{good, "held 1 of 4", "again", good}},
 		{"a resource that was failed and answers again", []string{"ok", "none", "starved", "ok"}, []string{good, late, "held 1 of 4", "again", "answered", good}},
