@@ -300,6 +300,29 @@ func TestRecovery_KeepsTheRoleDuringAReload(t *testing.T) {
 	}
 }
 
+// A monitor reports only changes. So the expiry of its failure must restart it, even if that transition is aborted.
+func TestRecovery_RestartsAMonitorWhoseFailureIsCleared(t *testing.T) {
+	s := newServices(t)
+	configuration := `<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
+		<operations><op id="app-m" name="monitor" interval="10s"/></operations>` +
+		formatMeta("app", "is-managed=true", "failure-timeout=30") + `</primitive></resources><constraints/>`
+	s.configure(configuration)
+	s.settle(failOnce(""))
+	s.configure(strings.Replace(configuration, "true", "false", 1))
+	s.failMonitor("app@n1")
+	s.pass(time.Minute)
+	s.thinks = true
+	s.configure(configuration)
+	expiry := planner.Schedule(s.plan.Doc, s.now)
+	expiry.Graph.Synapses = slices.DeleteFunc(expiry.Graph.Synapses,
+		func(x *graph.Synapse) bool { return x.Action.Task != graph.TaskClearFailCount })
+	s.step(expiry.Answer(s.plan.Run))
+	s.thinks = false
+	if s.decide(); len(s.running) != 1 || s.running[0].order.Interval != 10000 {
+		t.Errorf("in flight: %v", s.running)
+	}
+}
+
 // Some constraints between clones make every plan restart a resource, and then wait for an action that cannot run.
 func TestRecovery_DoesNotRepeatADeadlockedPlan(t *testing.T) {
 	s := newDatabase(t, "10")

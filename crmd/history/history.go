@@ -141,8 +141,10 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 		e.migrations = append(slices.DeleteFunc(e.migrations, func(m *lrm.Op) bool { return m.ID == o.ID }), o)
 		e.newest = o
 	case op.IntervalMs > 0:
-		if failure {
-			break // the failure record alone shows it
+		if failure { // the failure record alone shows it, but a monitor that this one has replaced is gone
+			e.recurring = slices.DeleteFunc(e.recurring,
+				func(m *lrm.Op) bool { return m.Key == op.Key && m.Transition != op.Transition })
+			break
 		}
 		o := set(lrm.OpKey(r.Resource.ID, op.Task, op.IntervalMs))
 		e.recurring = append(slices.DeleteFunc(e.recurring, func(m *lrm.Op) bool { return m.ID == o.ID }), o)

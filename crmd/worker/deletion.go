@@ -1,6 +1,9 @@
 package worker
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
@@ -52,5 +55,24 @@ func (w *Worker) deleteAfter(rsc string, ok bool) []Output {
 			w.deleted(o)
 		}
 	}
+	return out
+}
+
+// clearFailure deletes the record of a failure. If no recovery has followed that of a monitor, the active monitors may
+// still be failing, and report only changes. So they are cancelled, and the DC requests new ones.
+func clearFailure(w *Worker, o api.Order) (out []Output) {
+	records := w.hist.Element(o.Rsc)
+	failure := lrm.ParseOp(records.Find("lrm_rsc_op", o.Rsc+"_last_failure_0"))
+	last := lrm.ParseOp(records.Find("lrm_rsc_op", o.Rsc+"_last_0"))
+	if w.hist.ClearFailure(o.Rsc, o.Task, o.Interval) && failure.IntervalMs > 0 && failure.CallID > last.CallID {
+		for _, key := range slices.Sorted(maps.Keys(w.recurring[o.Rsc])) {
+			monitor := w.recurring[o.Rsc][key]
+			if _, isNew := w.running[monitor.Key]; !isNew {
+				w.cancelled(key, o.Key, monitor)
+				out = append(out, Cancel{o.Rsc, monitor.Task, monitor.Interval})
+			}
+		}
+	}
+	w.report(o.Rsc, nil)
 	return out
 }

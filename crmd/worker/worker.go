@@ -217,9 +217,7 @@ func (w *Worker) order(o api.Order) []Output {
 	case api.OrderDelete:
 		return w.delete(o)
 	case api.OrderClearFail:
-		w.hist.ClearFailure(o.Rsc, o.Task, o.Interval)
-		w.report(o.Rsc, nil)
-		return nil
+		return clearFailure(w, o)
 	case api.OrderExpect:
 		w.expects[o.Rsc] = true
 		w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc})
