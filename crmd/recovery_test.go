@@ -47,10 +47,12 @@ func (s *services) endOperation(op submitted, rc lrm.RC) {
 }
 
 // failMonitor has a later run of a recurring monitor fail.
-func (s *services) failMonitor(key string) {
+func (s *services) failMonitor(key string) { s.repeatMonitor(key, lrm.RCError) }
+
+func (s *services) repeatMonitor(key string, rc lrm.RC) {
 	op := s.monitors[key]
-	s.log("the monitor of %s fails", key)
-	s.workers[op.node].Result(worker.Result{Order: op.order, CallID: op.call, Status: lrm.Done, RC: lrm.RCError,
+	s.log("the monitor of %s returns: %s", key, rc)
+	s.workers[op.node].Result(worker.Result{Order: op.order, CallID: op.call, Status: lrm.Done, RC: rc,
 		LastChange: s.now.Unix(), Again: true})
 	s.report(op.node)
 }
@@ -300,19 +302,39 @@ func TestRecovery_KeepsTheRoleDuringAReload(t *testing.T) {
 	}
 }
 
-// A monitor reports only changes. So the expiry of its failure must restart it, even if that transition is aborted.
-func TestRecovery_RestartsAMonitorWhoseFailureIsCleared(t *testing.T) {
+func (s *services) configureApp(meta string) {
+	s.configure(`<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
+		<operations><op id="app-m" name="monitor" interval="10s"/></operations>` + formatMeta("app", meta) +
+		`</primitive></resources><constraints/>`)
+}
+
+func newFailedUnmanagedApp(t *testing.T) *services {
 	s := newServices(t)
-	configuration := `<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
-		<operations><op id="app-m" name="monitor" interval="10s"/></operations>` +
-		formatMeta("app", "is-managed=true", "failure-timeout=30") + `</primitive></resources><constraints/>`
-	s.configure(configuration)
+	s.configureApp("is-managed=true")
 	s.settle(failOnce(""))
-	s.configure(strings.Replace(configuration, "true", "false", 1))
+	s.configureApp("is-managed=false")
 	s.failMonitor("app@n1")
 	s.pass(time.Minute)
+	return s
+}
+
+func TestRecovery_MaintenanceDoesNotReviveAResolvedFailure(t *testing.T) {
+	for rc, want := range map[lrm.RC]string{lrm.RCOK: "monitor", lrm.RCNotRunning: "stop"} {
+		s := newFailedUnmanagedApp(t)
+		s.repeatMonitor("app@n1", rc)
+		s.configureApp("maintenance=true")
+		s.settle(failOnce(""))
+		if s.configureApp("maintenance=false"); len(s.running) != 1 || s.running[0].order.Task != want {
+			t.Errorf("after %s, in flight: %v", rc, s.running)
+		}
+	}
+}
+
+// A monitor reports only changes. So the expiry of its failure must restart it, even if that transition is aborted.
+func TestRecovery_RestartsAMonitorWhoseFailureIsCleared(t *testing.T) {
+	s := newFailedUnmanagedApp(t)
 	s.thinks = true
-	s.configure(configuration)
+	s.configureApp("failure-timeout=30")
 	expiry := planner.Schedule(s.plan.Doc, s.now)
 	expiry.Graph.Synapses = slices.DeleteFunc(expiry.Graph.Synapses,
 		func(x *graph.Synapse) bool { return x.Action.Task != graph.TaskClearFailCount })

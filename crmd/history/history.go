@@ -42,10 +42,12 @@ type entry struct {
 	lastFailure *lrm.Op
 	// stoppedAfter is the last failure that a successful stop has followed.
 	stoppedAfter *lrm.Op
-	last         *lrm.Op   // last operation that does not recur
-	newest       *lrm.Op   // the same, or a later part of a migration
-	recurring    []*lrm.Op // by record id
-	migrations   []*lrm.Op // migrate_to and migrate_from
+	// resolved is the last failure after which the same monitor has succeeded again, without a recovery.
+	resolved   *lrm.Op
+	last       *lrm.Op   // last operation that does not recur
+	newest     *lrm.Op   // the same, or a later part of a migration
+	recurring  []*lrm.Op // by record id
+	migrations []*lrm.Op // migrate_to and migrate_from
 }
 
 // History is the record. One goroutine owns it.
@@ -146,6 +148,10 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 				func(m *lrm.Op) bool { return m.Key == op.Key && m.Transition != op.Transition })
 			break
 		}
+		if f := e.lastFailure; f != nil && f.Key == op.Key && op.Status == lrm.Done && e.newest != nil &&
+			f.CallID > e.newest.CallID {
+			e.resolved = f
+		}
 		o := set(lrm.OpKey(r.Resource.ID, op.Task, op.IntervalMs))
 		e.recurring = append(slices.DeleteFunc(e.recurring, func(m *lrm.Op) bool { return m.ID == o.ID }), o)
 	default:
@@ -229,6 +235,9 @@ func (h *History) EndRecurring(rsc, task string, intervalMs int64) bool {
 		return false
 	}
 	id := lrm.OpKey(rsc, task, intervalMs)
+	if f := e.lastFailure; f != nil && f == e.resolved && f.Key == id {
+		e.lastFailure = nil // it would be the newest result again, and have a healthy resource restarted
+	}
 	n := len(e.recurring)
 	e.recurring = slices.DeleteFunc(e.recurring, func(m *lrm.Op) bool { return m.ID == id })
 	return len(e.recurring) < n
