@@ -68,7 +68,8 @@ func clearFailure(w *Worker, o api.Order) (out []Output) {
 		for _, key := range slices.Sorted(maps.Keys(w.recurring[o.Rsc])) {
 			monitor := w.recurring[o.Rsc][key]
 			if _, isNew := w.running[monitor.Key]; !isNew {
-				w.cancelled(key, o.Key, monitor)
+				w.hist.EndRecurring(o.Rsc, monitor.Task, monitor.Interval)
+				delete(w.recurring[o.Rsc], key)
 				out = append(out, Cancel{o.Rsc, monitor.Task, monitor.Interval})
 			}
 		}
