@@ -103,7 +103,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			m.schedule(now)
 		}
 	case Scheduled:
-		m.accept(in)
+		m.accept(now, in)
 	case Load:
 		m.load(now, in.Scheduled)
 	case Filter:
@@ -270,7 +270,7 @@ func isWorthWaitingFor(a *graph.Action) bool {
 // actions begin. So a stream of events cannot prevent fencing.
 const maxStale = 3
 
-func (m *Machine) accept(in Scheduled) {
+func (m *Machine) accept(now time.Time, in Scheduled) {
 	c := m.parts.Cluster
 	if !m.parts.Role.Leads() || in.Run != m.run.number || !m.run.busy {
 		return
@@ -280,7 +280,8 @@ func (m *Machine) accept(in Scheduled) {
 	case in.Err != nil:
 		m.out.Warnf("plan", c.Node, "the scheduler rejected the configuration: %v", in.Err)
 	case m.run.reason == reasonFollowUp && !in.IsGain:
-		m.followUp = followUp{}
+		// It may be the first plan to see a failure's expiry, which needs an operation in the history.
+		m.followUp, m.recheck = followUp{}, deadline.Earliest(m.recheck, m.nextRecheck(now, in.Graph.RecheckBy))
 	case m.wanted.reason != "" && (m.run.stale < maxStale || c.View.Stale):
 		m.run.stale++
 	default:
