@@ -91,6 +91,22 @@ func orderDeletesAfterStops(g *graph.Graph) {
 	}
 }
 
+// orderStartsAfterDeletes keeps a resource from starting in the plan that deletes one of its histories. The deletion
+// aborts the transition, and the next plan probes that node first.
+func orderStartsAfterDeletes(g *graph.Graph) {
+	deletes := make(map[string]*graph.Action)
+	for _, s := range g.Synapses {
+		if a := s.Action; a.Task == graph.TaskDeleteHistory && len(s.Inputs) == 0 {
+			deletes[a.Resource.ID] = a
+		}
+	}
+	for _, s := range g.Synapses {
+		if a := s.Action; a.Task == "start" && a.Resource != nil && deletes[a.Resource.ID] != nil {
+			s.Inputs = append(slices.Clip(s.Inputs), deletes[a.Resource.ID])
+		}
+	}
+}
+
 func (m *Machine) applyFilters() {
 	if m.parts.Flights.Has(m.parts.Migrations.NeedsProbeAfter) {
 		m.current.replanAfter = reasonProbed
