@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
@@ -38,7 +39,10 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 		for _, r := range slices.Backward(n.Resources()) { // deleting from the end moves nothing
 			if (req.Resource == "" || asked.MatchString(r.ID())) && (req.Refresh || hasFailure(r, req)) &&
 				!m.mustRetain(n, r, req) {
-				m.forget(node, r.ID())
+				// A reload in flight does not show whether the resource is promoted. Its result replaces the history.
+				if !slices.ContainsFunc(m.flights.List(node, r.ID()), isReload) {
+					m.forget(node, r.ID())
+				}
 				cleaned = append(cleaned, r.ID())
 			}
 		}
@@ -53,6 +57,8 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 	}
 	return cleaned
 }
+
+func isReload(a *inflight.Action) bool { return lrm.Reloads(a.Task) }
 
 // mustRetain reports whether a cleanup has to spare a history. An absent node cannot be probed, so its history is the
 // only record of what it may still be running, and of a shutdown lock. Naming the node releases the lock.

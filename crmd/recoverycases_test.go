@@ -1,0 +1,188 @@
+package crmd
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/planner"
+	"github.com/holdfast-ha/holdfast/sched/graph"
+)
+
+// newDatabase has one promotable clone, with a promotion score for the first nodes.
+func newDatabase(t *testing.T, scores ...string) *services {
+	s := newServices(t)
+	s.rscs, s.clones["db"] = []*randomResource{{id: "db", clone: true, promotable: true}}, true
+	for i, score := range scores {
+		s.attribute(hypervisorNames[i], "master-db", score)
+	}
+	s.apply()
+	return s
+}
+
+func TestRecovery_RetriesTheOnlyCandidateWithBackoff(t *testing.T) {
+	s := newDatabase(t, "10")
+	attempts, repair := 0, s.now.Add(10*time.Minute)
+	for s.now.Before(repair.Add(2 * time.Minute)) {
+		s.settle(func(op submitted) bool {
+			if op.order.Task == "promote" {
+				attempts++
+			}
+			return op.order.Task == "promote" && s.now.Before(repair)
+		})
+	}
+	if !s.promoted["db@n1"] || attempts > 20 {
+		t.Errorf("promoted after %d attempts: %v", attempts, s.promoted)
+	}
+}
+
+func TestRecovery_DoesNotFailBackToTheFailedCandidate(t *testing.T) {
+	s := newDatabase(t, "10", "5")
+	s.attribute("n3", "standby", "on") // every plan leaves an instance stopped
+	s.settle(failOnce("promote"))
+	if s.pass(5 * time.Minute); !s.promoted["db@n2"] || len(s.running) > 0 {
+		t.Errorf("promoted: %v; in flight: %v", s.promoted, s.running)
+	}
+}
+
+func TestRecovery_MonitorsAfterARepeatedPromotion(t *testing.T) {
+	s := newServices(t)
+	s.clones["db"] = true
+	s.attribute("n1", "master-db", "10")
+	s.configure(`<resources><clone id="db-clone"><primitive id="db" class="ocf" provider="pacemaker" type="Stateful">
+		<operations><op id="db-p" name="monitor" interval="11s" role="Promoted" on-fail="demote"/></operations>
+		</primitive>` + formatMeta("db", "promotable=true") + `</clone>
+		<primitive id="ip" class="ocf" provider="pacemaker" type="Dummy">
+		<operations><op id="ip-m" name="monitor" interval="10s"/></operations></primitive></resources>
+		<constraints><rsc_order id="o" first="ip" then="db-clone" then-action="promote"/></constraints>`)
+	s.settle(failOnce(""))
+	for _, key := range []string{"db@n1", "ip@" + s.where("ip")[0]} {
+		s.failMonitor(key)
+		if s.settle(failOnce("")); !s.promoted["db@n1"] || !s.workers["n1"].Monitored("db") {
+			t.Fatalf("no monitored primary after a failure of %s", key)
+		}
+	}
+}
+
+func TestRecovery_KeepsTheRoleDuringAReload(t *testing.T) {
+	for _, pending := range []string{"true", "false"} {
+		s := newServices(t)
+		s.clones["db"] = true
+		s.attribute("n1", "master-db", "10")
+		configuration := `<resources><clone id="db-clone">
+			<primitive id="db" class="ocf" provider="pacemaker" type="Stateful">
+			<instance_attributes id="db-i"><nvpair id="db-log" name="log" value="info"/></instance_attributes>
+			</primitive>` + formatMeta("db", "promotable=true") + `</clone></resources><constraints/>
+			<op_defaults>` + formatMeta("ops", "record-pending="+pending) + `</op_defaults>`
+		s.configure(configuration)
+		s.settle(failOnce(""))
+		s.configure(strings.Replace(configuration, "info", "debug", 1))
+		s.step(controller.Cleanup{Request: api.CleanupRequest{Refresh: true}})
+		s.attribute("n2", "master-db", "20")
+		s.pass(controller.DefaultTimes().AbortWait)
+		s.settle(func(submitted) bool {
+			if len(s.promoted) > 1 {
+				t.Fatalf("record-pending=%s: promoted are %v", pending, s.promoted)
+			}
+			return false
+		})
+		if len(s.promoted) != 1 || !s.promoted["db@n2"] {
+			t.Errorf("record-pending=%s: promoted are %v", pending, s.promoted)
+		}
+	}
+}
+
+func (s *services) configureApp(meta string) {
+	s.configure(`<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
+		<operations><op id="app-m" name="monitor" interval="10s"/></operations>` + formatMeta("app", meta) +
+		`</primitive></resources><constraints/>`)
+}
+
+func newFailedUnmanagedApp(t *testing.T) *services {
+	s := newServices(t)
+	s.configureApp("is-managed=true")
+	s.settle(failOnce(""))
+	s.configureApp("is-managed=false")
+	s.failMonitor("app@n1")
+	s.pass(time.Minute)
+	return s
+}
+
+func TestRecovery_MaintenanceDoesNotReviveAResolvedFailure(t *testing.T) {
+	for rc, want := range map[lrm.RC]string{lrm.RCOK: "monitor", lrm.RCNotRunning: "stop"} {
+		s := newFailedUnmanagedApp(t)
+		s.repeatMonitor("app@n1", rc)
+		s.configureApp("maintenance=true")
+		s.settle(failOnce(""))
+		if s.configureApp("maintenance=false"); len(s.running) != 1 || s.running[0].order.Task != want {
+			t.Errorf("after %s, in flight: %v", rc, s.running)
+		}
+	}
+}
+
+// A monitor reports only changes. So the expiry of its failure must restart it, even if that transition is aborted.
+func TestRecovery_RestartsAMonitorWhoseFailureIsCleared(t *testing.T) {
+	s := newFailedUnmanagedApp(t)
+	s.thinks = true
+	s.configureApp("failure-timeout=30")
+	expiry := planner.Schedule(s.plan.Doc, s.now)
+	expiry.Graph.Synapses = slices.DeleteFunc(expiry.Graph.Synapses,
+		func(x *graph.Synapse) bool { return x.Action.Task != graph.TaskClearFailCount })
+	s.step(expiry.Answer(s.plan.Run))
+	s.thinks = false
+	if s.decide(); len(s.running) != 1 || s.running[0].order.Interval != 10000 {
+		t.Errorf("in flight: %v", s.running)
+	}
+}
+
+// Some constraints between clones make every plan restart a resource, and then wait for an action that cannot run.
+func TestRecovery_DoesNotRepeatADeadlockedPlan(t *testing.T) {
+	s := newDatabase(t, "10")
+	s.settle(failOnce(""))
+	s.thinks = true
+	s.failMonitor("db@n2")
+	restart := planner.Schedule(s.plan.Doc, s.now)
+	restart.Graph.Synapses = append(restart.Graph.Synapses, &graph.Synapse{ID: len(restart.Graph.Synapses),
+		Action: &graph.Action{ID: 1000, Kind: graph.Pseudo}, Inputs: []*graph.Action{{ID: 1001, Kind: graph.Pseudo}}})
+	for plans := 1; s.plan != nil; plans++ {
+		if plans > 2 {
+			t.Fatal("the same plan is requested again and again")
+		}
+		run := s.plan.Run
+		s.plan = nil
+		s.step(restart.Answer(run))
+		s.settle(failOnce(""))
+	}
+}
+
+func TestRecovery_ProbesABlockedResourceAfterItsParametersChange(t *testing.T) {
+	s := newServices(t)
+	configuration := `<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
+		<instance_attributes id="app-i"><nvpair id="app-log" name="log" value="info"/></instance_attributes>
+		</primitive></resources><constraints/>`
+	s.configure(configuration)
+	s.settle(func(op submitted) bool { return op.order.Task != "monitor" })
+	s.active["app@n1"] = true // it has come up after all
+	s.configure(strings.Replace(configuration, "info", "debug", 1))
+	if s.settle(failOnce("")); len(s.where("app")) != 1 {
+		t.Errorf("app runs on %v", s.where("app"))
+	}
+}
+
+// A restart of crmd deletes a node's history, but not its fail counts.
+func TestRecovery_ExpiresAFailCountWithoutItsFailure(t *testing.T) {
+	s := newServices(t)
+	for _, node := range hypervisorNames {
+		s.attribute(node, "fail-count-app#start_0", "INFINITY")
+		s.attribute(node, "last-failure-app#start_0", strconv.FormatInt(s.now.Unix(), 10))
+	}
+	s.configureApp("failure-timeout=30")
+	if s.settle(failOnce("")); len(s.where("app")) != 1 {
+		t.Errorf("app runs on %v", s.where("app"))
+	}
+}
