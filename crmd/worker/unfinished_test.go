@@ -95,3 +95,13 @@ func TestDelete_WaitsForTheStart(t *testing.T) {
 		t.Error("the history was not deleted after the stop")
 	}
 }
+
+func TestOrders_AReplacedMonitorIsReportedAsCancelled(t *testing.T) {
+	n, old := newNode(t), op(1, "monitor", 1000)
+	give(t, n.w, old)
+	give(t, n.w, op(2, "monitor", 1000))
+	if !slices.ContainsFunc(n.w.Unsent().Updates,
+		func(u api.NodeUpdate) bool { return u.Event != nil && u.Event.Key == old.Key && u.Event.Cancelled }) {
+		t.Error("the DC still waits for the first monitor")
+	}
+}

@@ -258,7 +258,11 @@ func (w *Worker) op(o api.Order) []Output {
 		if w.recurring[o.Rsc] == nil {
 			w.recurring[o.Rsc] = make(map[string]api.Order)
 		}
-		w.recurring[o.Rsc][lrm.OpKey(o.Rsc, o.Task, o.Interval)] = o
+		key := lrm.OpKey(o.Rsc, o.Task, o.Interval)
+		if old, isAwaited := w.running[w.recurring[o.Rsc][key].Key]; isAwaited && old.Key != o.Key {
+			w.takenBack(old) // the executor merges the two, and answers only the new one
+		}
+		w.recurring[o.Rsc][key] = o
 	} else if submit.Op().EndsRecurring() {
 		w.endRecurring(o.Rsc)
 	}
