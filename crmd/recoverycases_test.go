@@ -186,3 +186,20 @@ func TestRecovery_ExpiresAFailCountWithoutItsFailure(t *testing.T) {
 		t.Errorf("app runs on %v", s.where("app"))
 	}
 }
+
+func TestMaintenance_PromotesNoSecondGroup(t *testing.T) {
+	s := newServices(t)
+	s.clones["data"], s.clones["wal"] = true, true
+	s.attribute("n1", "master-data", "10")
+	s.attribute("n2", "master-data", "5")
+	s.configure(`<resources><clone id="volumes-clone"><group id="volumes">
+		<primitive id="data" class="ocf" provider="pacemaker" type="Stateful"/>
+		<primitive id="wal" class="ocf" provider="pacemaker" type="Stateful"/></group>` +
+		formatMeta("volumes", "promotable=true") + `</clone></resources><constraints/>`)
+	s.settle(failOnce(""))
+	for _, value := range []string{"on", "off"} {
+		if s.attribute("n1", "maintenance", value); len(s.running) > 0 || !s.promoted["wal@n1"] {
+			t.Fatalf("maintenance %s: promoted are %v; in flight: %v", value, s.promoted, s.running)
+		}
+	}
+}

@@ -19,6 +19,8 @@ type PlanInput struct {
 	// MigrateGuestConnections makes the connection of a guest node migrate with its container. Otherwise the guest
 	// is offline during the migration, and a plan made meanwhile recovers its resources.
 	MigrateGuestConnections bool
+	// PinPromotedGroups keeps an instance of a promotable group promoted while a promoted member of it is unmanaged.
+	PinPromotedGroups bool
 	// InFlight are the operations that change a resource's state and have no result yet, oldest first.
 	InFlight []InFlight
 	// Migrations have not been completed by their targets.
@@ -97,6 +99,9 @@ func (p *PlanInput) XML() *cibxml.Element {
 	if p.MigrateGuestConnections {
 		e.Set("migrate-guest-connections", "true")
 	}
+	if p.PinPromotedGroups {
+		e.Set("pin-promoted-groups", "true")
+	}
 	if p.NoRemoteNodes {
 		e.Set("remote-nodes", "false")
 	}
@@ -132,6 +137,7 @@ func ParsePlanInput(status *cibxml.Element) PlanInput {
 	stored := status.Child(PlanInputTag)
 	p := PlanInput{NoLiveMigration: stored.Get("live-migration") == "false",
 		NoRemoteNodes:           stored.Get("remote-nodes") == "false",
+		PinPromotedGroups:       stored.Get("pin-promoted-groups") == "true",
 		MigrateGuestConnections: stored.Get("migrate-guest-connections") == "true"}
 	for e := range stored.Tags() {
 		at := Place{Node: e.Get("node"), Resource: e.Get("resource")}

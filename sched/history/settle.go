@@ -157,6 +157,10 @@ func (r *reader) addRunning(x *model.Resource, n *model.Node, failed bool) {
 	}
 	if !st.Managed {
 		r.st.AddScore(x, n, scalar.Inf)
+		if r.input.PinPromotedGroups && st.Role == model.Promoted && x.Parent != nil && x.Parent.Kind == model.Group {
+			group := r.st.Rsc(x.Parent)
+			group.Managed, group.NextRole, group.PinnedPromoted = false, model.Promoted, true
+		}
 		for p := x.Parent; p != nil && r.st.Node(n).Online; p = p.Parent {
 			pst := r.st.Rsc(p)
 			pst.Running = append(pst.Running, n)

@@ -19,6 +19,7 @@ type RscState struct {
 	StopRequired   bool // the response to the failure includes a stop
 	FailureIgnored bool
 	StartPending   bool
+	PinnedPromoted bool // see lrm.PlanInput.PinPromotedGroups
 	Repromote      bool // see lrm.PlanInput
 	NoMigration    bool // a migration has failed, so that no other one is allowed
 	Exclusive      bool // a location constraint says that it is probed only on certain nodes

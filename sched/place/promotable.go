@@ -260,7 +260,7 @@ func (a *Assignment) demote(inst *model.Resource) {
 
 // promotableOn returns the clone's entry for the node on which an instance can be promoted, or nil when it cannot be.
 func (a *Assignment) promotableOn(r, inst *model.Resource) *model.Entry {
-	if len(inst.Children) > 0 {
+	if !a.S.Rsc(inst).PinnedPromoted {
 		for _, m := range inst.Children {
 			if a.promotableOn(r, m) == nil {
 				return nil

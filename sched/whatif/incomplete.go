@@ -31,10 +31,20 @@ func findLostPromotions(r *sched.Result) (lost []lrm.Place) {
 	return lost
 }
 
-func withPromotions(doc *cibxml.Element, places []lrm.Place) *cibxml.Element {
+// overlooksPromotedGroup reports whether a plan takes a group for demoted although it cannot demote a member, as on a
+// node in maintenance. It would promote another instance.
+func overlooksPromotedGroup(r *sched.Result) bool {
+	return slices.ContainsFunc(r.Model.All, func(x *model.Resource) bool {
+		st := r.Assignment.S.Rsc(x)
+		return x.Parent != nil && x.Parent.Kind == model.Group && !st.Managed && st.Role == model.Promoted &&
+			st.NextRole != model.Promoted
+	})
+}
+
+func editPlanInput(doc *cibxml.Element, edit func(*lrm.PlanInput)) *cibxml.Element {
 	status := doc.Child("status")
 	in := lrm.ParsePlanInput(status)
-	in.Repromote = places
+	edit(&in)
 	return doc.WithChild(status, lrm.WithoutPlanInput(status).WithChild(nil, in.XML()))
 }
 
