@@ -228,7 +228,7 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 	}
 	switch {
 	case m.wanted.reason != "":
-	case t.needsFollowUp && progressed && m.parts.Fences.RetryAt().IsZero():
+	case t.needsFollowUp && progressed && !deadlocked && m.parts.Fences.RetryAt().IsZero():
 		m.followUp.arm(now)
 	default:
 		m.followUp = followUp{}
