@@ -187,15 +187,35 @@ func TestRecovery_ExpiresAFailCountWithoutItsFailure(t *testing.T) {
 	}
 }
 
-func TestMaintenance_PromotesNoSecondGroup(t *testing.T) {
+func newPromotableGroup(t *testing.T) *services {
 	s := newServices(t)
 	s.clones["data"], s.clones["wal"] = true, true
 	s.attribute("n1", "master-data", "10")
 	s.attribute("n2", "master-data", "5")
 	s.configure(`<resources><clone id="volumes-clone"><group id="volumes">
-		<primitive id="data" class="ocf" provider="pacemaker" type="Stateful"/>
+		<primitive id="data" class="ocf" provider="pacemaker" type="Stateful">
+		<operations><op id="data-p" name="promote" interval="0" on-fail="demote"/></operations></primitive>
 		<primitive id="wal" class="ocf" provider="pacemaker" type="Stateful"/></group>` +
 		formatMeta("volumes", "promotable=true") + `</clone></resources><constraints/>`)
+	return s
+}
+
+func TestRecovery_DemotesAHalfPromotedGroupFirst(t *testing.T) {
+	s, fails := newPromotableGroup(t), failOnce("promote")
+	s.settle(func(op submitted) bool {
+		isPromotion := func(x submitted) bool { return x.order.Task == "promote" }
+		if op.order.Task == "demote" && slices.ContainsFunc(s.running, isPromotion) {
+			t.Fatal("a promotion has begun during the demotion")
+		}
+		return fails(op)
+	})
+	if len(s.promoted) != 2 {
+		t.Errorf("promoted are %v", s.promoted)
+	}
+}
+
+func TestMaintenance_PromotesNoSecondGroup(t *testing.T) {
+	s := newPromotableGroup(t)
 	s.settle(failOnce(""))
 	for _, value := range []string{"on", "off"} {
 		if s.attribute("n1", "maintenance", value); len(s.running) > 0 || !s.promoted["wal@n1"] {

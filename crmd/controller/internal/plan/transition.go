@@ -60,8 +60,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	m.recovery = m.recovery.update(in.Graph, in.Changes)
 	m.unorderProbes(in.Graph)
 	m.unorderEscapes(in.Graph)
-	orderDeletesAfterStops(in.Graph)
-	orderStartsAfterDeletes(in.Graph)
+	addMissingOrders(in.Graph)
 	bypassDeferredFences(in.Graph, m.defersFence)
 	t.doubts = evidence.Find(evidence.Sources{Cluster: c, Members: m.parts.Members, Flights: m.parts.Flights,
 		Migrations: m.parts.Migrations, Histories: m.parts.Histories, Remotes: m.parts.Remotes}, in.Graph, in.Relations)
