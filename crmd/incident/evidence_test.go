@@ -111,6 +111,10 @@ func TestLoss_RestsOnWhatWasObserved(t *testing.T) {
 		{name: "an old OOM kill", before: hourOld("oom.kill", "n1", "", "x", 0), want: "unknown unknown"},
 		{name: "its alarm about a third node", before: []Event{Alarmed{alarm("heartbeat.stall", "n1", "n3", start)}},
 			want: "unknown unknown"},
+		{name: "it is fenced before it answers", before: []Event{Alarmed{alarm("heartbeat.stall", "n2", "n1", start)}},
+			after: []Event{Heard{Node: "n1"}}, want: "heartbeat.stall likely"},
+		{name: "an earlier stall", want: "unknown unknown",
+			before: []Event{Alarmed{alarm("heartbeat.stall", "n2", "n1", start.Add(-10*time.Second))}}},
 		{name: "a spare link that has long been down", before: []Event{Alarmed{stillDown}}, want: "unknown unknown"},
 	} {
 		s := newScript(t, "n2", true)

@@ -201,6 +201,19 @@ func findSilencing(in *api.Incident, list []sign) []sign {
 	return list
 }
 
+// stallWindow is how long before a loss a stall may have been observed last to be its cause.
+const stallWindow = 3 * time.Second
+
+// wasSeenStalling reports whether another node has heard the crmd of a lost node while its heartbeats were missing. A
+// fast fence can prevent the answer to the query that follows the loss.
+func wasSeenStalling(in *api.Incident) bool {
+	return slices.ContainsFunc(in.Evidence, func(e api.IncidentEvidence) bool {
+		a := e.Alarm
+		return a != nil && a.Name == "heartbeat.stall" && a.Subject == in.Subject &&
+			in.Started-max(a.Raised, a.Updated) <= stallWindow.Milliseconds()
+	})
+}
+
 // remoteSilence is in the reason for the loss of a remote node.
 const remoteSilence = "lost: no heartbeat for"
 
@@ -228,7 +241,7 @@ func diagnoseSilence(in *api.Incident) {
 		if last(in, node) != nil && !strained(in, node) && able[0].severity != api.Critical && len(able) == 1 {
 			in.Cause.Confidence = api.Possible
 		}
-	case saw(in, answered):
+	case saw(in, answered), len(network) == 0 && wasSeenStalling(in):
 		in.Cause = api.Cause{Name: "heartbeat.stall", Confidence: api.Likely, Text: fmt.Sprintf("corosyncd on %s stalled while the rest of the node answered", node), Because: because}
 		in.Advice = []string{"Find out what kept corosyncd from running: a debugger, a frozen cgroup, a realtime process that does not yield; its log on " + node + " says for how long.",
 			"If that log shows no stall, check whether a firewall drops the heartbeats (UDP) and lets TCP through."}
