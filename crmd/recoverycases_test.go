@@ -82,6 +82,9 @@ func TestRecovery_KeepsTheRoleDuringAReload(t *testing.T) {
 		s.configure(configuration)
 		s.settle(failOnce(""))
 		s.configure(strings.Replace(configuration, "info", "debug", 1))
+		if !s.workers["n1"].Promoted("db") {
+			t.Errorf("record-pending=%s: n1 has forgotten its role", pending)
+		}
 		s.step(controller.Cleanup{Request: api.CleanupRequest{Refresh: true}})
 		s.attribute("n2", "master-db", "20")
 		s.pass(controller.DefaultTimes().AbortWait)

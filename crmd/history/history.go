@@ -354,7 +354,7 @@ func (h *History) Promoted(rsc string) bool {
 	case "monitor":
 		return rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted
 	}
-	return false
+	return e.last.LeavesPromoted()
 }
 
 // Degraded returns the exit reason of a resource's recurring monitor, if its last result was degraded.
