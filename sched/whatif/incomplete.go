@@ -19,12 +19,13 @@ func findLostPromotions(r *sched.Result) (lost []lrm.Place) {
 			continue
 		}
 		st := r.Assignment.S.Rsc(a.Rsc)
-		if st.Role != model.Promoted || st.NextRole != model.Promoted {
+		if st.NextRole != model.Promoted {
 			continue
 		}
 		p := r.Transition.B.Newest(a.Rsc, "promote", a.Node)
 		isLeftOut := func(l action.Link) bool { return l.Action.Task == "monitor" && l.Action.Is(action.Optional) }
-		if a.Task == "start" && p != nil && p.Is(action.Optional) || a == p && slices.ContainsFunc(p.After, isLeftOut) {
+		if a.Task == "start" && st.Role == model.Promoted && p != nil && p.Is(action.Optional) ||
+			a == p && slices.ContainsFunc(p.After, isLeftOut) {
 			lost = append(lost, lrm.Place{Node: a.Node.Name, Resource: cmp.Or(a.Rsc.HistoryName, a.Rsc.ID)})
 		}
 	}

@@ -54,8 +54,15 @@ func Plan(in sched.Input, opt sched.Options) *Decision {
 		in.Doc = editPlanInput(in.Doc, func(p *lrm.PlanInput) { p.PinPromotedGroups = true })
 		r = sched.Schedule(in, opt)
 	}
-	if lost := findLostPromotions(r); len(lost) > 0 {
-		in.Doc = editPlanInput(in.Doc, func(p *lrm.PlanInput) { p.Repromote = lost })
+	var repromoted []lrm.Place
+	for { // a promotion may restart the next clone of a chain
+		lost := slices.DeleteFunc(findLostPromotions(r),
+			func(p lrm.Place) bool { return slices.Contains(repromoted, p) })
+		if len(lost) == 0 {
+			break
+		}
+		repromoted = append(repromoted, lost...)
+		in.Doc = editPlanInput(in.Doc, func(p *lrm.PlanInput) { p.Repromote = repromoted })
 		r = sched.Schedule(in, opt)
 	}
 	if isStuckWithoutQuorum(r) {
