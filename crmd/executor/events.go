@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/executor/internal/trigger"
 	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
+	"github.com/holdfast-ha/holdfast/crmd/executor/systemd"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
@@ -19,7 +20,7 @@ func (e *Executor) watchResource(ctx context.Context, op Op, out Outcome) {
 	if !op.IsRecurringMonitor() || out.Status != lrm.Done || rc != lrm.RCOK && rc != lrm.RCPromoted {
 		return
 	}
-	source, ok := e.findEventSource(op)
+	source, ok := e.findEventSource(ctx, op)
 	if !ok {
 		return
 	}
@@ -37,11 +38,15 @@ func (e *Executor) Unwatch(rsc string) { e.triggers.Forget(rsc) }
 func (e *Executor) triggerMonitor(rsc string) { e.step(opqueue.Trigger{Rsc: rsc}) }
 
 // findEventSource returns the process, unit or address whose disappearance suggests that a resource has failed.
-func (e *Executor) findEventSource(op Op) (trigger.Source, bool) {
+func (e *Executor) findEventSource(ctx context.Context, op Op) (trigger.Source, bool) {
 	switch {
-	case op.Class == "systemd":
+	case op.Class == "systemd", op.Class == "service" && e.serviceIsUnit(ctx, op.Type):
 		return trigger.Source{ID: "unit " + op.Type, Watch: func(ctx context.Context, notify func()) error {
-			return e.systemd.Watch(ctx, op.Type, notify)
+			err := e.systemd.Watch(ctx, op.Type, notify)
+			if systemd.IsBusError(err) {
+				notify() // systemd has re-executed; the monitor renews the watch
+			}
+			return err
 		}}, true
 	case op.Class != "ocf" || op.Provider != "holdfast":
 	case op.Type == "script" && op.Params["pidfile"] != "":

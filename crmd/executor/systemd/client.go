@@ -5,26 +5,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/dbus"
 	godbus "github.com/godbus/dbus/v5"
 	"golang.org/x/sync/singleflight"
-
-	"github.com/holdfast-ha/holdfast/internal/retry"
 )
 
 // Options say how to reach systemd. The zero value means the machine's own.
 type Options struct {
-	// Dial connects to systemd's bus; nil is the system bus. The connection must end with the context.
+	// Dial connects to systemd; nil is the machine's own. The connection must end with the context.
 	Dial func(context.Context) (*godbus.Conn, error)
 	// DropIns is the directory for run-time drop-ins of units; "" is /run/systemd/system.
 	DropIns string
@@ -43,7 +38,7 @@ type Client struct {
 	events atomic.Pointer[unitEvents]
 
 	mu   sync.Mutex
-	conn *dbus.Conn
+	conn *connection
 
 	removals                      removals
 	removalDelay, fastStopTimeout time.Duration // tests change them
@@ -62,7 +57,7 @@ func New(o Options) *Client {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.Dial == nil {
-		o.Dial = dialSystemBus
+		o.Dial = dialSystemd
 	}
 	c := &Client{o: o, reloading: make(chan struct{}, 1), removalDelay: removalDelay, fastStopTimeout: fastStopTimeout}
 	c.open, c.cancel = context.WithCancel(context.Background())
@@ -81,78 +76,6 @@ func (c *Client) Close() {
 	}
 }
 
-func dialSystemBus(ctx context.Context) (*godbus.Conn, error) {
-	return godbus.ConnectSystemBus(godbus.WithContext(ctx))
-}
-
-// errNoBus is the error of every operation while D-Bus is not available.
-var errNoBus = errors.New("no connection to D-Bus")
-
-// connection returns a working connection. If the bus hangs, only the caller that is connecting loses time.
-func (c *Client) connection(ctx context.Context) (*dbus.Conn, error) {
-	c.mu.Lock()
-	conn := c.conn
-	c.mu.Unlock()
-	if conn != nil && conn.Connected() {
-		return conn, nil
-	}
-	made := c.dials.DoChan("bus", func() (any, error) {
-		conn, err := dbus.NewConnection(func() (*godbus.Conn, error) { return c.o.Dial(c.open) })
-		if err != nil {
-			return nil, err
-		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.open.Err() != nil {
-			conn.Close()
-			return nil, c.open.Err()
-		}
-		if c.conn != nil {
-			c.conn.Close()
-		}
-		c.conn = conn
-		return conn, nil
-	})
-	select {
-	case r := <-made:
-		if r.Err != nil {
-			return nil, fmt.Errorf("%w: %w", errNoBus, r.Err)
-		}
-		return r.Val.(*dbus.Conn), nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
-// maxPause is the longest pause before a call is repeated.
-const maxPause = 500 * time.Millisecond
-
-// withBus runs an idempotent operation, and repeats it while systemd re-executes or the bus restarts.
-func (c *Client) withBus(ctx context.Context, op func(*dbus.Conn) error) error {
-	var conn *dbus.Conn
-	transient := func(err error) bool { return c.IsInit() && (conn == nil || !conn.Connected() || isDropped(err)) }
-	return retry.Do(ctx, maxPause, transient, func() (err error) {
-		if conn, err = c.connection(ctx); err != nil {
-			return err
-		}
-		return op(conn)
-	})
-}
-
-// isDropped reports whether a call has failed without an answer from systemd.
-func isDropped(err error) bool {
-	var call godbus.Error
-	if !errors.As(err, &call) {
-		return errors.Is(err, io.EOF) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET)
-	}
-	switch strings.TrimPrefix(call.Name, "org.freedesktop.DBus.Error.") {
-	case "NoReply", "Disconnected", "ServiceUnknown", "NameHasNoOwner", "TimedOut", "Timeout", "LimitsExceeded",
-		"Spawn.ChildExited":
-		return true
-	}
-	return false
-}
-
 // suffixes are the unit types that can be resources.
 var suffixes = []string{".service", ".socket", ".mount", ".timer", ".path"}
 
@@ -166,7 +89,7 @@ func UnitName(typ string) string {
 
 // Description is the unit's description of itself. The error wraps os.ErrNotExist when there is no such unit.
 func (c *Client) Description(ctx context.Context, typ string) (string, error) {
-	conn, err := c.connection(ctx)
+	conn, err := c.connect(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -180,7 +103,7 @@ func (c *Client) Description(ctx context.Context, typ string) (string, error) {
 
 // Known reports whether systemd has loaded the unit, or knows that it is masked.
 func (c *Client) Known(ctx context.Context, typ string) bool {
-	conn, err := c.connection(ctx)
+	conn, err := c.connect(ctx)
 	if err != nil {
 		return false
 	}
@@ -196,7 +119,7 @@ func (c *Client) IsInit() bool {
 
 // List names the installed units that can be resources. Services are listed without their suffix. The order ignores case.
 func (c *Client) List(ctx context.Context) ([]string, error) {
-	conn, err := c.connection(ctx)
+	conn, err := c.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -216,7 +139,7 @@ func (c *Client) List(ctx context.Context) ([]string, error) {
 }
 
 // property reads a textual property of a unit. systemd loads the unit to answer.
-func property(ctx context.Context, conn *dbus.Conn, unit, name string) (string, error) {
+func property(ctx context.Context, conn *connection, unit, name string) (string, error) {
 	p, err := conn.GetUnitPropertyContext(ctx, unit, name)
 	if err != nil {
 		return "", err

@@ -5,8 +5,6 @@ import (
 	"os"
 	"sync"
 	"time"
-
-	"github.com/coreos/go-systemd/v22/dbus"
 )
 
 // The recovery of a dead unit is a stop and a start. Each would reload systemd, only to remove a drop-in and write it
@@ -33,7 +31,7 @@ type removal struct {
 }
 
 // stopDeadUnit stops a unit that is already down, without a reload. If it returns false, the full stop has to follow.
-func (c *Client) stopDeadUnit(ctx context.Context, conn *dbus.Conn, unit string) bool {
+func (c *Client) stopDeadUnit(ctx context.Context, conn *connection, unit string) bool {
 	if _, err := os.Stat(c.dropIn(unit)); err != nil {
 		return false
 	}

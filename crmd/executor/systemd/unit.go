@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/dbus"
 	godbus "github.com/godbus/dbus/v5"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
@@ -30,7 +29,7 @@ var answerOK = Answer{Status: lrm.Done, RC: lrm.RCOK}
 // Start starts a unit and waits until systemd's job has ended and the unit is active. The context's
 // deadline is the operation's timeout.
 func (c *Client) Start(ctx context.Context, typ string) Answer {
-	return c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
+	return c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
 		if err := exists(ctx, conn, unit); err != nil {
 			return Answer{}, err
 		}
@@ -51,7 +50,7 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 
 // Stop stops a unit and waits until it is inactive. A unit that is down needs no file for that.
 func (c *Client) Stop(ctx context.Context, typ string) Answer {
-	a := c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
+	a := c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
 		c.removals.cancel(unit)
 		if c.stopDeadUnit(ctx, conn, unit) {
 			return answerOK, nil
@@ -87,7 +86,7 @@ func (c *Client) Stop(ctx context.Context, typ string) Answer {
 // context's deadline. A unit stays active when its file is removed, masked or invalid, so the load state counts only
 // for a unit that is down.
 func (c *Client) Monitor(ctx context.Context, typ string) Answer {
-	return c.answer(ctx, typ, func(conn *dbus.Conn, unit string) (Answer, error) {
+	return c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
 		state, err := settled(ctx, conn, unit)
 		if err == nil && isDown(state) { // a queued start may be waiting for other units
 			state, err = awaitJob(ctx, conn, unit)
@@ -106,10 +105,10 @@ func (c *Client) Monitor(ctx context.Context, typ string) Answer {
 var errNotFound = errors.New("not found")
 
 // answer runs an operation and translates its error to what Pacemaker reports for it.
-func (c *Client) answer(ctx context.Context, typ string, op func(*dbus.Conn, string) (Answer, error)) Answer {
+func (c *Client) answer(ctx context.Context, typ string, op func(*connection, string) (Answer, error)) Answer {
 	unit := UnitName(typ)
 	var a Answer
-	err := c.withBus(ctx, func(conn *dbus.Conn) (err error) {
+	err := c.withBus(ctx, func(conn *connection) (err error) {
 		if a, err = op(conn, unit); isUnknownUnit(err) {
 			err = cmp.Or(confirmDown(ctx, conn, unit), err)
 		}
@@ -132,7 +131,7 @@ func (c *Client) answer(ctx context.Context, typ string, op func(*dbus.Conn, str
 }
 
 // confirmDown fails unless a unit that systemd cannot load is down, because "not installed" counts as stopped.
-func confirmDown(ctx context.Context, conn *dbus.Conn, unit string) error {
+func confirmDown(ctx context.Context, conn *connection, unit string) error {
 	state, err := property(ctx, conn, unit, "ActiveState")
 	if err == nil && !isDown(state) {
 		return fmt.Errorf("cannot load its file, but it is %s", state)
@@ -152,7 +151,7 @@ func isUnknownUnit(err error) bool {
 	return call.Name == "org.freedesktop.DBus.Error.InvalidName"
 }
 
-func exists(ctx context.Context, conn *dbus.Conn, unit string) error {
+func exists(ctx context.Context, conn *connection, unit string) error {
 	load, err := property(ctx, conn, unit, "LoadState")
 	if err == nil && load == "not-found" {
 		return errNotFound
@@ -166,7 +165,7 @@ func running(state string) bool {
 
 // job requests a start or stop, and waits until the unit has no job left and is in a final state. It polls for that.
 // go-systemd can report the end of a job, but then all operations wait for one lock while systemd does not answer.
-func (c *Client) job(ctx context.Context, conn *dbus.Conn, unit string,
+func (c *Client) job(ctx context.Context, conn *connection, unit string,
 	ask func(context.Context, string, string, chan<- string) (int, error)) (state string, err error) {
 	if _, err := ask(ctx, unit, "replace", nil); err != nil {
 		return "", err
@@ -175,7 +174,7 @@ func (c *Client) job(ctx context.Context, conn *dbus.Conn, unit string,
 }
 
 // awaitJob waits until the unit has no job, and returns its final state.
-func awaitJob(ctx context.Context, conn *dbus.Conn, unit string) (string, error) {
+func awaitJob(ctx context.Context, conn *connection, unit string) (string, error) {
 	err := poll(ctx, func() (bool, error) {
 		p, err := conn.GetUnitPropertyContext(ctx, unit, "Job")
 		if err != nil {
@@ -191,7 +190,7 @@ func awaitJob(ctx context.Context, conn *dbus.Conn, unit string) (string, error)
 }
 
 // settled reads the unit's state until it is a final one.
-func settled(ctx context.Context, conn *dbus.Conn, unit string) (state string, err error) {
+func settled(ctx context.Context, conn *connection, unit string) (state string, err error) {
 	err = poll(ctx, func() (bool, error) {
 		state, err = property(ctx, conn, unit, "ActiveState")
 		return running(state) || isDown(state), err
@@ -214,7 +213,7 @@ func poll(ctx context.Context, done func() (bool, error)) error {
 }
 
 // why adds the reason that systemd gives for the failure of a service.
-func why(ctx context.Context, conn *dbus.Conn, unit string) string {
+func why(ctx context.Context, conn *connection, unit string) string {
 	if !strings.HasSuffix(unit, ".service") {
 		return ""
 	}
@@ -241,7 +240,7 @@ func (c *Client) pacemakerDropIn(unit string) string {
 // takeOverFromPacemaker claims a running unit that Pacemaker has started, so that the first shutdown after an adoption
 // stops it in the cluster's order. A unit that no cluster has started is left alone, because it may be unmanaged. So is
 // every unit when an operation is run by hand, outside a cluster stack.
-func (c *Client) takeOverFromPacemaker(ctx context.Context, conn *dbus.Conn, unit string) {
+func (c *Client) takeOverFromPacemaker(ctx context.Context, conn *connection, unit string) {
 	if _, err := os.Stat(c.pacemakerDropIn(unit)); err != nil || len(c.o.Before) == 0 {
 		return
 	}
@@ -252,7 +251,7 @@ func (c *Client) takeOverFromPacemaker(ctx context.Context, conn *dbus.Conn, uni
 
 // claim tells systemd not to restart the unit by itself, and to stop it only after the cluster stack. For that, systemd has
 // to reload its whole configuration. This is slow, so it is done only when the file is new.
-func (c *Client) claim(ctx context.Context, conn *dbus.Conn, unit string) error {
+func (c *Client) claim(ctx context.Context, conn *connection, unit string) error {
 	text := "[Unit]\nDescription=Cluster Controlled " + strings.TrimSuffix(unit, ".service") + "\n"
 	if len(c.o.Before) > 0 {
 		text += "Before=" + strings.Join(c.o.Before, " ") + "\n"
@@ -276,7 +275,7 @@ func (c *Client) claim(ctx context.Context, conn *dbus.Conn, unit string) error 
 }
 
 // disown ends the cluster's control of the unit.
-func (c *Client) disown(ctx context.Context, conn *dbus.Conn, unit string) error {
+func (c *Client) disown(ctx context.Context, conn *connection, unit string) error {
 	removed, err := removeDropIns(c.dropIn(unit), c.pacemakerDropIn(unit))
 	if !removed {
 		return err
@@ -299,7 +298,7 @@ func removeDropIns(paths ...string) (removed bool, err error) {
 
 // reload makes systemd read its configuration, which may take a second. Operations that ask during a reload share the next
 // one: it only has to begin after their changes.
-func (c *Client) reload(ctx context.Context, conn *dbus.Conn) error {
+func (c *Client) reload(ctx context.Context, conn *connection) error {
 	seen := c.reloads.Load()
 	select {
 	case c.reloading <- struct{}{}:

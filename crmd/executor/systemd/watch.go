@@ -81,9 +81,11 @@ func (c *Client) subscribe() (*unitEvents, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = conn.AddMatchSignalContext(c.open, godbus.WithMatchSender(busName),
-		godbus.WithMatchInterface("org.freedesktop.DBus.Properties"), godbus.WithMatchMember("PropertiesChanged"),
-		godbus.WithMatchArg(0, busName+".Unit"))
+	if !isDirect(conn) { // a direct connection gets all signals
+		err = conn.AddMatchSignalContext(c.open, godbus.WithMatchSender(busName),
+			godbus.WithMatchInterface("org.freedesktop.DBus.Properties"), godbus.WithMatchMember("PropertiesChanged"),
+			godbus.WithMatchArg(0, busName+".Unit"))
+	}
 	if err == nil { // systemd sends no signals without a subscriber
 		err = conn.Object(busName, managerPath).CallWithContext(c.open, busName+".Manager.Subscribe", 0).Err
 	}
