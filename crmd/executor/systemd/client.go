@@ -40,6 +40,8 @@ type Client struct {
 	mu   sync.Mutex
 	conn *connection
 
+	crashes crashLoops
+
 	removals                      removals
 	removalDelay, fastStopTimeout time.Duration // tests change them
 
