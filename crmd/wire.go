@@ -183,7 +183,8 @@ func (d *Daemon) openExecutor() (err error) {
 	e.Dirs, e.Report, e.Stonith, e.Log, e.Stopped = dirs, d.operations.ended, d.deviceCall, d.log, d.views.Stopped
 	e.Connect, e.Prepare = d.remotes.host.Perform, d.remotes.containers.Prepare
 	if e.Systemd.Before == nil {
-		e.Systemd.Before = []string{"holdfast.service", "holdfast-crmd.service"}
+		// Not crmd's own unit: its restart would wait for a slow start, and the node would be fenced for its silence.
+		e.Systemd.Before = []string{"holdfast.service"}
 	}
 	if d.exec, err = executor.New(e); err != nil {
 		return err

@@ -42,8 +42,8 @@ type Client struct {
 
 	crashes crashLoops
 
-	removals                      removals
-	removalDelay, fastStopTimeout time.Duration // tests change them
+	removals     removals
+	removalDelay time.Duration // tests change it
 
 	reloads   atomic.Uint64 // number of reloads that have begun
 	reloading chan struct{} // capacity 1: the goroutine that reloads has put a value in
@@ -61,7 +61,7 @@ func New(o Options) *Client {
 	if o.Dial == nil {
 		o.Dial = dialSystemd
 	}
-	c := &Client{o: o, reloading: make(chan struct{}, 1), removalDelay: removalDelay, fastStopTimeout: fastStopTimeout}
+	c := &Client{o: o, reloading: make(chan struct{}, 1), removalDelay: removalDelay}
 	c.open, c.cancel = context.WithCancel(context.Background())
 	return c
 }

@@ -38,7 +38,13 @@ func (c *Client) takeOverFromPacemaker(ctx context.Context, conn *connection, un
 // to reload its whole configuration. This is slow, so it is done only when the file is new.
 func (c *Client) claim(ctx context.Context, conn *connection, unit string) error {
 	text := "[Unit]\nDescription=Cluster Controlled " + strings.TrimSuffix(unit, ".service") + "\n"
-	if len(c.o.Before) > 0 {
+	switch isAfter, err := c.isOrderedAfterStack(ctx, conn, unit); {
+	case err != nil:
+		return err
+	case isAfter:
+		c.o.Log.Warn("a unit is ordered after the cluster stack, so a shutdown stops it outside the cluster's order; "+
+			"check its After=", "unit", unit)
+	case len(c.o.Before) > 0:
 		text += "Before=" + strings.Join(c.o.Before, " ") + "\n"
 	}
 	if strings.HasSuffix(unit, ".service") {

@@ -145,7 +145,7 @@ func (f *fakeSystemd) waits(unit string) bool {
 
 // StopUnit is systemd's.
 func (f *fakeSystemd) StopUnit(name, mode string) (godbus.ObjectPath, *godbus.Error) {
-	if f.waits(name) {
+	if f.waits(name) && mode != "ignore-dependencies" {
 		return f.job(name, func(u *fakeUnit) { u.job = 7 })
 	}
 	return f.job(name, func(u *fakeUnit) {
@@ -154,6 +154,22 @@ func (f *fakeSystemd) StopUnit(name, mode string) (godbus.ObjectPath, *godbus.Er
 			u.active = "inactive"
 		}
 	})
+}
+
+// ListJobs is systemd's, for the jobs of a shutdown.
+func (f *fakeSystemd) ListJobs() (jobs []dbus.JobStatus, _ *godbus.Error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for name, u := range f.units {
+		if u.job != 0 && f.waits(name) {
+			jobs = append(jobs, stopJob(name, "waiting"), stopJob("crmd.service", "running"))
+		}
+	}
+	return jobs, nil
+}
+
+func stopJob(unit, status string) dbus.JobStatus {
+	return dbus.JobStatus{Unit: unit, JobType: "stop", Status: status, JobPath: "/", UnitPath: "/"}
 }
 
 // Reload is systemd's.
@@ -205,6 +221,10 @@ func (o unitObjects) Get(msg godbus.Message, iface, name string) (godbus.Variant
 		return godbus.MakeVariant(cmp.Or(u.load, "loaded")), nil
 	case "ActiveState":
 		return godbus.MakeVariant(u.active), nil
+	case "Before":
+		if o.f.waits(unit) {
+			return godbus.MakeVariant([]string{"crmd.service"}), nil
+		}
 	case "Result":
 		return godbus.MakeVariant(u.result), nil
 	case "Description":

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/coreos/go-systemd/v22/dbus"
 	godbus "github.com/godbus/dbus/v5"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
@@ -18,41 +16,43 @@ import (
 // not kill, and marks the unit as failed. And a unit may only stand for others, which stop after it.
 
 // awaitStopped waits until nothing of a unit runs any more.
-func awaitStopped(ctx context.Context, conn *connection, unit string) (Answer, error) {
+func (c *Client) awaitStopped(ctx context.Context, conn *connection, unit string) (Answer, error) {
+	units, err := listRelated(ctx, conn, "ConsistsOf", unit)
 	var reason string
-	err := poll(ctx, func() (bool, error) {
-		state, err := settled(ctx, conn, unit)
-		if err != nil {
-			return false, err
-		}
-		if running(state) { // something else has started it again, such as its socket
-			reason = fmt.Sprintf("systemd unit %s is still %s after its stop", unit, state)
-			return false, nil
-		}
-		leftover, err := findLeftover(ctx, conn, unit)
-		reason = cmp.Or(leftover, reason)
-		return leftover == "", err
-	})
+	for i := 1; i < len(units) && err == nil; i++ {
+		reason = fmt.Sprintf("systemd unit %s, a part of %s, is still stopping", units[i], unit)
+		_, err = c.awaitJob(ctx, conn, units[i])
+	}
+	if err == nil {
+		err = poll(ctx, func() (bool, error) {
+			leftover, err := findLeftover(ctx, conn, unit)
+			reason = cmp.Or(leftover, reason)
+			return leftover == "", err
+		})
+	}
 	if err != nil && ctx.Err() != nil && reason != "" {
 		return Answer{Status: lrm.Timeout, RC: lrm.RCError, Reason: reason}, nil
 	}
 	return answerOK, err
 }
 
-// findLeftover describes what still runs of a unit that is down, or of its parts. It returns "" if nothing does.
+// findLeftover describes what still runs of a unit after its stop. It returns "" if nothing does.
 func findLeftover(ctx context.Context, conn *connection, unit string) (string, error) {
-	units, err := listWithParts(ctx, conn, unit)
+	state, err := settled(ctx, conn, unit)
 	if err != nil {
 		return "", err
 	}
-	if len(units) > 1 {
-		jobs, err := conn.ListJobsContext(ctx)
-		if err != nil {
-			return "", err
-		}
-		if part := findStopping(jobs, units[1:]); part != "" {
-			return fmt.Sprintf("systemd unit %s, a part of %s, is still stopping", part, unit), nil
-		}
+	if running(state) { // something else has started it again, such as its socket
+		return fmt.Sprintf("systemd unit %s is still %s after its stop", unit, state), nil
+	}
+	return findSurvivor(ctx, conn, unit)
+}
+
+// findSurvivor describes a process that has outlived a unit or one of its parts. It returns "" if there is none.
+func findSurvivor(ctx context.Context, conn *connection, unit string) (string, error) {
+	units, err := listRelated(ctx, conn, "ConsistsOf", unit)
+	if err != nil {
+		return "", err
 	}
 	for _, u := range units {
 		if pids, err := listSurvivors(ctx, conn, u); err != nil {
@@ -62,37 +62,6 @@ func findLeftover(ctx context.Context, conn *connection, unit string) (string, e
 		}
 	}
 	return "", nil
-}
-
-// listWithParts returns a unit, followed by all that are PartOf= it, directly or not.
-func listWithParts(ctx context.Context, conn *connection, unit string) ([]string, error) {
-	units := []string{unit}
-	for i := 0; i < len(units); i++ {
-		p, err := conn.GetUnitPropertyContext(ctx, units[i], "ConsistsOf")
-		if err != nil {
-			return units, ignoreUnsupported(err)
-		}
-		parts, _ := p.Value.Value().([]string)
-		for _, part := range parts {
-			if !slices.Contains(units, part) {
-				units = append(units, part)
-			}
-		}
-	}
-	return units, nil
-}
-
-// findStopping returns one of the units whose stop is running or queued, or "". While the machine shuts down, a queued
-// stop does not count: it may be waiting for the cluster stack to exit.
-func findStopping(jobs []dbus.JobStatus, units []string) string {
-	isShutdown := slices.ContainsFunc(jobs,
-		func(job dbus.JobStatus) bool { return job.Unit == "shutdown.target" && job.JobType == "start" })
-	for _, job := range jobs {
-		if job.JobType == "stop" && (job.Status == "running" || !isShutdown) && slices.Contains(units, job.Unit) {
-			return job.Unit
-		}
-	}
-	return ""
 }
 
 // listSurvivors returns the processes of a failed service that its stop should have ended. With KillMode=process or

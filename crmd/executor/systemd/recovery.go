@@ -2,7 +2,6 @@ package systemd
 
 import (
 	"context"
-	"os"
 	"sync"
 	"time"
 )
@@ -12,8 +11,6 @@ import (
 const (
 	// removalDelay is how long the drop-in stays.
 	removalDelay = time.Second
-	// fastStopTimeout bounds the stop with the drop-in in place. During a shutdown, the drop-in blocks the stop job.
-	fastStopTimeout = 100 * time.Millisecond
 	// removalTimeout bounds the reload after a delayed removal.
 	removalTimeout = 5 * time.Second
 )
@@ -30,20 +27,8 @@ type removal struct {
 	done  chan struct{}
 }
 
-// stopDeadUnit stops a unit that is already down, without a reload. If it returns false, the full stop has to follow.
-func (c *Client) stopDeadUnit(ctx context.Context, conn *connection, unit string) bool {
-	if _, err := os.Stat(c.dropIn(unit)); err != nil {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, c.fastStopTimeout)
-	defer cancel()
-	if state, err := property(ctx, conn, unit, "ActiveState"); err != nil || !isDown(state) {
-		return false
-	}
-	// The job is still needed: it cancels a queued start, and stops the units that require this one.
-	if state, err := c.job(ctx, conn, unit, conn.StopUnitContext); err != nil || !isDown(state) {
-		return false
-	}
+// disownLater removes the drop-in of a unit after removalDelay.
+func (c *Client) disownLater(conn *connection, unit string) {
 	c.removals.schedule(unit, c.removalDelay, func() {
 		ctx, cancel := context.WithTimeout(c.open, removalTimeout)
 		defer cancel()
@@ -51,7 +36,6 @@ func (c *Client) stopDeadUnit(ctx context.Context, conn *connection, unit string
 			c.o.Log.Warn("cannot remove the cluster's drop-in of a stopped unit", "unit", unit, "err", err)
 		}
 	})
-	return true
 }
 
 // schedule delays a removal. The unit must have none pending.

@@ -31,7 +31,7 @@ func hasDropIn(c *Client) bool {
 
 func TestRecovery_NeedsNoReloadAndLeavesNoDropIn(t *testing.T) {
 	f, c := startAndKill(t)
-	c.fastStopTimeout, c.removalDelay = time.Minute, time.Hour
+	c.removalDelay = time.Hour
 	stop, start := c.Stop(t.Context(), "app"), c.Start(t.Context(), "app")
 	c.removals.flush()
 	if n := f.reloads.Load(); stop != answerOK || start != answerOK || n != 1 || !hasDropIn(c) {
@@ -47,7 +47,7 @@ func TestRecovery_NeedsNoReloadAndLeavesNoDropIn(t *testing.T) {
 
 func TestRecovery_DropInIsRemovedWithoutAStart(t *testing.T) {
 	f, c := startAndKill(t)
-	c.fastStopTimeout, c.removalDelay = time.Minute, time.Millisecond
+	c.removalDelay = time.Millisecond
 	c.Stop(t.Context(), "app")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -61,7 +61,8 @@ func TestRecovery_StopOfADeadUnitEndsDuringShutdown(t *testing.T) {
 	f.shutdown.Store(&c.o.DropIns)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if a := c.Stop(ctx, "app"); a != answerOK || hasDropIn(c) {
+	a := c.Stop(ctx, "app")
+	if c.Close(); a != answerOK || hasDropIn(c) {
 		t.Errorf("stop %+v, drop-in %v", a, hasDropIn(c))
 	}
 }

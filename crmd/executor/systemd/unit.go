@@ -53,18 +53,20 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 func (c *Client) Stop(ctx context.Context, typ string) Answer {
 	a := c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
 		c.removals.cancel(unit)
-		if c.stopDeadUnit(ctx, conn, unit) {
-			return awaitStopped(ctx, conn, unit)
+		state, err := property(ctx, conn, unit, "ActiveState")
+		if err != nil {
+			return Answer{}, err
 		}
-		// This has to come before the stop. Otherwise, while the machine shuts down, systemd would begin the stop only
-		// after the cluster stack has ended, and the cluster stack waits for the stop.
-		if err := c.disown(ctx, conn, unit); err != nil && ctx.Err() == nil {
+		if isDown(state) {
+			defer c.disownLater(conn, unit)
+		} else if err := c.disown(ctx, conn, unit); err != nil && ctx.Err() == nil {
 			c.o.Log.Warn("the cluster's drop-in for a unit may still be in effect", "unit", unit, "err", err)
 		}
+		// A unit that is down needs the job too: it cancels a queued start, and stops the units that require this one.
 		if _, err := c.job(ctx, conn, unit, conn.StopUnitContext); err != nil {
 			return Answer{}, err
 		}
-		return awaitStopped(ctx, conn, unit)
+		return c.awaitStopped(ctx, conn, unit)
 	})
 	if a.Status == lrm.NotInstalled {
 		return answerOK
@@ -79,7 +81,7 @@ func (c *Client) Monitor(ctx context.Context, typ string) Answer {
 	return c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
 		state, err := settled(ctx, conn, unit)
 		if err == nil && isDown(state) { // a queued start may be waiting for other units
-			state, err = awaitJob(ctx, conn, unit)
+			state, err = c.awaitJob(ctx, conn, unit)
 		}
 		if err == nil && running(state) {
 			c.takeOverFromPacemaker(ctx, conn, unit)
@@ -88,8 +90,8 @@ func (c *Client) Monitor(ctx context.Context, typ string) Answer {
 			return answerOK, err
 		}
 		c.crashes.noteDown(unit, time.Now())
-		if leftover, err := findLeftover(ctx, conn, unit); err != nil || leftover != "" {
-			return Answer{Status: lrm.Done, RC: lrm.RCError, Reason: leftover}, err
+		if survivor, err := findSurvivor(ctx, conn, unit); err != nil || survivor != "" {
+			return Answer{Status: lrm.Done, RC: lrm.RCError, Reason: survivor}, err
 		}
 		return Answer{Status: lrm.Done, RC: lrm.RCNotRunning, Reason: state}, exists(ctx, conn, unit)
 	})
@@ -164,18 +166,21 @@ func (c *Client) job(ctx context.Context, conn *connection, unit string,
 	if _, err := ask(ctx, unit, "replace", nil); err != nil {
 		return "", err
 	}
-	return awaitJob(ctx, conn, unit)
+	return c.awaitJob(ctx, conn, unit)
 }
 
 // awaitJob waits until the unit has no job, and returns its final state.
-func awaitJob(ctx context.Context, conn *connection, unit string) (string, error) {
+func (c *Client) awaitJob(ctx context.Context, conn *connection, unit string) (string, error) {
 	err := poll(ctx, func() (bool, error) {
 		p, err := conn.GetUnitPropertyContext(ctx, unit, "Job")
 		if err != nil {
 			return false, err
 		}
 		job, ok := p.Value.Value().([]any) // (number, path); the number 0 means no job
-		return ok && len(job) > 0 && job[0] == uint32(0), nil
+		if ok && len(job) > 0 && job[0] == uint32(0) {
+			return true, nil
+		}
+		return false, c.breakDeadlock(ctx, conn, unit)
 	})
 	if err != nil {
 		return "", err
