@@ -107,17 +107,18 @@ func makeRscTmp(dir string) error {
 }
 
 // notForAgents are variables of this daemon that would mislead what agents start: a resource would report to our
-// supervisor, or run with our memory limit.
+// supervisor, write to our directories, or run with our memory limit.
 var notForAgents = []string{
 	"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES", "MAINPID",
 	"INVOCATION_ID", "JOURNAL_STREAM", "SYSTEMD_EXEC_PID", "MEMORY_PRESSURE_WATCH", "MEMORY_PRESSURE_WRITE",
+	"RUNTIME_DIRECTORY", "STATE_DIRECTORY",
 	"GOMEMLIMIT", "GOGC", "GODEBUG", "GOMAXPROCS", "GOTRACEBACK", "GOCOVERDIR", "GORACE",
 }
 
 // baseEnvironment is what every agent gets: this daemon's environment without notForAgents, then the directories, then
 // Config.Env.
 func baseEnvironment(own []string, c *Config) []string {
-	env := map[string]string{}
+	env := map[string]string{"HA_debug": "0"} // without it, PAF logs its debug dumps in every operation
 	for _, v := range own {
 		name, value, _ := strings.Cut(v, "=")
 		if !slices.Contains(notForAgents, name) && !strings.HasPrefix(name, "OCF_") {

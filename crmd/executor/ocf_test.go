@@ -95,6 +95,7 @@ func TestOCF_Environment(t *testing.T) {
 		"OCF_RESKEY_CRM_meta_clone_max=2", "OCF_RESKEY_CRM_meta_promoted_max=1", "OCF_RESKEY_CRM_meta_master_max=1",
 		"OCF_RESKEY_CRM_meta_notify_slave_uname= ", "OCF_RESKEY_CRM_meta_notify_unpromoted_uname= ", "OCF_RESKEY_CRM_meta_on_node=n1",
 		"HA_SBIN_DIR=/opt/sbin", "HA_RSCTMP=" + l.dir + "/rsctmp", "LC_ALL=C", "EXTRA=e", "PCMK_debug=yes",
+		"HA_debug=0",
 	} {
 		if !slices.Contains(env, want) {
 			t.Errorf("missing %q", want)
