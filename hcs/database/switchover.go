@@ -36,6 +36,7 @@ interrupted briefly.`,
 			if len(args) == 2 {
 				node = args[1]
 			}
+			x = x.awaitArchiveReport(ctx, s, node)
 			if node, err = x.successor(node); err != nil {
 				return err
 			}
@@ -179,6 +180,25 @@ func (x *set) unfit(node string) string {
 		return ""
 	}
 	return x.readiness().Obstacle(node)
+}
+
+// archiveReportTimeout is how long the primary's monitor may take to report that archiving works again.
+const archiveReportTimeout = 10 * time.Second
+
+// awaitArchiveReport keeps an outdated archiving failure from refusing a switchover. It returns the newest state.
+func (x *set) awaitArchiveReport(ctx context.Context, s *session.Session, node string) *set {
+	now := x
+	session.Until(ctx, archiveReportTimeout, func() bool {
+		primary, _ := now.report(now.primary())
+		if _, err := now.successor(node); err == nil || primary.Archive.Failing == "" || s.CIBFile != "" {
+			return true
+		}
+		if found, err := find(ctx, s, x.name); err == nil {
+			now = found
+		}
+		return false
+	})
+	return now
 }
 
 // slotTimeout is how long a replica may take to mirror a new slot: one monitor of the primary, and one of its own.
