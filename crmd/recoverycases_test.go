@@ -226,3 +226,40 @@ func TestMaintenance_PromotesNoSecondGroup(t *testing.T) {
 		}
 	}
 }
+
+// The record of these failures replaces that of the promotion.
+func TestRecovery_DemotesAFailedPrimaryAfterItsDependents(t *testing.T) {
+	configuration := `<resources><clone id="db-clone">
+		<primitive id="db" class="ocf" provider="pacemaker" type="Stateful">
+		<instance_attributes id="db-i"><nvpair id="db-log" name="log" value="info"/></instance_attributes>
+		</primitive>` + formatMeta("db", "promotable=true", "clone-max=1") + `</clone>` + listDummies("fs") +
+		`</resources><constraints>
+		<rsc_colocation id="c" rsc="fs" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>
+		<rsc_order id="o" first="db-clone" first-action="promote" then="fs" then-action="start"/></constraints>`
+	for name, fail := range map[string]func(*services){
+		"crm_resource --fail": func(s *services) {
+			if err := s.workers["n1"].Fail("db", s.now.Unix()); err != nil {
+				t.Fatal(err)
+			}
+			s.report("n1")
+		},
+		"failed reload": func(s *services) {
+			s.configure(strings.Replace(configuration, "info", "debug", 1))
+			s.endOperation(s.running[0], lrm.RCError)
+		},
+	} {
+		s := newServices(t)
+		s.attribute("n1", "master-db", "10")
+		s.configure(configuration)
+		s.settle(failOnce(""))
+		fail(s)
+		var operations string
+		s.settle(func(op submitted) bool {
+			operations += op.order.Task + " " + op.order.Rsc + ", "
+			return false
+		})
+		if !strings.HasPrefix(operations, "stop fs, demote db, stop db, ") {
+			t.Errorf("%s: %s", name, operations)
+		}
+	}
+}

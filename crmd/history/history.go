@@ -155,7 +155,7 @@ func (h *History) put(e *entry, r Result, op lrm.Op) {
 		o := set(lrm.OpKey(r.Resource.ID, op.Task, op.IntervalMs))
 		e.recurring = append(slices.DeleteFunc(e.recurring, func(m *lrm.Op) bool { return m.ID == o.ID }), o)
 	default:
-		if lrm.Reloads(r.Op.Task) && e.last.LeavesPromoted() {
+		if (lrm.Reloads(r.Op.Task) || op.Task == "asyncmon") && h.Promoted(e.ID) {
 			op.Origin = lrm.OriginPromoted
 		}
 		e.last = set(r.Resource.ID + "_last_0")

@@ -132,6 +132,9 @@ func (p *progress) fail(out *outcome) {
 	response := p.response(out)
 	p.onFail = max(p.onFail, response.OnFail)
 	st := p.st
+	if out.XML.Get("crm-debug-origin") == lrm.OriginPromoted && out.rc != lrm.RCNotRunning {
+		st.Role = model.Promoted
+	}
 	switch out.task {
 	case "stop":
 		p.reader.st.Ban(p.x, p.node)
