@@ -41,6 +41,7 @@ func TestHosts_UnitsAsResources(t *testing.T) {
 	x.step("a surviving process is not stopped", checkSurvivingProcess)
 	x.step("processes that are meant to stay", checkDetachedProcesses)
 	x.step("a stop waits for the parts", checkUnitParts)
+	x.step("a restart replaces the stop job", checkReplacedStop)
 	x.step("the start limit bans nothing", checkStartLimit)
 	x.step("a crash loop is a failed start", checkCrashLoop)
 	x.step("D-Bus hangs", checkHungDBus)
@@ -100,6 +101,14 @@ func checkUnitParts(x *cluster) {
 	x.addUnit("whole",
 		"[Unit]\nWants=part.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n", "--wait")
 	x.want("n1", "hcs resource delete whole --yes && systemctl is-active part", 3, "inactive")
+}
+
+func checkReplacedStop(x *cluster) {
+	x.addUnit("rotated", idleService+"ExecStop="+awaitRelease, "--wait")
+	x.sh("n1", "hcs resource disable rotated")
+	x.untilSucceeds("n1", "systemctl is-active rotated | grep deactivating")
+	x.sh("n1", "systemctl restart --no-block rotated; touch /run/rotated.go")
+	x.want("n1", "hcs resource delete rotated --yes && systemctl is-active rotated", 3, "inactive")
 }
 
 // The second recovery also needs the failure events to outlast a re-execution of systemd.

@@ -40,7 +40,8 @@ type Client struct {
 	mu   sync.Mutex
 	conn *connection
 
-	crashes crashLoops
+	crashes   crashLoops
+	sightings sync.Map // the main process, as a proc.Process, of each unit that its last monitor has found running
 
 	removals     removals
 	removalDelay time.Duration // tests change it

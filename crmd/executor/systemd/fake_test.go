@@ -67,7 +67,7 @@ type fakeUnit struct {
 	active, result string
 	load           string // "" is loaded
 	unloadable     bool   // jobs are refused as for an unknown unit
-	job            uint32
+	job, mainPID   uint32
 	fails          bool // a start ends in the state failed
 	stays          bool // a stop leaves it active
 	// slow, when set, makes a job continue until finish is called. It gets a value when the job begins.
@@ -225,6 +225,8 @@ func (o unitObjects) Get(msg godbus.Message, iface, name string) (godbus.Variant
 		if o.f.waits(unit) {
 			return godbus.MakeVariant([]string{"crmd.service"}), nil
 		}
+	case "MainPID":
+		return godbus.MakeVariant(u.mainPID), nil
 	case "Result":
 		return godbus.MakeVariant(u.result), nil
 	case "Description":

@@ -15,37 +15,57 @@ import (
 // The end of a stop job does not show that the service is gone. systemd gives up on a process that it cannot or may
 // not kill, and marks the unit as failed. And a unit may only stand for others, which stop after it.
 
-// awaitStopped waits until nothing of a unit runs any more.
-func (c *Client) awaitStopped(ctx context.Context, conn *connection, unit string) (Answer, error) {
+// stopCompletely stops a unit, and waits until nothing of it runs any more.
+func (c *Client) stopCompletely(ctx context.Context, conn *connection, unit string) (Answer, error) {
+	for _, step := range []func(context.Context, *connection, string) (reason string, err error){
+		c.stopUntilDown, c.awaitParts, awaitSurvivors,
+	} {
+		if reason, err := step(ctx, conn, unit); err != nil && ctx.Err() != nil && reason != "" {
+			return Answer{Status: lrm.Timeout, RC: lrm.RCError, Reason: reason}, nil
+		} else if err != nil {
+			return Answer{}, err
+		}
+	}
+	return answerOK, nil
+}
+
+// stopUntilDown repeats a stop that leaves the unit active: a mount was busy, or a restart has replaced the job. It
+// only waits for a unit that a socket or timer starts, which could otherwise be caught down between two activations.
+func (c *Client) stopUntilDown(ctx context.Context, conn *connection, unit string) (reason string, err error) {
+	var triggers []string
+	err = poll(ctx, func() (isDone bool, err error) {
+		var state string
+		if len(triggers) == 0 {
+			state, err = c.job(ctx, conn, unit, conn.StopUnitContext)
+		} else {
+			state, err = settled(ctx, conn, unit)
+		}
+		if err == nil && running(state) {
+			reason = fmt.Sprintf("systemd unit %s is still %s after its stop", unit, state)
+			triggers, err = readDependencies(ctx, conn, unit, "TriggeredBy")
+		}
+		return isDown(state), err
+	})
+	return reason, err
+}
+
+// awaitParts waits for the units that are PartOf= this one.
+func (c *Client) awaitParts(ctx context.Context, conn *connection, unit string) (reason string, err error) {
 	units, err := listRelated(ctx, conn, "ConsistsOf", unit)
-	var reason string
 	for i := 1; i < len(units) && err == nil; i++ {
 		reason = fmt.Sprintf("systemd unit %s, a part of %s, is still stopping", units[i], unit)
 		_, err = c.awaitJob(ctx, conn, units[i])
 	}
-	if err == nil {
-		err = poll(ctx, func() (bool, error) {
-			leftover, err := findLeftover(ctx, conn, unit)
-			reason = cmp.Or(leftover, reason)
-			return leftover == "", err
-		})
-	}
-	if err != nil && ctx.Err() != nil && reason != "" {
-		return Answer{Status: lrm.Timeout, RC: lrm.RCError, Reason: reason}, nil
-	}
-	return answerOK, err
+	return reason, err
 }
 
-// findLeftover describes what still runs of a unit after its stop. It returns "" if nothing does.
-func findLeftover(ctx context.Context, conn *connection, unit string) (string, error) {
-	state, err := settled(ctx, conn, unit)
-	if err != nil {
-		return "", err
-	}
-	if running(state) { // something else has started it again, such as its socket
-		return fmt.Sprintf("systemd unit %s is still %s after its stop", unit, state), nil
-	}
-	return findSurvivor(ctx, conn, unit)
+func awaitSurvivors(ctx context.Context, conn *connection, unit string) (reason string, err error) {
+	err = poll(ctx, func() (bool, error) {
+		survivor, err := findSurvivor(ctx, conn, unit)
+		reason = cmp.Or(survivor, reason)
+		return survivor == "", err
+	})
+	return reason, err
 }
 
 // findSurvivor describes a process that has outlived a unit or one of its parts. It returns "" if there is none.

@@ -51,6 +51,7 @@ func (c *Client) Start(ctx context.Context, typ string) Answer {
 
 // Stop stops a unit and waits until it is inactive and has no leftovers. A unit that is down needs no file for that.
 func (c *Client) Stop(ctx context.Context, typ string) Answer {
+	c.sightings.Delete(UnitName(typ))
 	a := c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
 		c.removals.cancel(unit)
 		state, err := property(ctx, conn, unit, "ActiveState")
@@ -63,10 +64,7 @@ func (c *Client) Stop(ctx context.Context, typ string) Answer {
 			c.o.Log.Warn("the cluster's drop-in for a unit may still be in effect", "unit", unit, "err", err)
 		}
 		// A unit that is down needs the job too: it cancels a queued start, and stops the units that require this one.
-		if _, err := c.job(ctx, conn, unit, conn.StopUnitContext); err != nil {
-			return Answer{}, err
-		}
-		return c.awaitStopped(ctx, conn, unit)
+		return c.stopCompletely(ctx, conn, unit)
 	})
 	if a.Status == lrm.NotInstalled {
 		return answerOK
@@ -78,12 +76,17 @@ func (c *Client) Stop(ctx context.Context, typ string) Answer {
 // context's deadline. A unit stays active when its file is removed, masked or invalid, so the load state counts only
 // for a unit that is down.
 func (c *Client) Monitor(ctx context.Context, typ string) Answer {
-	return c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
-		state, err := settled(ctx, conn, unit)
+	a := c.answer(ctx, typ, func(conn *connection, unit string) (Answer, error) {
+		state, err := property(ctx, conn, unit, "ActiveState")
+		if err == nil && !running(state) {
+			c.sightings.Delete(unit)
+			state, err = settled(ctx, conn, unit)
+		}
 		if err == nil && isDown(state) { // a queued start may be waiting for other units
 			state, err = c.awaitJob(ctx, conn, unit)
 		}
 		if err == nil && running(state) {
+			c.recordSighting(ctx, conn, unit)
 			c.takeOverFromPacemaker(ctx, conn, unit)
 		}
 		if err != nil || running(state) {
@@ -95,6 +98,11 @@ func (c *Client) Monitor(ctx context.Context, typ string) Answer {
 		}
 		return Answer{Status: lrm.Done, RC: lrm.RCNotRunning, Reason: state}, exists(ctx, conn, unit)
 	})
+	if a.Status != lrm.Done && errors.Is(ctx.Err(), context.DeadlineExceeded) && c.isStillRunning(UnitName(typ)) {
+		return Answer{Status: lrm.Done, RC: lrm.RCDegraded,
+			Reason: "systemd does not answer, so the unit cannot be stopped or restarted"}
+	}
+	return a
 }
 
 // errNotFound is the error of an operation on a unit that systemd does not know.
