@@ -43,6 +43,7 @@ func TestHosts_UnitsAsResources(t *testing.T) {
 	x.step("a stop waits for the parts", checkUnitParts)
 	x.step("a restart replaces the stop job", checkReplacedStop)
 	x.step("the start limit bans nothing", checkStartLimit)
+	x.step("an alias gets failure events", checkUnitAlias)
 	x.step("a crash loop is a failed start", checkCrashLoop)
 	x.step("D-Bus hangs", checkHungDBus)
 	x.step("crmd restarts during a start", checkRestartDuringStart)
@@ -118,6 +119,14 @@ func checkStartLimit(x *cluster) {
 	x.sh("n1", "systemctl daemon-reexec")
 	x.killAndRecover("limited")
 	x.sh("n1", "hcs resource delete limited --yes")
+}
+
+func checkUnitAlias(x *cluster) {
+	x.writeUnit("cache-server", idleService)
+	x.sh("n1", `ln -s cache-server.service /etc/systemd/system/cache.service; systemctl daemon-reload
+hcs resource create cache service:cache op monitor interval=1h timeout=100s --wait`)
+	x.killAndRecover("cache")
+	x.sh("n1", "hcs resource delete cache --yes")
 }
 
 func checkCrashLoop(x *cluster) {

@@ -225,6 +225,8 @@ func (o unitObjects) Get(msg godbus.Message, iface, name string) (godbus.Variant
 		if o.f.waits(unit) {
 			return godbus.MakeVariant([]string{"crmd.service"}), nil
 		}
+	case "Id":
+		return godbus.MakeVariant(unit), nil
 	case "MainPID":
 		return godbus.MakeVariant(u.mainPID), nil
 	case "Result":

@@ -33,8 +33,11 @@ func (c *Client) breakDeadlock(ctx context.Context, conn *connection, unit strin
 		jobs[job.Unit] = job
 	}
 	isStoppingStack := func(u string) bool { return slices.Contains(c.o.Before, u) && isStop(jobs[u]) }
-	if jobs[unit].Status != "waiting" || !slices.ContainsFunc(c.o.Before, isStoppingStack) {
+	if !slices.ContainsFunc(c.o.Before, isStoppingStack) {
 		return nil
+	}
+	if unit, err = property(ctx, conn, unit, "Id"); err != nil { // the resource may name an alias
+		return err
 	}
 	canProgress := false
 	_, err = walkUnits([]string{unit}, func(u string) ([]string, error) {

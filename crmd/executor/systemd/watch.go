@@ -43,8 +43,11 @@ func (c *Client) Watch(ctx context.Context, typ string, notify func()) error {
 	case <-ctx.Done():
 		return nil
 	}
-	w := &unitWatcher{path: godbus.ObjectPath(managerPath + "/unit/" + dbus.PathBusEscape(UnitName(typ))),
-		notify: notify}
+	unit, err := events.readProperty(ctx, UnitName(typ), "Id") // an alias gets no signals
+	if err != nil {
+		return err
+	}
+	w := &unitWatcher{path: unitPath(unit), notify: notify}
 	events.mu.Lock()
 	events.watchers[w] = true
 	events.mu.Unlock()
@@ -53,11 +56,9 @@ func (c *Client) Watch(ctx context.Context, typ string, notify func()) error {
 		defer events.mu.Unlock()
 		delete(events.watchers, w)
 	}()
-	var state string
-	err := events.conn.Object(busName, w.path).
-		CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, busName+".Unit", "ActiveState").Store(&state)
+	state, err := events.readProperty(ctx, unit, "ActiveState")
 	if err != nil {
-		return fmt.Errorf("cannot read a unit's state: %w", err)
+		return err
 	}
 	if isDown(state) {
 		notify()
@@ -68,6 +69,19 @@ func (c *Client) Watch(ctx context.Context, typ string, notify func()) error {
 	case <-events.ended:
 		return errNoBus
 	}
+}
+
+func unitPath(unit string) godbus.ObjectPath {
+	return godbus.ObjectPath(managerPath + "/unit/" + dbus.PathBusEscape(unit))
+}
+
+func (e *unitEvents) readProperty(ctx context.Context, unit, name string) (value string, err error) {
+	err = e.conn.Object(busName, unitPath(unit)).
+		CallWithContext(ctx, "org.freedesktop.DBus.Properties.Get", 0, busName+".Unit", name).Store(&value)
+	if err != nil {
+		return "", fmt.Errorf("cannot read %s of unit %s: %w", name, unit, err)
+	}
+	return value, nil
 }
 
 func isDown(state string) bool { return state == "inactive" || state == "failed" }
