@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/unitname"
 )
 
 func isDir(path string) bool {
@@ -53,12 +55,7 @@ func (c *Catalogue) unitNames() []string {
 
 // unit reports whether there is a file for a unit, or for its template.
 func (c *Catalogue) unit(name string) bool {
-	if template, _, ok := strings.Cut(name, "@"); ok {
-		name = template + "@"
-	}
-	if !strings.Contains(name, ".") {
-		name += ".service"
-	}
+	name = unitname.Template(name)
 	return slices.ContainsFunc(c.units, func(dir string) bool {
 		_, err := os.Stat(filepath.Join(dir, name))
 		return err == nil

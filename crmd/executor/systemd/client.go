@@ -15,6 +15,8 @@ import (
 
 	godbus "github.com/godbus/dbus/v5"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/holdfast-ha/holdfast/internal/unitname"
 )
 
 // Options say how to reach systemd. The zero value means the machine's own.
@@ -79,16 +81,8 @@ func (c *Client) Close() {
 	}
 }
 
-// suffixes are the unit types that can be resources.
-var suffixes = []string{".service", ".socket", ".mount", ".timer", ".path"}
-
 // UnitName returns the unit's name for a resource type, which may lack the suffix.
-func UnitName(typ string) string {
-	if slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(typ, s) }) {
-		return typ
-	}
-	return typ + ".service"
-}
+func UnitName(typ string) string { return unitname.Complete(typ) }
 
 // Description is the unit's description of itself. The error wraps os.ErrNotExist when there is no such unit.
 func (c *Client) Description(ctx context.Context, typ string) (string, error) {
@@ -133,7 +127,7 @@ func (c *Client) List(ctx context.Context) ([]string, error) {
 	var names []string
 	for _, f := range files {
 		name := f.Path[strings.LastIndexByte(f.Path, '/')+1:]
-		if slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) }) {
+		if unitname.HasSuffix(name) {
 			names = append(names, strings.TrimSuffix(name, ".service"))
 		}
 	}

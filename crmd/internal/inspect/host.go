@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/internal/readiness"
 	"github.com/holdfast-ha/holdfast/internal/cibsecret"
+	"github.com/holdfast-ha/holdfast/internal/unitname"
 )
 
 // checkHost looks at files and interfaces. It runs no agent.
@@ -117,9 +118,7 @@ func checkExecutable(path string) string {
 
 // findUnitLink looks for the link that systemctl enable makes. It needs no D-Bus, which may hang.
 func (i *Inspector) findUnitLink(unit string) string {
-	if !slices.Contains([]string{".service", ".socket", ".mount", ".timer", ".path"}, filepath.Ext(unit)) {
-		unit += ".service"
-	}
+	unit = unitname.Complete(unit)
 	targets, _ := filepath.Glob(i.Root + "/etc/systemd/system/*.target.*") // the pattern is valid
 	for _, dir := range targets {
 		if _, err := os.Lstat(filepath.Join(dir, unit)); err == nil {

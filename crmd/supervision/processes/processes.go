@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/patience"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/unitname"
 )
 
 // Resource is something that is active on this node.
@@ -175,7 +176,8 @@ func (f *Finder) of(r Resource) []Process {
 	main := f.pidIn(r.PIDFile)
 	var out []Process
 	for pid, o := range f.known {
-		mine := pid == main || o.looks > 1 && (o.instance != "" && sameInstance(o.instance, r.ID) || r.Class == "systemd" && o.unit == unitName(r.Type))
+		mine := pid == main || o.looks > 1 && (o.instance != "" && sameInstance(o.instance, r.ID) ||
+			r.Class == "systemd" && o.unit == unitname.Complete(r.Type))
 		if mine && !f.ours(pid) {
 			out = append(out, Process{Resource: r.ID, PID: pid, Start: o.Start, Comm: o.Comm, Main: pid == main})
 		}
@@ -241,13 +243,6 @@ func (f *Finder) pidIn(file string) int {
 	}
 	f.named[file] = pid
 	return pid
-}
-
-func unitName(typ string) string {
-	if strings.Contains(typ, ".") {
-		return typ
-	}
-	return typ + ".service"
 }
 
 // unitOf is the systemd unit in whose cgroup a process runs.

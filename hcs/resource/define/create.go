@@ -139,7 +139,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 			return err
 		}
 	}
-	if !known {
+	if !known && (ref.Class == "ocf" || ref.Class == "stonith") { // the other classes have no parameters
 		s.Warn("the agent %s is unknown on this machine; its parameters were not checked", ref)
 	}
 	addOps(&p, agent.DefaultOps(ref, a), o.noDefaultOps)
