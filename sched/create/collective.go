@@ -104,7 +104,7 @@ func (m *Maker) chain(r *model.Resource) {
 		return
 	}
 	var lastStart, lastStop *action.Action
-	for _, inst := range place.ByNumber(m.S, r) {
+	for _, inst := range place.InStartOrder(m.S, r) {
 		if stop := m.onlyRequired(inst, "stop"); stop != nil {
 			if lastStop != nil {
 				action.Linked(stop, lastStop, action.Then)

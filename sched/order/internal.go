@@ -235,7 +235,7 @@ func (i *implier) clone(r *model.Resource) {
 	}
 	instances := i.s.Children(r)
 	if r.Clone.Ordered {
-		instances = place.ByNumber(i.s, r)
+		instances = place.InStartOrder(i.s, r)
 	}
 	for k, inst := range instances {
 		i.resource(inst)
@@ -270,6 +270,24 @@ func (i *implier) clone(r *model.Resource) {
 		i.order(inst, "demote", r, "demoted", action.PrintThen)
 		chain(inst, "demote", last, "demote")
 		last = inst
+	}
+	if r.Clone.Ordered {
+		i.orderAfterRoleChanges(instances)
+	}
+}
+
+// orderAfterRoleChanges has every instance wait for a promotion or demotion in flight. The chain only links neighbours.
+func (i *implier) orderAfterRoleChanges(instances []*model.Resource) {
+	for _, begun := range instances {
+		task := place.TaskInFlight(i.s, begun)
+		if task != "promote" && task != "demote" {
+			continue
+		}
+		for _, other := range instances {
+			if place.TaskInFlight(i.s, other) == "" {
+				i.order(begun, task, other, task, action.Then)
+			}
+		}
 	}
 }
 
