@@ -263,3 +263,29 @@ func TestRecovery_DemotesAFailedPrimaryAfterItsDependents(t *testing.T) {
 		}
 	}
 }
+
+// The pending record of a reload would replace that of the promotion.
+func TestRecovery_ReloadDoesNotHideAPromotionInFlight(t *testing.T) {
+	s := newServices(t)
+	s.clones["db"] = true
+	configuration := `<resources><clone id="db-clone">
+		<primitive id="db" class="ocf" provider="pacemaker" type="Stateful">
+		<instance_attributes id="db-i"><nvpair id="db-log" name="log" value="info"/></instance_attributes>
+		</primitive>` + formatMeta("db", "promotable=true", "target-role=Unpromoted") +
+		`</clone></resources><constraints/>`
+	s.attribute("n1", "master-db", "10")
+	s.configure(configuration)
+	s.settle(failOnce(""))
+	s.configure(strings.NewReplacer("info", "debug", "Unpromoted", "Promoted").Replace(configuration))
+	s.attribute("n2", "master-db", "20")
+	s.pass(controller.DefaultTimes().AbortWait)
+	s.settle(func(submitted) bool {
+		if len(s.promoted) > 1 {
+			t.Fatalf("promoted are %v", s.promoted)
+		}
+		return false
+	})
+	if len(s.promoted) != 1 || !s.promoted["db@n2"] {
+		t.Errorf("promoted are %v", s.promoted)
+	}
+}

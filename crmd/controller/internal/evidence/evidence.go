@@ -78,6 +78,7 @@ func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 		// The plan does not wait for it if the resource is unmanaged by now.
 		d.nodes[a.Node] = d.nodes[a.Node] || a.ChangesState()
 	}
+	d.findOverlookedPromotions()
 	d.findChangingClones()
 	d.findMigrations()
 	d.orderAfterProbes()
