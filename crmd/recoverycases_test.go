@@ -289,3 +289,24 @@ func TestRecovery_ReloadDoesNotHideAPromotionInFlight(t *testing.T) {
 		t.Errorf("promoted are %v", s.promoted)
 	}
 }
+
+// The scheduler assigns this instance to no node, although it cannot demote it.
+func TestMaintenance_UnmanagedPrimaryKeepsItsPromotion(t *testing.T) {
+	s := newServices(t)
+	s.clones["db"], s.clones["fs"] = true, true
+	s.attribute("n1", "master-db", "10")
+	s.attribute("n2", "master-db", "5")
+	resources := `<resources><clone id="db-clone">` + listDummies("db") +
+		formatMeta("db", "promotable=true", "interleave=true") + `</clone>`
+	s.configure(resources + `</resources><constraints/>`)
+	s.settle(failOnce(""))
+	s.attribute("n1", "maintenance", "on")
+	s.configure(resources + `<clone id="fs-clone">` + listDummies("fs") + `</clone></resources><constraints>
+		<rsc_colocation id="c" rsc="db-clone" with-rsc="fs-clone" score="INFINITY"/></constraints>`)
+	for _, maintenance := range []string{"on", "off"} {
+		s.attribute("n1", "maintenance", maintenance)
+		if s.settle(failOnce("")); len(s.promoted) != 1 || !s.promoted["db@n1"] {
+			t.Fatalf("maintenance %s: promoted are %v", maintenance, s.promoted)
+		}
+	}
+}

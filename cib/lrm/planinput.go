@@ -21,6 +21,8 @@ type PlanInput struct {
 	MigrateGuestConnections bool
 	// PinPromotedGroups keeps an instance of a promotable group promoted while a promoted member of it is unmanaged.
 	PinPromotedGroups bool
+	// ReservePromotions counts each unmanaged promoted instance against promoted-max, however it is placed.
+	ReservePromotions bool
 	// InFlight are the operations that change a resource's state and have no result yet, oldest first.
 	InFlight []InFlight
 	// Migrations have not been completed by their targets.
@@ -102,6 +104,9 @@ func (p *PlanInput) XML() *cibxml.Element {
 	if p.PinPromotedGroups {
 		e.Set("pin-promoted-groups", "true")
 	}
+	if p.ReservePromotions {
+		e.Set("reserve-promotions", "true")
+	}
 	if p.NoRemoteNodes {
 		e.Set("remote-nodes", "false")
 	}
@@ -138,6 +143,7 @@ func ParsePlanInput(status *cibxml.Element) PlanInput {
 	p := PlanInput{NoLiveMigration: stored.Get("live-migration") == "false",
 		NoRemoteNodes:           stored.Get("remote-nodes") == "false",
 		PinPromotedGroups:       stored.Get("pin-promoted-groups") == "true",
+		ReservePromotions:       stored.Get("reserve-promotions") == "true",
 		MigrateGuestConnections: stored.Get("migrate-guest-connections") == "true"}
 	for e := range stored.Tags() {
 		at := Place{Node: e.Get("node"), Resource: e.Get("resource")}

@@ -157,6 +157,7 @@ func (r *reader) addRunning(x *model.Resource, n *model.Node, failed bool) {
 	}
 	if !st.Managed {
 		r.st.AddScore(x, n, scalar.Inf)
+		st.HoldsPromotion = r.input.ReservePromotions && st.Role == model.Promoted
 		if r.input.PinPromotedGroups && st.Role == model.Promoted && x.Parent != nil && x.Parent.Kind == model.Group {
 			group := r.st.Rsc(x.Parent)
 			group.Managed, group.NextRole, group.PinnedPromoted = false, model.Promoted, true

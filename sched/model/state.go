@@ -20,6 +20,7 @@ type RscState struct {
 	FailureIgnored bool
 	StartPending   bool
 	PinnedPromoted bool // see lrm.PlanInput.PinPromotedGroups
+	HoldsPromotion bool // see lrm.PlanInput.ReservePromotions
 	Repromote      bool // see lrm.PlanInput
 	NoMigration    bool // a migration has failed, so that no other one is allowed
 	Exclusive      bool // a location constraint says that it is probed only on certain nodes

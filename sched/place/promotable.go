@@ -219,14 +219,22 @@ func (a *Assignment) comparePromotion(x, y *model.Resource) int {
 
 // promoteInstances gives the promoted role to the first instances, and the unpromoted role to the others.
 func (a *Assignment) promoteInstances(r *model.Resource) {
-	promoted := 0
+	promoted := make(map[*model.Resource]bool)
+	for _, inst := range r.Children {
+		inst.Primitives(func(p *model.Resource) {
+			if a.S.Rsc(p).HoldsPromotion {
+				promoted[inst] = true
+			}
+		})
+	}
 	for _, inst := range a.S.Children(r) {
 		a.showPromotion(inst)
-		if a.rsc[inst.Index].sortIndex >= 0 && (promoted < r.Clone.PromotedMax || !a.S.Rsc(r).Managed) {
+		hasRoom := promoted[inst] || len(promoted) < r.Clone.PromotedMax || !a.S.Rsc(r).Managed
+		if a.rsc[inst.Index].sortIndex >= 0 && hasRoom {
 			if e := a.promotableOn(r, inst); e != nil && !a.frozen(inst) {
 				e.Count++
 				a.setNextRole(inst)
-				promoted++
+				promoted[inst] = true
 				continue
 			}
 		}

@@ -32,13 +32,12 @@ func findLostPromotions(r *sched.Result) (lost []lrm.Place) {
 	return lost
 }
 
-// overlooksPromotedGroup reports whether a plan takes a group for demoted although it cannot demote a member, as on a
-// node in maintenance. It would promote another instance.
-func overlooksPromotedGroup(r *sched.Result) bool {
+// overlooksPromotion reports whether a plan takes an instance for demoted although it cannot demote it, as on a node in
+// maintenance. It would promote another one.
+func overlooksPromotion(r *sched.Result) bool {
 	return slices.ContainsFunc(r.Model.All, func(x *model.Resource) bool {
 		st := r.Assignment.S.Rsc(x)
-		return x.Parent != nil && x.Parent.Kind == model.Group && !st.Managed && st.Role == model.Promoted &&
-			st.NextRole != model.Promoted
+		return x.Kind == model.Primitive && !st.Managed && st.Role == model.Promoted && st.NextRole != model.Promoted
 	})
 }
 

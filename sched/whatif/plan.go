@@ -28,7 +28,7 @@ type Decision struct {
 //   - What needs a remote node is left out while a member's version does not know them.
 //   - A renamed resource does not start while it cannot be stopped under its old name.
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
-//   - A promoted group stays promoted on a node in maintenance.
+//   - A promoted instance that is unmanaged, as on a node in maintenance, counts against promoted-max.
 //   - A promoted instance that an order constraint restarts is promoted again, and every promotion is monitored.
 //   - Without quorum, no stop waits for a resource on a lost node.
 func Plan(in sched.Input, opt sched.Options) *Decision {
@@ -50,8 +50,8 @@ func Plan(in sched.Input, opt sched.Options) *Decision {
 		in.Doc = overridden(in.Doc, ids, "allow-migrate", "false")
 		r = sched.Schedule(in, opt)
 	}
-	if overlooksPromotedGroup(r) {
-		in.Doc = editPlanInput(in.Doc, func(p *lrm.PlanInput) { p.PinPromotedGroups = true })
+	if overlooksPromotion(r) {
+		in.Doc = editPlanInput(in.Doc, func(p *lrm.PlanInput) { p.PinPromotedGroups, p.ReservePromotions = true, true })
 		r = sched.Schedule(in, opt)
 	}
 	var repromoted []lrm.Place
