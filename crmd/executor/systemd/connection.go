@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"strings"
 	"syscall"
@@ -25,9 +26,13 @@ func dialSystemd(ctx context.Context) (*godbus.Conn, error) {
 	if _, err := os.Stat(privateSocket); err != nil || os.Geteuid() != 0 || os.Getenv("DBUS_SYSTEM_BUS_ADDRESS") != "" {
 		return godbus.ConnectSystemBus(godbus.WithContext(ctx))
 	}
-	conn, err := godbus.Dial("unix:path="+privateSocket, godbus.WithContext(ctx))
+	socket, err := net.Dial("unix", privateSocket)
 	if err != nil {
 		return nil, err
+	}
+	conn, err := godbus.NewConn(boundedSocket{socket}, godbus.WithContext(ctx))
+	if err != nil {
+		return nil, errors.Join(err, socket.Close())
 	}
 	if err = conn.Auth([]godbus.Auth{godbus.AuthExternal("0")}); err == nil {
 		err = awaitFirstReply(ctx, conn)
@@ -37,6 +42,19 @@ func dialSystemd(ctx context.Context) (*godbus.Conn, error) {
 		return nil, err
 	}
 	return conn, nil
+}
+
+// boundedSocket closes when a stalled systemd has let its buffer fill up. A write would otherwise outlast any timeout.
+type boundedSocket struct{ net.Conn }
+
+func (s boundedSocket) Write(data []byte) (int, error) {
+	_ = s.SetWriteDeadline(time.Now().Add(time.Second)) // if the socket is closed, the write fails too
+	n, err := s.Conn.Write(data)
+	if err != nil {
+		s.Close()
+		return n, fmt.Errorf("%w: %w", syscall.EPIPE, err)
+	}
+	return n, nil
 }
 
 // awaitFirstReply pings systemd until it answers. If systemd reads a call together with the end of the authentication,
