@@ -34,8 +34,8 @@ func (c *Client) takeOverFromPacemaker(ctx context.Context, conn *connection, un
 	}
 }
 
-// claim tells systemd not to restart the unit by itself, and to stop it only after the cluster stack. For that, systemd has
-// to reload its whole configuration. This is slow, so it is done only when the file is new.
+// claim tells systemd not to restart the unit by itself, and to stop it only after the cluster stack. For that,
+// systemd has to reload its whole configuration. This is slow, so it is done only when the file is new.
 func (c *Client) claim(ctx context.Context, conn *connection, unit string) error {
 	text := "[Unit]\nDescription=Cluster Controlled " + strings.TrimSuffix(unit, ".service") + "\n"
 	switch isAfter, err := c.isOrderedAfterStack(ctx, conn, unit); {
@@ -87,8 +87,8 @@ func removeDropIns(paths ...string) (removed bool, err error) {
 	return removed, err
 }
 
-// reload makes systemd read its configuration, which may take a second. Operations that ask during a reload share the next
-// one: it only has to begin after their changes.
+// reload makes systemd read its configuration, which may take a second. Operations that ask during a reload share the
+// next one: it only has to begin after their changes.
 func (c *Client) reload(ctx context.Context, conn *connection) error {
 	seen := c.reloads.Load()
 	select {
