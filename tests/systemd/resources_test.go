@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 )
@@ -17,6 +18,7 @@ node = [{ name = "n1", id = 1, links = ["%s"] }]
 
 const (
 	idleService = "[Service]\nExecStart=/bin/sleep infinity\n"
+	awaitIdle   = "/usr/lib/holdfast/sbin/crm_resource --wait"
 	// logStop appends the unit's name to a file that outlasts a reboot.
 	logStop = "ExecStopPost=/bin/sh -c 'echo %N >>/var/lib/stops'\n"
 	// awaitRelease is a command that runs until the test creates /run/UNIT.go.
@@ -74,7 +76,7 @@ func (x *cluster) killAndRecover(unit string) {
 	pid := x.sh("n1", "systemctl is-active --quiet "+unit+"; systemctl show -P MainPID "+unit)
 	x.sh("n1", "kill -KILL "+pid)
 	x.untilSucceeds("n1", fmt.Sprintf("systemctl show -P MainPID %s | grep -vx -e 0 -e %s", unit, pid))
-	x.sh("n1", "hcs resource enable --wait "+unit)
+	x.sh("n1", awaitIdle)
 }
 
 // SendSIGKILL=no has the same result as a process in uninterruptible sleep.
@@ -84,7 +86,8 @@ func checkSurvivingProcess(x *cluster) {
 	pid := x.sh("n1", "systemctl show -P MainPID db")
 	x.sh("n1", "systemctl stop db")
 	x.awaitStatus("its process " + pid + " is still running")
-	x.want("n1", "hcs resource disable db --wait=2s >/dev/null || echo waiting", 0, "waiting")
+	x.sh("n1", "hcs resource disable db; systemctl reset-failed db")
+	x.want("n1", awaitIdle+" --timeout=5s", api.CodeTimeout, "")
 	x.sh("n1", "kill -KILL "+pid+"; hcs resource delete db --yes")
 }
 
@@ -148,7 +151,7 @@ func checkRestartDuringStart(x *cluster) {
 	pid := x.sh("n1", "systemctl show -P MainPID holdfast-crmd")
 	x.sh("n1", "kill -KILL "+pid)
 	x.untilSucceeds("n1", "systemctl show -P MainPID holdfast-crmd | grep -vx -e 0 -e "+pid)
-	x.untilSucceeds("n1", "touch /run/slow.go; hcs resource enable slow --wait")
+	x.untilSucceeds("n1", "touch /run/slow.go; "+awaitIdle)
 	x.sh("n1", "hcs resource delete slow --yes")
 }
 

@@ -78,17 +78,18 @@ func findSurvivor(ctx context.Context, conn *connection, unit string) (string, e
 		if pids, err := listSurvivors(ctx, conn, u); err != nil {
 			return "", err
 		} else if len(pids) > 0 {
-			return fmt.Sprintf("systemd unit %s has failed, but its process %d is still running", u, pids[0]), nil
+			return fmt.Sprintf("systemd unit %s is down, but its process %d is still running", u, pids[0]), nil
 		}
 	}
 	return "", nil
 }
 
-// listSurvivors returns the processes of a failed service that its stop should have ended. With KillMode=process or
-// none, that is only the main process: the others, such as containers or login sessions, are meant to stay.
+// listSurvivors returns the processes that the stop of a service should have ended. If its KillMode spares the others,
+// such as containers or login sessions, that is only the main process. An inactive unit is checked too, because
+// systemctl reset-failed ends no process.
 func listSurvivors(ctx context.Context, conn *connection, unit string) (pids []uint32, err error) {
 	state, err := property(ctx, conn, unit, "ActiveState")
-	if err != nil || state != "failed" || !strings.HasSuffix(unit, ".service") {
+	if err != nil || !isDown(state) || !strings.HasSuffix(unit, ".service") {
 		return nil, err
 	}
 	var processes []struct {
@@ -97,7 +98,7 @@ func listSurvivors(ctx context.Context, conn *connection, unit string) (pids []u
 		Command string
 	}
 	err = conn.manager.CallWithContext(ctx, busName+".Manager.GetUnitProcesses", 0, unit).Store(&processes)
-	if isUnknownUnit(err) { // it was reset and unloaded meanwhile
+	if isUnknownUnit(err) { // systemd unloads only a unit without processes
 		return nil, nil
 	} else if err != nil || len(processes) == 0 {
 		return nil, ignoreUnsupported(err)
@@ -106,8 +107,10 @@ func listSurvivors(ctx context.Context, conn *connection, unit string) (pids []u
 	if err != nil {
 		return nil, err
 	}
+	endsAll := service["KillMode"] == "control-group" ||
+		service["KillMode"] == "mixed" && service["SendSIGKILL"] == true
 	for _, p := range processes {
-		if mode := service["KillMode"]; mode == "control-group" || mode == "mixed" || service["ExecMainPID"] == p.PID {
+		if endsAll || service["ExecMainPID"] == p.PID {
 			pids = append(pids, p.PID)
 		}
 	}
