@@ -52,21 +52,14 @@ type entry struct {
 
 // History is the record. One goroutine owns it.
 type History struct {
-	node      string
-	resources map[string]*entry
+	node       string
+	resources  map[string]*entry
+	tombstones map[string]*entry // see Delete
 }
 
 // New makes an empty record for a node.
-func New(node string) *History { return &History{node: node, resources: make(map[string]*entry)} }
-
-func (h *History) entry(r Resource) *entry {
-	e := h.resources[r.ID]
-	if e == nil {
-		e = &entry{}
-		h.resources[r.ID] = e
-	}
-	e.Resource = r
-	return e
+func New(node string) *History {
+	return &History{node: node, resources: make(map[string]*entry), tombstones: make(map[string]*entry)}
 }
 
 // Unrecorded are the tasks that leave no history.
@@ -82,7 +75,7 @@ func (h *History) Begin(r Result) bool {
 	}
 	op := r.Op
 	op.Status, op.RC, op.CallID, op.ExecMs, op.ExitReason = lrm.Pending, lrm.RCUnknown, -1, 0, ""
-	e := h.entry(r.Resource)
+	e := h.openEntry(r)
 	if r.Lock != "" {
 		e.lock = r.Lock // until the result says whether it still waits
 	}
@@ -101,7 +94,8 @@ func (h *History) Record(r Result) {
 		op.Status = lrm.Done // the agent did answer; the answer decides
 	}
 	op = op.Recorded()
-	e := h.entry(r.Resource)
+	e := h.openEntry(r)
+	delete(h.tombstones, e.ID)
 	h.lock(e, r, op)
 	h.put(e, r, op)
 }
@@ -266,9 +260,6 @@ func (h *History) ClearFailure(rsc, task string, intervalMs int64) bool {
 	e.lastFailure = nil
 	return true
 }
-
-// Delete forgets a resource.
-func (h *History) Delete(rsc string) { delete(h.resources, rsc) }
 
 // Known lists the resources with history, sorted.
 func (h *History) Known() []string {

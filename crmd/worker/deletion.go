@@ -40,8 +40,7 @@ func (w *Worker) deleted(o api.Order) {
 }
 
 // deleteAfter carries out the deletions that have waited for an operation. If it has failed, the history stays, because the
-// failure is newer than the order. A success that leaves the resource active stays in place of a probe, because the DC
-// may already have requested its monitor.
+// failure is newer than the order.
 func (w *Worker) deleteAfter(rsc string, ok bool) []Output {
 	waiting := w.deletions[rsc]
 	if waiting == nil || w.isChanging(rsc) {
@@ -50,7 +49,7 @@ func (w *Worker) deleteAfter(rsc string, ok bool) []Output {
 	delete(w.deletions, rsc)
 	var out []Output
 	for _, o := range waiting {
-		if ok && !w.hist.TrimToLastChange(rsc) {
+		if ok {
 			out = append(out, w.delete(o)...)
 		} else {
 			w.deleted(o)

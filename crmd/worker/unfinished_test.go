@@ -79,20 +79,13 @@ func TestProbe_IsEvidenceOnlyAfterCompletedOperations(t *testing.T) {
 
 func TestDelete_WaitsForTheStart(t *testing.T) {
 	n := newNode(t)
-	n.end(n.begin("start"), lrm.Done, lrm.RCError)
 	start := n.begin("start")
 	if n.refresh(); !slices.Contains(n.w.hist.Known(), "d1") {
 		t.Fatal("the history was deleted during the start")
 	}
 	n.end(start, lrm.Done, lrm.RCOK)
-	records, kept := n.w.hist.Element("d1").Children, n.kept["d1"]
-	if len(records) != 1 || records[0].Get("operation") != "start" || kept.Resource == "" || kept.Unfinished != "" {
-		t.Errorf("after the start, the history has %v and the record is %+v", records, kept)
-	}
-	stop := n.begin("stop")
-	n.refresh()
-	if n.end(stop, lrm.Done, lrm.RCOK); len(n.w.hist.Known()) > 0 {
-		t.Error("the history was not deleted after the stop")
+	if known, kept := n.w.hist.Known(), n.kept["d1"]; len(known) > 0 || kept.Resource == "" || kept.Unfinished != "" {
+		t.Errorf("after the start, the history has %v and the record is %+v", known, kept)
 	}
 }
 
