@@ -23,6 +23,8 @@ type PlanInput struct {
 	PinPromotedGroups bool
 	// ReservePromotions counts each unmanaged promoted instance against promoted-max, however it is placed.
 	ReservePromotions bool
+	// KeepUnrecovered lets no failure expire before the stop or demotion that recovers it.
+	KeepUnrecovered bool
 	// InFlight are the operations that change a resource's state and have no result yet, oldest first.
 	InFlight []InFlight
 	// Migrations have not been completed by their targets.
@@ -107,6 +109,9 @@ func (p *PlanInput) XML() *cibxml.Element {
 	if p.ReservePromotions {
 		e.Set("reserve-promotions", "true")
 	}
+	if p.KeepUnrecovered {
+		e.Set("keep-unrecovered", "true")
+	}
 	if p.NoRemoteNodes {
 		e.Set("remote-nodes", "false")
 	}
@@ -144,6 +149,7 @@ func ParsePlanInput(status *cibxml.Element) PlanInput {
 		NoRemoteNodes:           stored.Get("remote-nodes") == "false",
 		PinPromotedGroups:       stored.Get("pin-promoted-groups") == "true",
 		ReservePromotions:       stored.Get("reserve-promotions") == "true",
+		KeepUnrecovered:         stored.Get("keep-unrecovered") == "true",
 		MigrateGuestConnections: stored.Get("migrate-guest-connections") == "true"}
 	for e := range stored.Tags() {
 		at := Place{Node: e.Get("node"), Resource: e.Get("resource")}

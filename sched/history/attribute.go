@@ -37,7 +37,7 @@ func (r *reader) resource(h *model.History) *model.Resource {
 	st := r.st.Rsc(x)
 	saved := st.Role
 	st.Role = model.RoleUnknown
-	p := &progress{reader: r, x: x, st: st, node: h.Node, onFail: model.FailIgnore}
+	p := &progress{reader: r, x: x, st: st, node: h.Node, sorted: h.Sorted, onFail: model.FailIgnore}
 	for _, o := range h.Sorted {
 		p.operation(o)
 	}

@@ -14,6 +14,7 @@ type progress struct {
 	x           *model.Resource
 	st          *model.RscState
 	node        *model.Node
+	sorted      []*model.Op // oldest first
 	onFail      model.OnFail
 	lastFailure *model.Op
 	// recordedAs is the name under which the histories of a migration's nodes are looked up.

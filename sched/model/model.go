@@ -40,6 +40,8 @@ type Model struct {
 
 	HasFenceDevice bool
 	HasRemoteNodes bool
+	// HasOverdueRecovery is set if a failure has passed its failure-timeout without a recovery.
+	HasOverdueRecovery bool
 
 	// State is the state before the scheduler has decided anything.
 	State    *State
