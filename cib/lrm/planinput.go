@@ -75,13 +75,15 @@ func (f *InFlight) Begin(history *cibxml.Element, origin string) *cibxml.Element
 	op := Op{ID: f.Resource + "_last_0", Key: OpKey(f.Resource, f.Task, 0), Task: f.Task, Origin: origin,
 		FeatureSet: f.FeatureSet, Transition: f.Key, Status: Pending, RC: RCUnknown, CallID: -1, Node: f.Node,
 		Digest: f.Digest, MigrateSource: f.MigrateSource, MigrateTarget: f.MigrateTarget}
-	if e := history.Find("lrm_rsc_op", op.ID); e != nil {
-		switch last := ParseOp(e); {
-		case f.Task == "stop" || f.Task == "demote":
-			op.Digest = last.Digest // a node stops a resource with the parameters of its start
-		case Reloads(f.Task) && last.LeavesPromoted():
-			op.RC = RCPromoted // the record that it replaces may be the only one with the role
-		}
+	if e := history.Find("lrm_rsc_op", op.ID); e != nil && (f.Task == "stop" || f.Task == "demote") {
+		op.Digest = ParseOp(e).Digest // a node stops a resource with the parameters of its start
+	}
+	showsPromoted := func(e *cibxml.Element) bool {
+		record := ParseOp(e)
+		return record.ID != f.Resource+"_last_failure_0" && record.LeavesPromoted()
+	}
+	if Reloads(f.Task) && slices.ContainsFunc(history.Children, showsPromoted) {
+		op.RC = RCPromoted // the record that it replaces may be the only one with the role
 	}
 	if strings.HasPrefix(f.Task, "migrate_") {
 		op.ID = op.Key

@@ -174,8 +174,8 @@ func (p *progress) fail(out *outcome) {
 
 // pending handles an operation that has not finished.
 func (p *progress) pending(out *outcome) {
-	if lrm.Reloads(out.task) && (out.rc == lrm.RCPromoted || out.XML.Get("crm-debug-origin") == lrm.OriginPromoted) {
-		p.st.Role = model.Promoted
+	if lrm.Reloads(out.task) {
+		p.reloading(out)
 	}
 	if out.XML.Get("crm-debug-origin") == lrm.OriginUnderWay {
 		p.underWay(out)
@@ -199,6 +199,16 @@ func (p *progress) pending(out *outcome) {
 	}
 	if p.st.Pending == "" && !opconf.IsProbe(out.Task, out.IntervalMs) {
 		p.st.Pending, p.st.PendingNode = out.Task, p.node
+	}
+}
+
+// reloading counts a pending reload as successful. Its record has replaced that of the last recovery or change of
+// role, so an older failure or probe must decide neither.
+func (p *progress) reloading(out *outcome) {
+	p.clearPastFailure()
+	p.setActive()
+	if out.rc == lrm.RCPromoted || out.XML.Get("crm-debug-origin") == lrm.OriginPromoted {
+		p.st.Role = model.Promoted
 	}
 }
 
@@ -231,9 +241,5 @@ func (p *progress) underWay(out *outcome) {
 		}
 		p.st.NoMigration = true
 		p.st.Role = model.Promoted
-	default:
-		if p.st.Role < model.Started {
-			p.setActive()
-		}
 	}
 }
