@@ -38,7 +38,7 @@ func (d *Doubts) findMigrations() {
 			continue
 		}
 		planned, target := d.plan.locating[a.Work], a.Order.Meta["migrate_target"]
-		if d.nodes[a.Node] = true; planned == nil || planned.Meta("migrate_target") != target {
+		if d.nodes[a.Node] = true; planned == nil || planned.Meta("migrate_target") != target || d.stopsDependency(planned) {
 			d.addMigration(a.Order.Rsc, a.Order.Meta["migrate_source"], target)
 		}
 	}
@@ -66,6 +66,20 @@ func (d *Doubts) findMigrations() {
 			s.Inputs, d.resolving[transition.WorkOf(s.Action)] = nil, true
 		}
 	}
+}
+
+// stopsDependency reports whether the plan stops something after a migration, other than a clone on its source. The
+// scheduler then takes the cleanup on the source for the stop of the resource, which in fact runs on the target.
+func (d *Doubts) stopsDependency(migration *graph.Action) bool {
+	var stops []*graph.Action
+	for _, s := range d.plan.graph.Synapses {
+		a := s.Action
+		if a.Resource != nil && a.Resource.ID != migration.Resource.ID && (a.Task == "stop" || a.Task == "demote") &&
+			(a.Meta("clone") == "" || a.Node != migration.Meta("migrate_source")) && !remote.IsConnectionAction(a) {
+			stops = append(stops, a)
+		}
+	}
+	return !remote.IsConnectionAction(migration) && d.plan.graph.FindPrerequisites(stops)[migration.ID]
 }
 
 func (d *Doubts) addMigration(resource, source, target string) {
