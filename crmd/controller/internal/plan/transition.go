@@ -164,7 +164,8 @@ func (m *Machine) stepEngine(now time.Time, in transition.Input) {
 func (m *Machine) takeResult(now time.Time, in Result) {
 	a, ev, c := in.Action, in.Event, m.parts.Cluster
 	m.run.changed[ev.Rsc] = true
-	mayRepeat := ev.Op.IntervalMs > 0 || ev.Op.Task == "stop" && m.parts.Remotes.Has(ev.Rsc)
+	mayRepeat := ev.Op.IntervalMs > 0 || ev.Op.Task == graph.TaskNotify ||
+		ev.Op.Task == "stop" && m.parts.Remotes.Has(ev.Rsc)
 	m.run.progressed = m.run.progressed || !mayRepeat
 	switch key, err := lrm.ParseKey(ev.Key); {
 	case a.BelongsTo(c.Transition) && m.current.engine != nil:
