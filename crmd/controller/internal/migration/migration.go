@@ -186,6 +186,9 @@ func (m *Machine) noteResult(a *inflight.Action, ok bool) {
 	case ok && (m.endsMigration(a.Node, o) || m.closing[o.Rsc] == o.Key):
 		delete(m.closing, o.Rsc)
 		delete(m.sent, o.Rsc)
+		if a.IsProbe() { // until now, the scheduler has taken the resource for running on the source
+			m.out.Replan("The target of a migration was probed")
+		}
 	}
 }
 
