@@ -241,15 +241,6 @@ func (h *hypervisors) resetNode(node string) {
 	h.changeView(members)
 }
 
-func (h *hypervisors) changeView(members []api.Member, departed ...api.Departed) {
-	h.view.Ring.Seq++
-	h.view.Members, h.view.Departed = members, departed
-	h.thinks = true // so that no action overtakes a join
-	h.step(controller.ViewChanged{View: h.view})
-	h.thinks = false
-	h.decide()
-}
-
 func TestLiveMigration_ChangesRestartNoMachine(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := newHypervisors(t)

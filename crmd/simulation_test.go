@@ -93,6 +93,15 @@ func (s *simulation) leads() {
 	s.step(controller.RaftChanged{State: controller.RaftState{Leader: s.dc, Voters: []string{"n1", "n2", "n3"}, Epoch: 1, Term: s.term, Started: true}})
 }
 
+func (s *simulation) changeView(members []api.Member, departed ...api.Departed) {
+	s.view.Ring.Seq++
+	s.view.Members, s.view.Departed = members, departed
+	s.thinks = true // so that no action overtakes a join
+	s.step(controller.ViewChanged{View: s.view})
+	s.thinks = false
+	s.decide()
+}
+
 // takeOver makes another node the DC. What is under way goes on.
 func (s *simulation) takeOver(node string) {
 	s.log("%s takes over", node)
@@ -122,7 +131,7 @@ func (s *simulation) configure(configuration string) {
 }
 
 func (s *simulation) log(format string, a ...any) {
-	s.t.Logf("%6.1fs  %s", s.now.Sub(time.Unix(1000000, 0)).Seconds(), fmt.Sprintf(format, a...))
+	s.t.Logf("%8.3fs  %s", s.now.Sub(time.Unix(1000000, 0)).Seconds(), fmt.Sprintf(format, a...))
 }
 
 func (s *simulation) step(in controller.Input) {

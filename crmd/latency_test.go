@@ -1,0 +1,254 @@
+package crmd
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/cib/metadata"
+	"github.com/holdfast-ha/holdfast/crmd/controller"
+	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
+	"github.com/holdfast-ha/holdfast/crmd/worker"
+)
+
+// slowCluster is a simulation in which actions, results, plans and agents all take a random time, so that messages
+// cross. Each connection keeps its order, and the nodes have the real operation queue.
+type slowCluster struct {
+	*simulation
+	random *rand.Rand
+	nodes  map[string]*slowNode
+	timers []simulatedTimer
+	// busy has the connections with a message in transit, and the scheduler while it runs.
+	busy map[string]bool
+	// durations are the least times that tasks take.
+	durations map[string]time.Duration
+	// beginAgent starts an operation, and returns the function that ends it.
+	beginAgent func(node string, op opqueue.Op) func() lrm.RC
+	// powerOff ends everything that runs on a node.
+	powerOff func(node string)
+	// lost is the node that has left the membership, until it has been fenced and has booted.
+	lost api.Member
+	// mayFence are the nodes on which a stop has failed.
+	mayFence map[string]bool
+}
+
+type slowNode struct {
+	queue   *opqueue.Queue
+	started map[string]worker.Started // survives a restart of crmd
+}
+
+func newSlowNode() *slowNode { return &slowNode{&opqueue.Queue{}, map[string]worker.Started{}} }
+
+type simulatedTimer struct {
+	at   time.Time
+	fire func()
+}
+
+func newSlowCluster(t rapid.TB, seed uint64) *slowCluster {
+	c := &slowCluster{simulation: simulate(t, noResources), random: rand.New(rand.NewPCG(seed, 0)),
+		nodes: map[string]*slowNode{}, busy: map[string]bool{}, mayFence: map[string]bool{},
+		durations: map[string]time.Duration{}}
+	c.thinks, c.holds = true, func(string, api.Order) bool { return true }
+	for _, name := range hypervisorNames {
+		c.nodes[name] = newSlowNode()
+	}
+	return c
+}
+
+// drawLatency is mostly short, and sometimes longer than an aborted transition waits.
+func (c *slowCluster) drawLatency() time.Duration {
+	limits := []int{5, 5, 5, 5, 50, 50, 500, 3000}
+	return time.Duration(1+c.random.IntN(limits[c.random.IntN(len(limits))])) * time.Millisecond
+}
+
+func (c *slowCluster) delay(atLeast time.Duration, fire func()) {
+	c.timers = append(c.timers, simulatedTimer{c.now.Add(atLeast + c.drawLatency()), fire})
+	slices.SortStableFunc(c.timers, func(a, b simulatedTimer) int { return a.at.Compare(b.at) })
+}
+
+// occupy delays a message, unless its channel is busy with an earlier one.
+func (c *slowCluster) occupy(channel string, deliver func()) {
+	if !c.busy[channel] {
+		c.busy[channel] = true
+		c.delay(0, func() {
+			delete(c.busy, channel)
+			deliver()
+		})
+	}
+}
+
+// run lets time pass.
+func (c *slowCluster) run(d time.Duration) { c.runUntil(d, func() bool { return false }) }
+
+func (c *slowCluster) runUntil(limit time.Duration, isDone func() bool) {
+	for until := c.now.Add(limit); c.now.Before(until) && !isDone(); {
+		c.sendMessages()
+		deadlines := []time.Time{until, c.m.Deadline()}
+		for _, n := range c.nodes {
+			deadlines = append(deadlines, n.queue.Deadline())
+		}
+		if len(c.timers) > 0 {
+			deadlines = append(deadlines, c.timers[0].at)
+		}
+		deadlines = slices.DeleteFunc(deadlines, time.Time.IsZero)
+		if next := slices.MinFunc(deadlines, time.Time.Compare); next.After(c.now) {
+			c.now = next
+		}
+		c.step(controller.Wake{})
+		for _, node := range hypervisorNames {
+			c.execute(node, opqueue.Wake{})
+		}
+		if len(c.timers) > 0 && !c.timers[0].at.After(c.now) {
+			due := c.timers[0]
+			c.timers = c.timers[1:]
+			due.fire()
+		}
+	}
+}
+
+func (c *slowCluster) sendMessages() {
+	if c.plan != nil {
+		c.occupy("scheduler", c.decide)
+	}
+	if len(c.fences) > 0 {
+		c.occupy("fenced", c.fence)
+	}
+	for _, member := range c.view.Members {
+		node := member.Name
+		if c.findAction(node) >= 0 {
+			c.occupy("to "+node, func() { c.deliverAction(node) })
+		}
+		if w := c.workers[node]; !c.busy["from "+node] {
+			if up, dc := w.Unsent(), c.m; len(up.Updates) > 0 {
+				c.occupy("from "+node, func() {
+					if dc == c.m && dc.Takes(node, up.Session) {
+						w.Sent(up.Updates[len(up.Updates)-1].Seq)
+						c.step(controller.NodeReported{Updates: up})
+					}
+				})
+			}
+		}
+	}
+}
+
+func (c *slowCluster) findAction(node string) int {
+	return slices.IndexFunc(c.late, func(s controller.Send) bool { return s.Node == node })
+}
+
+func (c *slowCluster) deliverAction(node string) {
+	i := c.findAction(node)
+	if i < 0 {
+		return
+	}
+	s := c.late[i]
+	c.late = slices.Delete(c.late, i, i+1)
+	if s.Order.Kind != api.OrderOp {
+		c.log("%s receives %s of %s", node, s.Order.Kind, s.Order.Rsc)
+	}
+	// It refuses the actions of an earlier DC, and those for an earlier session.
+	out, _ := c.workers[node].Orders(api.Orders{DC: c.dc, Generation: s.Generation, Session: s.Session,
+		Orders: append(s.Earlier, s.Order)})
+	c.apply(node, out)
+}
+
+func (c *slowCluster) apply(node string, outputs []worker.Output) {
+	for _, o := range outputs {
+		switch o := o.(type) {
+		case worker.Remember:
+			c.nodes[node].started[o.Started.Resource] = o.Started
+		case worker.Forget:
+			delete(c.nodes[node].started, o.Rsc)
+		case worker.Submit:
+			c.execute(node, opqueue.Submit{Op: o.Op()})
+		case worker.Unregister:
+			c.execute(node, opqueue.Unregister(o))
+		case worker.Cancel:
+			cancel := opqueue.Cancel{Rsc: o.Rsc, Task: o.Task, IntervalMs: o.Interval}
+			if isRefused := c.execute(node, cancel); isRefused {
+				c.workers[node].NothingToCancel(o)
+			}
+		}
+	}
+}
+
+func (c *slowCluster) execute(node string, in opqueue.Input) (isRefused bool) {
+	queue := c.nodes[node].queue
+	for _, o := range queue.Step(c.now, in) {
+		switch o := o.(type) {
+		case opqueue.Refused:
+			isRefused = true
+		case opqueue.Begin:
+			end := c.beginAgent(node, o.Op)
+			c.delay(c.durations[o.Op.Task], func() {
+				if queue == c.nodes[node].queue {
+					c.execute(node, opqueue.Finished{Run: o.Run, Outcome: opqueue.Outcome{RC: end()}})
+				}
+			})
+		case opqueue.Report:
+			if !o.Result.Deleted {
+				result := worker.NewResult(o.Result, func() (*metadata.Agent, error) { return &metadata.Agent{}, nil })
+				result.Agent = c.agent
+				c.apply(node, c.workers[node].Result(result))
+			}
+		}
+	}
+	return isRefused
+}
+
+// breakConnection loses the actions that are on their way to a node.
+func (c *slowCluster) breakConnection(node string) {
+	c.late = slices.DeleteFunc(c.late, func(s controller.Send) bool { return s.Node == node })
+	c.step(controller.CRMGone{Node: node, Reason: "connection reset"})
+}
+
+// restartDaemon kills a node's crmd with its agents.
+func (c *slowCluster) restartDaemon(node string) {
+	c.nodes[node].queue, c.workers[node] = &opqueue.Queue{}, worker.New(node, newUUID(), 2)
+	c.workers[node].Recall(slices.Collect(maps.Values(c.nodes[node].started)))
+	c.breakConnection(node)
+}
+
+func (c *slowCluster) moveDC(node string) {
+	c.plan, c.fences = nil, nil
+	c.takeOver(node)
+}
+
+// isolate removes a node from the membership. Its resources run until it is fenced.
+func (c *slowCluster) isolate(node string) {
+	i := slices.Index(hypervisorNames, node)
+	if node == c.dc {
+		c.moveDC(hypervisorNames[(i+1)%3])
+	}
+	c.lost = c.view.Members[i]
+	c.changeView(slices.Delete(slices.Clone(c.view.Members), i, i+1),
+		api.Departed{ID: c.lost.ID, Name: node, Incarnation: c.lost.Incarnation, How: api.DepartureLost})
+}
+
+// fence resets the lost node. A member is isolated first, and only while the cluster can spare it.
+func (c *slowCluster) fence() {
+	i := slices.IndexFunc(c.fences, func(r api.FenceRequest) bool { return r.Target == c.lost.Name })
+	if i < 0 {
+		if len(c.fences) > 0 && c.lost.Name == "" {
+			if !c.mayFence[c.fences[0].Target] {
+				c.t.Fatalf("needless fence: %+v", c.fences[0])
+			}
+			c.isolate(c.fences[0].Target)
+		}
+		return
+	}
+	request, lost := c.fences[i], c.lost
+	c.fences = slices.Delete(c.fences, i, i+1)
+	c.powerOff(lost.Name)
+	c.nodes[lost.Name], c.workers[lost.Name] = newSlowNode(), worker.New(lost.Name, newUUID(), 2)
+	c.step(controller.FenceDone{ID: request.ID, Result: api.FenceResult{Delegate: c.dc, Action: "reboot"}})
+	c.occupy("boot", func() {
+		lost.Incarnation++
+		c.lost = api.Member{}
+		c.changeView(slices.Insert(slices.Clone(c.view.Members), int(lost.ID)-1, lost))
+	})
+}
