@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"testing"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
 
@@ -14,6 +16,12 @@ import (
 // results of the recovery. Whoever comes first, the resource is monitored afterwards: its next failure is seen.
 func TestCleanup_AmidRecoveryKeepsMonitoring(t *testing.T) {
 	w := start(t, 3, 1)
+	host := w.WaitRunning("j1")
+	for _, other := range trial.Others(w.Nodes(), host) { // keeps the results in transit for longer
+		for link := range w.Net.Links() {
+			w.Must(w.Net.Impair(host.ID, other.ID, link, fabric.Impairment{Delay: 100 * time.Millisecond}))
+		}
+	}
 	for range trial.Runs(5) {
 		starts := len(w.starts(t, "j1"))
 		at := w.WaitRunning("j1")
