@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
+	"github.com/holdfast-ha/holdfast/hcs/edit"
 )
 
 // Changed is what commands that change the configuration print with --json.
@@ -26,6 +27,19 @@ func (s *Session) Change(ctx context.Context, said string, change func(conf *cib
 		return nil, err
 	}
 	return e, s.tell(ctx, said, e)
+}
+
+// ChangeTargetRole is Change for a command that starts or stops the named resources or tags. A wait checks them even if
+// they had that target-role already, as when a script retries.
+func (s *Session) ChangeTargetRole(ctx context.Context, verb string, names []string,
+	change func(conf *cibxml.Element) (*cibxml.Element, error),
+) (*Edited, error) {
+	e, err := s.Edit(ctx, change)
+	if err != nil {
+		return nil, err
+	}
+	e.named = edit.Untagged(e.After.Child("configuration"), names)
+	return e, s.tell(ctx, verb+" "+strings.Join(names, ", ")+".", e)
 }
 
 // Replace puts another configuration in the place of the one in live, and goes on as Change does. It is an error when

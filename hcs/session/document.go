@@ -204,6 +204,7 @@ type Edited struct {
 	Also []string
 
 	noHistory bool
+	named     []string // see ChangeTargetRole
 }
 
 // maxAttempts bounds how often an edit is tried again because somebody else changed the configuration meanwhile. Agents may do that many times a

@@ -41,6 +41,9 @@ func (s *Session) WaitIdle(ctx context.Context, version string) error {
 // WaitFor waits until a change of the configuration has been carried out, for at most s.Wait. That something has not
 // come about is an error with the reason. What else happens in the cluster is not waited for.
 func (s *Session) WaitFor(ctx context.Context, e *Edited) error {
+	if e.Before.Equal(e.After) {
+		return s.waitFor(ctx, e, "some resources did not reach their target state:\n")
+	}
 	return s.waitFor(ctx, e, "the configuration was changed, but some resources did not reach their target state:\n")
 }
 
@@ -51,12 +54,15 @@ func (s *Session) waitFor(ctx context.Context, e *Edited, otherwise string) erro
 	if !s.waits() {
 		return nil
 	}
+	if len(e.named) == 0 && e.Before.Equal(e.After) { // a retry: any pending action may be from the first attempt
+		return s.WaitIdle(ctx, e.Version)
+	}
 	before, after := e.Before, e.After
 	if e.noHistory { // Wait was set after the edit
 		after = s.FetchHistory(ctx, after)
 		before = cib.WithStatus(before, after.Child("status"))
 	}
-	return s.await(ctx, e.Version, state.NewGoal(before, after, s.Now()), otherwise)
+	return s.await(ctx, e.Version, state.NewGoalFor(before, after, s.Now(), e.named), otherwise)
 }
 
 // WaitRun waits until resources run that should, for at most s.Wait; without names all of them.

@@ -30,23 +30,31 @@ type Goal struct {
 func Everything() *Goal { return &Goal{all: true, repeats: account.Repeats{}} }
 
 // NewGoal compares what the cluster makes of a CIB before and after a change.
-func NewGoal(before, after *cibxml.Element, now time.Time) *Goal {
+func NewGoal(before, after *cibxml.Element, now time.Time) *Goal { return NewGoalFor(before, after, now, nil) }
+
+// NewGoalFor is NewGoal, and includes the named resources whether their target has changed or not.
+func NewGoalFor(before, after *cibxml.Element, now time.Time, names []string) *Goal {
 	g := &Goal{}
 	was, errBefore := Diagnose(before, now)
 	is, errAfter := Diagnose(after, now)
 	if errBefore != nil || errAfter != nil {
 		return g
 	}
-	changed := becomes(was, is)
+	changed, named := becomes(was, is), map[string]bool{}
+	for _, name := range names {
+		for _, id := range is.Members(name) {
+			named[id] = true
+		}
+	}
 	g.promoted = listPromotions(is)
 	for _, c := range is.Conditions {
 		old := was.Of(c.Resource)
 		ran := old != nil && len(old.On) > 0
 		wanted := old != nil && old.Wanted
 		switch {
-		case c.Wanted && !wanted:
+		case c.Wanted && (!wanted || named[c.Resource]):
 			g.up = append(g.up, c.Resource)
-		case !c.Wanted && wanted:
+		case !c.Wanted && (wanted || named[c.Resource]):
 			g.down = append(g.down, c.Resource)
 		case !changed[c.Resource]:
 			continue

@@ -37,7 +37,7 @@ func Disable(s *session.Session) *cobra.Command {
 				return edit.Restrain(conf, id, build.Pair{Name: "target-role", Value: "Stopped"})
 			}))
 			if !simulate && (force || !safe && !mayMove) {
-				_, err := s.Change(ctx, "Disabled "+strings.Join(ids, ", ")+".", change)
+				_, err := s.ChangeTargetRole(ctx, "Disabled", ids, change)
 				return err
 			}
 			effects, others, err := foresee(ctx, s, ids, mayMove, change)
@@ -52,7 +52,7 @@ func Disable(s *session.Session) *cobra.Command {
 			case len(others) > 0:
 				return session.Fail(api.CodeUnsafe, "other resources would stop, move or be demoted; nothing was changed:\n%s", strings.Join(others, "\n"))
 			}
-			_, err = s.Change(ctx, "Disabled "+strings.Join(ids, ", ")+".", change)
+			_, err = s.ChangeTargetRole(ctx, "Disabled", ids, change)
 			return err
 		},
 	})

@@ -70,13 +70,24 @@ func each(names []string, do func(conf *cibxml.Element, id string) (*cibxml.Elem
 
 // Enable is "resource enable".
 func Enable(s *session.Session) *cobra.Command {
-	return change(s, "enable ID...", "Allow resources to run",
-		"Reverses disable for the resource, for its members and for the group or clone that it is in. A resource "+
-			"that was kept from being promoted may be promoted again.", "Enabled %s.",
-		func(c account.Condition) bool { return !c.Wanted && c.Cause != account.Removed },
-		func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
-			return release(s, conf, id, build.Pair{Name: "target-role", Value: "Started"}, restrains)
-		})
+	enable := func(conf *cibxml.Element, id string) (*cibxml.Element, error) {
+		return release(s, conf, id, build.Pair{Name: "target-role", Value: "Started"}, restrains)
+	}
+	return verb.New(verb.Verb{
+		Use: "enable ID...", Short: "Allow resources to run", Min: 1, Max: -1,
+		Complete: complete.Each(complete.Resources(s)),
+		Long: "Reverses disable for the resource, for its members and for the group or clone that it is in. " +
+			"A resource that was kept from being promoted may be promoted again.",
+		Flags: func(f *pflag.FlagSet) { verb.Wait(s, f) },
+		Run: func(ctx context.Context, ids []string) error {
+			e, err := s.ChangeTargetRole(ctx, "Enabled", ids, s.Effective(each(ids, enable)))
+			if e != nil {
+				remains(s, s.FetchHistory(ctx, e.After), ids,
+					func(c account.Condition) bool { return !c.Wanted && c.Cause != account.Removed })
+			}
+			return err
+		},
+	})
 }
 
 // restrains reports whether a target-role keeps a resource from what it would do by itself.
