@@ -32,7 +32,7 @@ func (p *progress) expired(out *outcome) bool {
 	expired := false
 	var effective scalar.Score
 	if timeout > 0 && out.Changed >= 0 {
-		expired = p.m.NowUnix >= out.Changed+timeout && !p.waitsForFencing(out) && !p.outlivesTimeout(out)
+		expired = p.m.NowUnix >= out.Changed+timeout && !p.waitsForFencing(out) && !p.defersExpiry()
 		var at int64
 		effective, at = p.m.FailCount(p.reader.st, p.x, p.node, out.Op)
 		timeout = p.st.FailureTimeout // a failure that blocks the resource never expires

@@ -8,23 +8,23 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/opconf"
 )
 
-// outlivesTimeout reports whether a failure still counts after its failure-timeout. Pacemaker ignores it even if it
-// was never recovered, and older records then decide the state: after a failed migration, the target counts as stopped.
-func (p *progress) outlivesTimeout(out *outcome) bool {
-	if !p.needsRecovery(out) || p.isRecovered(out.Op) {
-		return false
-	}
-	p.m.HasOverdueRecovery = true
-	return p.input.KeepUnrecovered
+// defersExpiry reports whether nothing in this history may expire yet, because a failure has passed its failure-timeout
+// without a recovery. Older records would decide the state, and show the target of a failed migration as stopped.
+func (p *progress) defersExpiry() bool {
+	isOverdue := slices.ContainsFunc(p.sorted, func(o *model.Op) bool {
+		return p.m.NowUnix >= o.Changed+p.st.FailureTimeout && p.needsRecovery(o) && !p.isRecovered(o)
+	})
+	p.m.HasOverdueRecovery = p.m.HasOverdueRecovery || isOverdue
+	return isOverdue && p.input.KeepUnrecovered
 }
 
 // needsRecovery reports whether the cluster answers a result with a stop or a demotion. For a failed stop and a lost
 // connection, the expiry is the retry.
-func (p *progress) needsRecovery(out *outcome) bool {
-	if !hasFailed(out.Op) || maskable(out.Op) || out.Task == "stop" || p.x.Connection || !p.st.Managed {
+func (p *progress) needsRecovery(o *model.Op) bool {
+	if !hasFailed(o) || maskable(o) || o.Task == "stop" || p.x.Connection || !p.st.Managed {
 		return false
 	}
-	onFail := p.response(out).OnFail
+	onFail := p.response(&outcome{Op: o}).OnFail
 	return onFail != model.FailIgnore && onFail != model.FailBlock
 }
 
