@@ -19,7 +19,7 @@ var (
 	// harmlessEvents must not interrupt any service.
 	harmlessEvents = []string{"refresh", "cleanup", "reload", "takeover", "reconnect", "maintenance"}
 	crossingEvents = append([]string{"failure", "port", "standby", "switchover", "disable", "remove", "restart",
-		"isolate"}, harmlessEvents...)
+		"isolate", "fail"}, harmlessEvents...)
 	agentTasks = []string{"start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from"}
 )
 
@@ -47,6 +47,10 @@ func (c *crossing) inject(event, id, node string) {
 	case "failure":
 		delete(c.params, id+"@"+node)
 		c.execute(node, opqueue.Trigger{Rsc: id})
+	case "fail":
+		if c.active[id+"@"+node] {
+			_ = c.workers[node].Fail(id, c.now.Unix()) // refused while the history is deleted
+		}
 	case "standby":
 		c.setStandby(node)
 	case "switchover":
@@ -213,5 +217,17 @@ func TestCrossing_PlanDuringTheReloadOfAFormerPrimary(t *testing.T) {
 		c.inject("reload", "db", "")
 		c.await("reload-agent")
 		c.attribute("n1", "irrelevant", "1")
+	})
+}
+
+func TestCrossing_MonitorIsCancelledForAnEarlierDC(t *testing.T) {
+	runCrossings(t, "primitive", func(c *crossing) {
+		c.durations["monitor"] = 15 * time.Second
+		c.await("monitor")
+		c.inject("maintenance", "", "")
+		c.run(7 * time.Second)
+		c.inject("maintenance", "", "")
+		c.inject("takeover", "", "n3")
+		c.checkConverged()
 	})
 }

@@ -33,6 +33,14 @@ var workloads = map[string]workload{
 		map[string]int{"san": 3, "vm": 1}},
 	"nfs": {`<resources>{nfs}{vm}</resources><constraints><rsc_order id="o" first="nfs" then="vm"/></constraints>`,
 		map[string]int{"nfs": 1, "vm": 1}},
+	"chain": {`<resources>{nfs}<group id="g">{fs}{app}</group></resources><constraints>
+		<rsc_order id="o" first="nfs" then="g"/></constraints>`, map[string]int{"nfs": 1, "fs": 1, "app": 1}},
+	"mounts": {`<resources>{nfs}<clone id="sans">{san}</clone>{vm}</resources><constraints>` + followStorage("vm") +
+		`<rsc_order id="o2" first="nfs" then="sans"/></constraints>`, map[string]int{"nfs": 1, "san": 3, "vm": 1}},
+	"layers": {`<resources>` + storageClone + promotableClone + `{ip}</resources><constraints>` + followStorage("dbs") +
+		followPrimary("ip") + `</constraints>`, map[string]int{"san": 3, "db": 3, "ip": 1}},
+	"hosts": {`<resources>` + storageClone + `{vm}{vm2}</resources><constraints>` + followStorage("vm") +
+		followStorage("vm2") + `</constraints>`, map[string]int{"san": 3, "vm": 1, "vm2": 1}},
 	"gfs": {`<resources>` + storageClone + `<clone id="gs"><group id="g">{fs}{app}</group>` +
 		formatMeta("gs", "interleave=true") + `</clone></resources><constraints>` + followStorage("gs") +
 		`</constraints>`, map[string]int{"san": 3, "fs": 3, "app": 3}},
@@ -44,19 +52,20 @@ var (
 )
 
 func followPrimary(id string) string {
-	return `<rsc_order id="o" first="dbs" first-action="promote" then="` + id + `" then-action="start"/>
-		<rsc_colocation id="with" rsc="` + id + `" with-rsc="dbs" with-rsc-role="Promoted" score="INFINITY"/>`
+	return fmt.Sprintf(`<rsc_order id="%[1]s-o" first="dbs" first-action="promote" then="%[1]s" then-action="start"/>
+		<rsc_colocation id="%[1]s-c" rsc="%[1]s" with-rsc="dbs" with-rsc-role="Promoted" score="INFINITY"/>`, id)
 }
 
 func followStorage(id string) string {
-	return `<rsc_order id="o" first="sans" then="` + id + `"/>
-		<rsc_colocation id="with" rsc="` + id + `" with-rsc="sans" score="INFINITY"/>`
+	return fmt.Sprintf(`<rsc_order id="%[1]s-o" first="sans" then="%[1]s"/>
+		<rsc_colocation id="%[1]s-c" rsc="%[1]s" with-rsc="sans" score="INFINITY"/>`, id)
 }
 
 const fenceDevice = `<primitive id="fence" class="stonith" type="fence_lab"/>`
 
 // dependents need their key on the same node, or anywhere in the case of nfs.
-var dependents = map[string][]string{"fs": {"app"}, "db": {"ip", "fs"}, "san": {"vm", "fs"}, "nfs": {"vm"}}
+var dependents = map[string][]string{"fs": {"app"}, "db": {"ip", "fs"}, "san": {"vm", "vm2", "fs", "db"},
+	"nfs": {"vm", "fs", "san"}}
 
 // crossing is one run of a workload under events that follow each other within milliseconds or seconds.
 type crossing struct {
@@ -133,7 +142,7 @@ func (c *crossing) reconfigure() {
 	text := strings.Replace(c.xml, "<resources>", "<resources>"+fenceDevice, 1)
 	for id := range c.instances {
 		monitors := `<op id="ID-m" name="monitor" interval="30s"/>`
-		meta := []string{fmt.Sprint("allow-migrate=", id == "vm")}
+		meta := []string{fmt.Sprint("allow-migrate=", strings.HasPrefix(id, "vm"))}
 		if id == "db" {
 			monitors += `<op id="ID-p" name="monitor" interval="29s" role="Promoted" on-fail="` + c.onFail + `"/>`
 		}
@@ -194,7 +203,10 @@ func (c *crossing) isNeeded(id, node string) bool {
 func (c *crossing) hasDependencies(dependent, node string) bool {
 	for id := range c.instances {
 		isUp := c.active[id+"@"+node] && (id != "db" || c.promoted[id+"@"+node])
-		if id != "nfs" && slices.Contains(dependents[id], dependent) && !isUp {
+		if id == "nfs" {
+			isUp = len(c.where(id)) > 0 || c.hasSeen("isolate") || len(c.mayFence) > 0
+		}
+		if slices.Contains(dependents[id], dependent) && !isUp {
 			return false
 		}
 	}

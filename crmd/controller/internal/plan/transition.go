@@ -183,6 +183,8 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		// The running transition contains the notification that is needed, if any.
 	case a != nil: // even a monitor, because the last plan assumed that it was running
 		m.replan("Result of an earlier transition: " + ev.Op.Key)
+	case ev.Cancelled && ev.Op.IntervalMs > 0: // by an earlier DC; the last plan took the monitor for active
+		m.replan("Cancelled: " + ev.Op.Key)
 	case ev.Cancelled || !ev.Recorded:
 		// Nobody waits for it any more.
 	case err == nil && key.Transition < 0:
