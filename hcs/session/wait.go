@@ -41,10 +41,14 @@ func (s *Session) WaitIdle(ctx context.Context, version string) error {
 // WaitFor waits until a change of the configuration has been carried out, for at most s.Wait. That something has not
 // come about is an error with the reason. What else happens in the cluster is not waited for.
 func (s *Session) WaitFor(ctx context.Context, e *Edited) error {
-	if e.Before.Equal(e.After) {
+	if e.changesNothing() {
 		return s.waitFor(ctx, e, "some resources did not reach their target state:\n")
 	}
 	return s.waitFor(ctx, e, "the configuration was changed, but some resources did not reach their target state:\n")
+}
+
+func (e *Edited) changesNothing() bool {
+	return e.Before.Child("configuration").Equal(e.After.Child("configuration"))
 }
 
 // WaitStep is WaitFor for a change that the command takes back: the error has only the reasons.
@@ -54,7 +58,7 @@ func (s *Session) waitFor(ctx context.Context, e *Edited, otherwise string) erro
 	if !s.waits() {
 		return nil
 	}
-	if len(e.named) == 0 && e.Before.Equal(e.After) { // a retry: any pending action may be from the first attempt
+	if len(e.named) == 0 && e.changesNothing() { // a retry: any pending action may be from the first attempt
 		return s.WaitIdle(ctx, e.Version)
 	}
 	before, after := e.Before, e.After
