@@ -28,13 +28,14 @@ func (p *progress) needsRecovery(o *model.Op) bool {
 	return onFail != model.FailIgnore && onFail != model.FailBlock
 }
 
-// isRecovered reports whether a later operation has changed the resource's state, or the same one has succeeded.
+// isRecovered reports whether the same operation has succeeded since, or another has changed the resource's state or
+// confirmed that it is stopped.
 func (p *progress) isRecovered(failure *model.Op) bool {
 	return slices.ContainsFunc(p.sorted[slices.Index(p.sorted, failure)+1:], func(o *model.Op) bool {
 		if o.Key == failure.Key {
 			return !hasFailed(o) && (o.Status != int(lrm.Pending) || o.IntervalMs == 0)
 		}
-		return o.Task != "monitor" && o.IntervalMs == 0
+		return o.Task != "monitor" && o.IntervalMs == 0 || o.RC == int(lrm.RCNotRunning) && !hasFailed(o)
 	})
 }
 

@@ -38,7 +38,8 @@ func (d *Doubts) findMigrations() {
 			continue
 		}
 		planned, target := d.plan.locating[a.Work], a.Order.Meta["migrate_target"]
-		if d.nodes[a.Node] = true; planned == nil || planned.Meta("migrate_target") != target || d.stopsDependency(planned) {
+		d.nodes[a.Node] = true
+		if planned == nil || planned.Meta("migrate_target") != target || d.stopsDependency(planned) {
 			d.addMigration(a.Order.Rsc, a.Order.Meta["migrate_source"], target)
 		}
 	}
