@@ -30,7 +30,9 @@ type Goal struct {
 func Everything() *Goal { return &Goal{all: true, repeats: account.Repeats{}} }
 
 // NewGoal compares what the cluster makes of a CIB before and after a change.
-func NewGoal(before, after *cibxml.Element, now time.Time) *Goal { return NewGoalFor(before, after, now, nil) }
+func NewGoal(before, after *cibxml.Element, now time.Time) *Goal {
+	return NewGoalFor(before, after, now, nil)
+}
 
 // NewGoalFor is NewGoal, and includes the named resources whether their target has changed or not.
 func NewGoalFor(before, after *cibxml.Element, now time.Time, names []string) *Goal {
