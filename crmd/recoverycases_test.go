@@ -128,11 +128,20 @@ func TestRecovery_MaintenanceDoesNotReviveAResolvedFailure(t *testing.T) {
 	}
 }
 
+func TestRecovery_FailureTimeoutDoesNotCancelIt(t *testing.T) {
+	s := newFailedUnmanagedApp(t)
+	if s.configureApp("failure-timeout=30"); len(s.running) != 1 || s.running[0].order.Task != "stop" {
+		t.Errorf("in flight: %v", s.running)
+	}
+}
+
 // A monitor reports only changes. So the expiry of its failure must restart it, even if that transition is aborted.
 func TestRecovery_RestartsAMonitorWhoseFailureIsCleared(t *testing.T) {
 	s := newFailedUnmanagedApp(t)
 	s.thinks = true
-	s.configureApp("failure-timeout=30")
+	s.configure(`<resources><primitive id="app" class="ocf" provider="pacemaker" type="Dummy">
+		<operations><op id="app-m" name="monitor" interval="10s" on-fail="ignore"/></operations>` +
+		formatMeta("app", "failure-timeout=30") + `</primitive></resources><constraints/>`)
 	expiry := planner.Schedule(s.plan.Doc, s.now)
 	expiry.Graph.Synapses = slices.DeleteFunc(expiry.Graph.Synapses,
 		func(x *graph.Synapse) bool { return x.Action.Task != graph.TaskClearFailCount })
