@@ -231,11 +231,12 @@ func TestRate_ReplicaMayTakeOverAsSoonAsItCounts(t *testing.T) {
 	r := arbitration.Record{Generation: 1, Primary: "n1", Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2"}}}
 	for name, c := range map[string]struct {
 		properties string
-		data, want bool
+		data       bool
+		want       string
 	}{
-		"it has the data":    {"", true, true},
-		"it is being copied": {"", false, false},
-		"a pause":            {`<nvpair name="replication-db.paused" value="true"/>`, true, false},
+		"it has the data":    {"", true, "800"},
+		"it is being copied": {"", false, "-INFINITY"},
+		"a pause":            {`<nvpair name="replication-db.paused" value="true"/>`, true, "-500000"},
 	} {
 		known := notes{"properties": c.properties}
 		n2 := arbitration.Member{Node: "n2"}
@@ -245,7 +246,7 @@ func TestRate_ReplicaMayTakeOverAsSoonAsItCounts(t *testing.T) {
 		x := bare(instance{stack: known, node: "n1", rsc: "db"})
 		all := []arbitration.Member{{Node: "n1", Primary: true, Term: 2}, n2}
 		if err := x.quorum().rate(t.Context(), configuration{record: r}, all, r.Members); err != nil ||
-			(known["n2 master-db"] == "800") != c.want || known["n1 master-db"] != "1000" {
+			known["n2 master-db"] != c.want || known["n1 master-db"] != "1000" {
 			t.Errorf("%s: %v, %v", name, known, err)
 		}
 	}

@@ -14,25 +14,29 @@ import (
 // rank sets this node's promotion score.
 func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member, all []arbitration.Member) error {
 	all = withMember(all, m)
-	s := x.scoringSnapshot(ctx, c, all)
-	score := s.Score(m.Node)
-	isPaused := score == 0 && s.Paused
-	if isPaused {
-		s.Paused = false
-		score = s.Score(m.Node)
-	}
+	score := x.computeScore(x.scoringSnapshot(ctx, c, all), m.Node)
 	all = arbitration.WithoutForeignTerms(c.record, all, x.reports)
-	switch isHeldBack := x.defers(c.record, m, all) || isPaused; {
-	case score == 0, x.peers().checkFirstPrimary(c, all) != nil, x.peers().usurps(c, all) != nil,
-		x.outdated(ctx, c.record, m, all):
+	if score != 0 && (x.peers().checkFirstPrimary(c, all) != nil || x.peers().usurps(c, all) != nil ||
+		x.outdated(ctx, c.record, m, all)) {
 		score = 0
-	case isHeldBack:
-		score = arbitration.PromotionOnRequest
 	}
 	if x.preferred(ctx) == score {
 		return nil
 	}
 	return x.prefer(ctx, x.node, score)
+}
+
+// computeScore is Snapshot.Score, but a candidate that a pause or site_wait holds back stays eligible for a switchover.
+func (x scores) computeScore(s arbitration.Snapshot, node string) int {
+	automatic := s.Score(node)
+	if m := s.Member(node); !m.Primary && x.defers(s.Record, m, s.Members) {
+		automatic = 0
+	}
+	s.Paused = false
+	if automatic == 0 && s.Score(node) != 0 {
+		return arbitration.PromotionOnRequest
+	}
+	return automatic
 }
 
 // withdraw rules this node out, so that the cluster chooses again after a failed promotion. The next start sets

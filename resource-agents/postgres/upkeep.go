@@ -146,14 +146,17 @@ func (x quorum) rate(ctx context.Context, c configuration, all []arbitration.Mem
 		}
 	}
 	for _, node := range present {
-		score, has := s.Score(node), findScore(scores, node)
-		if score == has || node != x.node && (isCandidateScore(has) || x.scores().defers(c.record, s.Member(node), all)) {
+		score, has := x.scores().computeScore(s, node), findScore(scores, node)
+		if score == has || node != x.node && isCandidateScore(has) {
 			continue
 		}
-		if node != x.node { // a pause may have begun since the configuration was read
-			if now, err := x.peers().configured(ctx); err != nil || now.paused {
+		if node != x.node {
+			now, err := x.peers().configured(ctx) // a pause may have begun since the configuration was read
+			if err != nil {
 				return err
 			}
+			s.Paused = now.paused
+			score = x.scores().computeScore(s, node)
 		} else if score == 0 {
 			if x.prober().reachesAnyReplica(ctx, c.record, all) { // the reports may be from the end of an outage
 				continue
