@@ -171,6 +171,36 @@ func TestSwitchover_LeavesNoConstraint(t *testing.T) {
 	}
 }
 
+// setScore gives n2 a promotion score.
+func (x *shop) setScore(score string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	section := x.doc.Child("status")
+	n2 := section.Find("node_state", "2")
+	attrs := cibxml.New("transient_attributes", "id", "2").Append(cibxml.New("instance_attributes", "id", "status-2").
+		Append(cibxml.New("nvpair", "id", "status-2-master-shop", "name", "master-shop", "value", score)))
+	x.doc = x.doc.WithChild(section, section.WithChild(n2, n2.WithChild(n2.Child("transient_attributes"), attrs)))
+}
+
+// A replica is recorded as synchronous before it gets its promotion score.
+func TestSwitchover_WaitsForThePromotionScore(t *testing.T) {
+	const constraint = `operation="eq" value="n2"`
+	x := newShop(t, "1 n1 north 2 2 n1,n2 7", says("n1", "primary 0 2 9 - - 0"), says("n2", "standby 0 2 9 n1 - 0"))
+	x.setScore("-INFINITY")
+	before := make(chan string, 1)
+	time.AfterFunc(time.Second, func() { before <- x.configuration(); x.setScore("-500000") })
+	ended := make(chan int, 1)
+	go func() { ended <- Main(t.Context(), x.s, []string{"database", "switchover", "shop", "n2"}) }()
+	if strings.Contains(<-before, constraint) {
+		t.Error("the switchover began while n2 could not be promoted")
+	}
+	x.await(constraint)
+	x.now(says("n2", "primary 0 3 9 - - 0"), says("n1", "standby 0 3 9 n2 - 0"))
+	if code := <-ended; code != api.CodeOK {
+		t.Errorf("exit status %d: %s", code, x.said.String())
+	}
+}
+
 // The only server with the newest commits was gone for good, and nothing made another one the primary.
 func TestFailover_GivesUpWhatOnlyTheLostHad(t *testing.T) {
 	last := api.AttrValue{Name: "replication-shop.commit", Node: "n2", Value: "1795292100 1280"}

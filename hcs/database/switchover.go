@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
@@ -36,8 +37,7 @@ interrupted briefly.`,
 			if len(args) == 2 {
 				node = args[1]
 			}
-			x = x.awaitArchiveReport(ctx, s, node)
-			if node, err = x.successor(node); err != nil {
+			if x, node, err = x.awaitSuccessor(ctx, s, node); err != nil {
 				return err
 			}
 			if s.CIBFile != "" {
@@ -47,7 +47,7 @@ interrupted briefly.`,
 			if x, err = find(ctx, s, args[0]); err != nil { // that took a while
 				return err
 			}
-			if node, err = x.successor(node); err != nil {
+			if x, node, err = x.awaitSuccessor(ctx, s, node); err != nil {
 				return err
 			}
 			x.awaitSlots(ctx, s, node)
@@ -182,15 +182,14 @@ func (x *set) unfit(node string) string {
 	return x.readiness().Obstacle(node)
 }
 
-// archiveReportTimeout is how long the primary's monitor may take to report that archiving works again.
-const archiveReportTimeout = 10 * time.Second
+// reportTimeout is how long a change may take to be reported: one monitor of the primary, and one of a replica.
+const reportTimeout = 15 * time.Second
 
-// awaitArchiveReport keeps an outdated archiving failure from refusing a switchover. It returns the newest state.
-func (x *set) awaitArchiveReport(ctx context.Context, s *session.Session, node string) *set {
+// awaitReports returns the first state that is ready, or the newest one after reportTimeout.
+func (x *set) awaitReports(ctx context.Context, s *session.Session, isReady func(*set) bool) *set {
 	now := x
-	session.Until(ctx, archiveReportTimeout, func() bool {
-		primary, _ := now.report(now.primary())
-		if _, err := now.successor(node); err == nil || primary.Archive.Failing == "" || s.CIBFile != "" {
+	session.Until(ctx, reportTimeout, func() bool {
+		if s.CIBFile != "" || isReady(now) {
 			return true
 		}
 		if found, err := find(ctx, s, x.name); err == nil {
@@ -201,23 +200,42 @@ func (x *set) awaitArchiveReport(ctx context.Context, s *session.Session, node s
 	return now
 }
 
-// slotTimeout is how long a replica may take to mirror a new slot: one monitor of the primary, and one of its own.
-const slotTimeout = 15 * time.Second
+// awaitSuccessor is successor after waiting for reports that may be outdated: a failure to archive, and the promotion
+// score of a replica that has just become synchronous. It also returns the newest state.
+func (x *set) awaitSuccessor(ctx context.Context, s *session.Session, requested string) (*set, string, error) {
+	now := x.awaitReports(ctx, s, func(now *set) bool {
+		if node, err := now.successor(requested); err == nil {
+			return !now.isPromotionBanned(node)
+		}
+		primary, _ := now.report(now.primary())
+		return primary.Archive.Failing == ""
+	})
+	node, err := now.successor(requested)
+	if err == nil && now.isPromotionBanned(node) {
+		err = session.Fail(api.CodeError, "cannot switch %s over: the promotion score of %s is %s; see: "+
+			"hcs database status %s", x.name, node, arbitration.NoPromotion, x.name)
+	}
+	return now, node, err
+}
+
+// isPromotionBanned reports whether the scheduler sees a promotion score that no constraint outweighs.
+func (x *set) isPromotionBanned(node string) bool {
+	for state := range x.doc.Child("status").Tags("node_state") {
+		if state.Get("uname") == node {
+			score, _ := cib.Value(state.Child("transient_attributes"), "instance_attributes", "master-"+x.name)
+			return score == arbitration.NoPromotion
+		}
+	}
+	return false
+}
 
 // awaitSlots gives the next primary time to mirror new physical slots, and names the slots that will be lost.
 func (x *set) awaitSlots(ctx context.Context, s *session.Session, node string) {
-	now := x
-	session.Until(ctx, slotTimeout, func() bool {
+	now := x.awaitReports(ctx, s, func(now *set) bool {
 		primary, _ := now.report(now.primary())
-		if !slices.ContainsFunc(primary.Slots, func(slot arbitration.Slot) bool {
+		return !slices.ContainsFunc(primary.Slots, func(slot arbitration.Slot) bool {
 			return !slot.Logical && slot.Restart != 0 && slices.Contains(now.unreplicatedSlots(node), slot.Name)
-		}) {
-			return true
-		}
-		if found, err := find(ctx, s, x.name); err == nil {
-			now = found
-		}
-		return false
+		})
 	})
 	for _, name := range now.unreplicatedSlots(node) {
 		s.Warn("the replication slot %s does not exist on %s; its consumer has to create it again", name, node)
