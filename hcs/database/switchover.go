@@ -11,15 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/hcs/complete"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/resource/place"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/interrupt"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+	"github.com/holdfast-ha/holdfast/sched/pairs"
 )
 
 func switchover(s *session.Session) *cobra.Command {
@@ -205,13 +206,13 @@ func (x *set) awaitReports(ctx context.Context, s *session.Session, isReady func
 func (x *set) awaitSuccessor(ctx context.Context, s *session.Session, requested string) (*set, string, error) {
 	now := x.awaitReports(ctx, s, func(now *set) bool {
 		if node, err := now.successor(requested); err == nil {
-			return !now.isPromotionBanned(node)
+			return !now.isPromotionBanned(s, node)
 		}
 		primary, _ := now.report(now.primary())
 		return primary.Archive.Failing == ""
 	})
 	node, err := now.successor(requested)
-	if err == nil && now.isPromotionBanned(node) {
+	if err == nil && now.isPromotionBanned(s, node) {
 		err = session.Fail(api.CodeError, "cannot switch %s over: the promotion score of %s is %s; see: "+
 			"hcs database status %s", x.name, node, arbitration.NoPromotion, x.name)
 	}
@@ -219,14 +220,9 @@ func (x *set) awaitSuccessor(ctx context.Context, s *session.Session, requested 
 }
 
 // isPromotionBanned reports whether the scheduler sees a promotion score that no constraint outweighs.
-func (x *set) isPromotionBanned(node string) bool {
-	for state := range x.doc.Child("status").Tags("node_state") {
-		if state.Get("uname") == node {
-			score, _ := cib.Value(state.Child("transient_attributes"), "instance_attributes", "master-"+x.name)
-			return score == arbitration.NoPromotion
-		}
-	}
-	return false
+func (x *set) isPromotionBanned(s *session.Session, node string) bool {
+	attributes := pairs.Table(effective.New(x.conf, s.Now()).Node(node, x.doc))
+	return attributes.Get("master-"+x.name) == arbitration.NoPromotion
 }
 
 // awaitSlots gives the next primary time to mirror new physical slots, and names the slots that will be lost.
