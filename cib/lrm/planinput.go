@@ -23,7 +23,8 @@ type PlanInput struct {
 	PinPromotedGroups bool
 	// ReservePromotions counts each unmanaged promoted instance against promoted-max, however it is placed.
 	ReservePromotions bool
-	// KeepUnrecovered lets no failure expire before the stop or demotion that recovers it.
+	// KeepUnrecovered lets no failure expire before the stop or demotion that recovers it. A failed stop expires,
+	// and is retried.
 	KeepUnrecovered bool
 	// InFlight are the operations that change a resource's state and have no result yet, oldest first.
 	InFlight []InFlight

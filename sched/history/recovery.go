@@ -18,6 +18,21 @@ func (p *progress) defersExpiry() bool {
 	return isOverdue && p.input.KeepUnrecovered
 }
 
+// retryExpiredStop keeps a resource active and failed after the failure of its stop has expired. The expiry ends the
+// block or the need for a fence, but only another stop shows that the resource is stopped.
+func (p *progress) retryExpiredStop(out *outcome) {
+	if out.Task != "stop" || neverRan(out) || p.x.Connection || p.isRecovered(out.Op) {
+		return
+	}
+	if onFail := p.response(out).OnFail; onFail == model.FailIgnore || onFail == model.FailRestartContainer {
+		return // the stop counts as successful
+	}
+	if p.m.HasOverdueRecovery = true; p.input.KeepUnrecovered {
+		p.setActive()
+		p.onFail = max(p.onFail, model.FailRecover)
+	}
+}
+
 // needsRecovery reports whether the cluster answers a result with a stop or a demotion. For a failed stop and a lost
 // connection, the expiry is the retry.
 func (p *progress) needsRecovery(o *model.Op) bool {

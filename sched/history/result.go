@@ -57,6 +57,7 @@ func (p *progress) operation(o *model.Op) {
 		return
 	case missed && o.IntervalMs == 0:
 		p.log.Notice("Ignoring expired %s failure on %s", o.Key, p.node.Name)
+		p.retryExpiredStop(&out)
 		return
 	case missed && p.reader.st.Good(p.node):
 		// no digest has this value, so the operation is scheduled again

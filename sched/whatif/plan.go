@@ -26,7 +26,7 @@ type Decision struct {
 // Plan decides what a running cluster does with a CIB. crmd and every forecast call it, so they cannot disagree. It
 // corrects the scheduler, which decides as Pacemaker's does and serves crm_simulate unchanged:
 //   - What needs a remote node is left out while a member's version does not know them.
-//   - A failure does not expire before its recovery.
+//   - A failure does not expire before its recovery, and the expiry of a failed stop retries it.
 //   - A renamed resource does not start while it cannot be stopped under its old name.
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
 //   - A promoted instance that is unmanaged, as on a node in maintenance, counts against promoted-max.
