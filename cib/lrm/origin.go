@@ -9,7 +9,7 @@ const OriginNeverRan = "never_ran"
 const OriginUnderWay = "under_way"
 
 // OriginPromoted marks a record that replaces that of a promotion without changing the role: a reload, which history
-// has as a start, or a failure that no operation has caused.
+// has as a start, a failed probe, or a failure that no operation has caused.
 const OriginPromoted = "promoted"
 
 // OriginMigration marks a part of a live migration that Holdfast has carried out. The other part is looked for under the name that the

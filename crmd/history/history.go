@@ -343,7 +343,7 @@ func (h *History) Promoted(rsc string) bool {
 	case "demote":
 		return e.last.Failed()
 	case "monitor":
-		return rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted
+		return rc == lrm.RCFailedPromoted || e.last.LeavesPromoted()
 	}
 	return e.last.LeavesPromoted()
 }

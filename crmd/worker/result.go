@@ -28,6 +28,8 @@ func (w *Worker) result(r Result) history.Result {
 		origin = lrm.OriginMigration
 	} else if r.inconclusive {
 		origin = lrm.OriginInconclusive
+	} else if r.Status != lrm.Pending && w.runs[o.Rsc].hidesPromotion(r) {
+		origin = lrm.OriginPromoted
 	}
 	return history.Result{
 		Resource: history.Resource{ID: o.Rsc, Class: o.Class, Provider: o.Provider, Type: o.Type, Container: o.Meta["container"]},
@@ -90,6 +92,9 @@ func (w *Worker) Result(r Result) []Output {
 	w.note(r)
 	delete(w.during, o.Key)
 	delete(w.running, o.Key)
+	if l := w.runs[o.Rsc]; l.trackRole(r) {
+		out = append(out, Remember{l.Started})
+	}
 	if changesState(o) && !w.isChanging(o.Rsc) {
 		out = append(out, w.runs[o.Rsc].finishOperation(r)...)
 	}

@@ -31,6 +31,9 @@ type Started struct {
 	SentTo string `json:"sent_to,omitempty"`
 	// Unfinished is the last operation that changes the resource's state, from before it begins until it succeeds.
 	Unfinished string `json:"unfinished,omitempty"`
+	// Promoted is set from the end of a promotion, even a failed one, until a demotion succeeds or a monitor
+	// shows another role.
+	Promoted bool `json:"promoted,omitempty"`
 }
 
 // Remember asks for this to be stored, so that it survives the end of this process, though not a reboot.
@@ -241,11 +244,14 @@ func (w *Worker) learn(r Result) (*Result, []Output) {
 func (w *Worker) adopt(r Result) []Output {
 	next := &run{Started: startedWith(r.Order), found: r.Order.Task == "monitor"}
 	next.Secrets = r.Secrets
-	if l := w.runs[r.Order.Rsc]; l != nil && len(next.Timeouts) == 0 {
-		next.Timeouts = l.Timeouts
-	}
-	if l := w.runs[r.Order.Rsc]; l != nil && w.isChanging(l.Resource) {
-		next.Unfinished = l.Unfinished
+	if l := w.runs[r.Order.Rsc]; l != nil {
+		next.Promoted = l.Promoted && !l.over
+		if len(next.Timeouts) == 0 {
+			next.Timeouts = l.Timeouts
+		}
+		if w.isChanging(l.Resource) {
+			next.Unfinished = l.Unfinished
+		}
 	}
 	w.runs[r.Order.Rsc] = next
 	return []Output{Remember{next.Started}}

@@ -78,7 +78,7 @@ func (l *run) distrustProbe(r Result) *Result {
 		return nil
 	}
 	rc := lrm.RCError
-	if found(r) && r.RC.Effective() != lrm.RCOK {
+	if found(r) && r.RC.Effective() != lrm.RCOK || l.hidesPromotion(r) {
 		rc = lrm.RCFailedPromoted
 	}
 	l.unreported, r.Status, r.RC, r.inconclusive = false, lrm.Done, rc, true

@@ -12,7 +12,7 @@ import (
 func (n *node) begin(task string) (submitted api.Order) {
 	n.n++
 	o := op(n.n, task, 0)
-	o.Type = "Dummy"
+	o.Type, o.Meta = "Dummy", map[string]string{"promoted_max": "1"}
 	for _, x := range n.w.order(o) {
 		if s, ok := x.(Submit); ok {
 			submitted = s.Order
