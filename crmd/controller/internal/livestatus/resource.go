@@ -111,10 +111,9 @@ func (r *Resource) IsActive() bool {
 	switch last.Task {
 	case "":
 		return false
-	case "monitor":
-		rc := last.RC.Effective()
-		return rc == lrm.RCOK || rc == lrm.RCPromoted || rc == lrm.RCFailedPromoted ||
-			last.Origin == lrm.OriginInconclusive
+	case "monitor": // as for the scheduler, a failed probe counts as active unless the resource cannot run there
+		return !slices.Contains([]lrm.RC{lrm.RCNotRunning, lrm.RCNotInstalled, lrm.RCInvalidParam}, last.RC) &&
+			last.Status != lrm.Pending && last.Status != lrm.NotInstalled
 	case "stop", "migrate_to":
 		// Without its agent nobody can find out. That must not keep the resource in the status forever.
 		return last.Failed() && last.Origin != lrm.OriginNeverRan && last.RC != lrm.RCNotInstalled

@@ -20,7 +20,7 @@ import (
 // them before it restarted, or their history was deleted.
 type unprobed struct {
 	resources map[string]*livestatus.Resource
-	// rolesUnknown is set after a restart of the daemon, which remembers starts but no promotions.
+	// rolesUnknown is set after a restart of the daemon, which reports starts but no promotions.
 	rolesUnknown bool
 }
 
