@@ -19,7 +19,8 @@ var (
 	// harmlessEvents must not interrupt any service.
 	harmlessEvents = []string{"refresh", "cleanup", "reload", "takeover", "reconnect", "maintenance"}
 	crossingEvents = append([]string{"failure", "port", "standby", "switchover", "disable", "remove", "restart",
-		"isolate", "fail"}, harmlessEvents...)
+		"isolate", "fail", "error", "quorum", "bmc", "heal", "shutdown", "unmanage", "node-maintenance"},
+		harmlessEvents...)
 	agentTasks = []string{"start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from"}
 )
 
@@ -42,6 +43,14 @@ func (c *crossing) inject(event, id, node string) {
 	case "maintenance":
 		c.inMaintenance = !c.inMaintenance
 		c.reconfigure()
+	case "node-maintenance":
+		c.flagNode("maintenance", c.pick(node, node, ""))
+	case "unmanage":
+		c.unmanaged = c.pick(id, id, "")
+		c.reconfigure()
+	case "no-probes":
+		c.noProbes = true
+		c.reconfigure()
 	case "remove":
 		c.configure("<resources>" + fenceDevice + "</resources>")
 	case "failure":
@@ -56,9 +65,27 @@ func (c *crossing) inject(event, id, node string) {
 	case "switchover":
 		c.preferPrimary(node)
 	case "isolate":
-		if c.lost.Name == "" && c.failNext != "stop" && len(c.mayFence) == 0 { // one node at a time, for the quorum
+		if c.canSpareNode() {
 			c.isolate(node)
 		}
+	case "heal":
+		if c.lost.Name != "" && !c.busy["boot"] {
+			c.mayFence[c.lost.Name] = true // the request may be in flight
+			c.rejoin()
+		}
+	case "shutdown":
+		if c.canSpareNode() {
+			c.leaving = node
+			c.attribute(node, "shutdown", fmt.Sprint(c.now.Unix()))
+		}
+	case "error":
+		if task := c.pick(agentTasks...); task != "stop" || c.canSpareNode() {
+			c.failNext = task
+		}
+	case "quorum":
+		c.setQuorum(!c.view.Quorum.Quorate)
+	case "bmc":
+		c.fencingFailsUntil = c.now.Add(70 * time.Second)
 	case "reconnect":
 		c.breakConnection(node)
 	case "restart":
@@ -74,6 +101,11 @@ func (c *crossing) inject(event, id, node string) {
 	}
 }
 
+// canSpareNode keeps two nodes in the membership.
+func (c *crossing) canSpareNode() bool {
+	return c.lost.Name == "" && c.leaving == "" && c.failNext != "stop" && len(c.mayFence) == 0
+}
+
 // await runs until the next operation of a task has begun.
 func (c *crossing) await(task string) {
 	before := c.begun[task]
@@ -84,13 +116,15 @@ func (c *crossing) await(task string) {
 
 // finishRun ends all faults and restrictions. An incomplete history shows only at the next change, so it makes one.
 func (c *crossing) finishRun() {
-	if c.hasSeen("standby", "disable", "remove", "maintenance") {
+	if c.hasSeen("standby", "disable", "remove", "maintenance", "node-maintenance", "unmanage") {
 		c.log("event: everything may run again")
 		clear(c.disabled)
-		c.inMaintenance = false
+		c.inMaintenance, c.unmanaged = false, ""
+		c.flagNode("maintenance", "")
 		c.reconfigure()
 		c.setStandby("")
 	}
+	c.setQuorum(true)
 	c.failNext = ""
 	clear(c.durations)
 	c.checkConverged()
@@ -230,4 +264,53 @@ func TestCrossing_MonitorIsCancelledForAnEarlierDC(t *testing.T) {
 		c.inject("takeover", "", "n3")
 		c.checkConverged()
 	})
+}
+
+// The fence device is down for longer than the failure-timeout, and no probe would find the resource.
+func TestCrossing_FailedStopExpires(t *testing.T) {
+	runCrossings(t, "group", func(c *crossing) {
+		c.inject("no-probes", "", "")
+		c.inject("bmc", "", "")
+		c.failNext = "stop"
+		c.inject("standby", "", c.where("app")[0])
+		c.run(2 * time.Minute)
+		c.noProbes = false
+	})
+}
+
+func TestCrossing_ProbeOfThePrimaryFails(t *testing.T) {
+	runCrossings(t, "drbd", func(c *crossing) {
+		c.failProbe("db", "n2", c.pick("refresh", "restart"))
+	})
+	runCrossings(t, "primary", func(c *crossing) {
+		c.events = append(c.events, "node-maintenance")
+		c.flagNode("maintenance", "n2")
+		c.preferPrimary("n3")
+		c.run(time.Minute)
+		c.failProbe("db", "n2", c.pick("refresh", "restart"))
+	})
+}
+
+// The failed probe is the only record of the resource when its history is deleted again.
+func TestCrossing_RefreshAfterAFailedProbe(t *testing.T) {
+	runCrossings(t, "primitive", func(c *crossing) {
+		node := c.where("app")[0]
+		c.inject("no-probes", "", "")
+		c.inject("maintenance", "", "")
+		c.inject("standby", "", node)
+		c.run(time.Minute)
+		c.failProbe("app", node, "refresh")
+		c.inject("refresh", "app", "")
+		c.inject("maintenance", "", "")
+		c.run(time.Minute)
+		c.noProbes = false
+	})
+}
+
+// failProbe has an event delete the history of an instance, whose probes then fail for a minute.
+func (c *crossing) failProbe(id, node, event string) {
+	c.failingProbe, c.mayStop = id+"@"+node, true
+	c.inject(event, id, node)
+	c.run(time.Minute)
+	c.failingProbe = ""
 }

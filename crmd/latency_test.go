@@ -28,13 +28,19 @@ type slowCluster struct {
 	// durations are the least times that tasks take.
 	durations map[string]time.Duration
 	// beginAgent starts an operation, and returns the function that ends it.
-	beginAgent func(node string, op opqueue.Op) func() lrm.RC
+	beginAgent func(node string, op opqueue.Op) func() opqueue.Outcome
 	// powerOff ends everything that runs on a node.
 	powerOff func(node string)
+	// checkDrained is called when a node leaves cleanly.
+	checkDrained func(node string)
 	// lost is the node that has left the membership, until it has been fenced and has booted.
 	lost api.Member
 	// mayFence are the nodes on which a stop has failed.
 	mayFence map[string]bool
+	// leaving is the node that is shutting down, until it has booted.
+	leaving string
+	// fencingFailsUntil is the end of an outage of the fence device.
+	fencingFailsUntil time.Time
 }
 
 type slowNode struct {
@@ -163,6 +169,8 @@ func (c *slowCluster) apply(node string, outputs []worker.Output) {
 			c.nodes[node].started[o.Started.Resource] = o.Started
 		case worker.Forget:
 			delete(c.nodes[node].started, o.Rsc)
+		case worker.Leave:
+			c.leave(node)
 		case worker.Submit:
 			c.execute(node, opqueue.Submit{Op: o.Op()})
 		case worker.Unregister:
@@ -186,7 +194,7 @@ func (c *slowCluster) execute(node string, in opqueue.Input) (isRefused bool) {
 			end := c.beginAgent(node, o.Op)
 			c.delay(c.durations[o.Op.Task], func() {
 				if queue == c.nodes[node].queue {
-					c.execute(node, opqueue.Finished{Run: o.Run, Outcome: opqueue.Outcome{RC: end()}})
+					c.execute(node, opqueue.Finished{Run: o.Run, Outcome: end()})
 				}
 			})
 		case opqueue.Report:
@@ -219,18 +227,26 @@ func (c *slowCluster) moveDC(node string) {
 }
 
 // isolate removes a node from the membership. Its resources run until it is fenced.
-func (c *slowCluster) isolate(node string) {
+func (c *slowCluster) isolate(node string) { c.depart(node, api.DepartureLost) }
+
+func (c *slowCluster) depart(node string, how api.Departure) {
 	i := slices.Index(hypervisorNames, node)
 	if node == c.dc {
 		c.moveDC(hypervisorNames[(i+1)%3])
 	}
 	c.lost = c.view.Members[i]
 	c.changeView(slices.Delete(slices.Clone(c.view.Members), i, i+1),
-		api.Departed{ID: c.lost.ID, Name: node, Incarnation: c.lost.Incarnation, How: api.DepartureLost})
+		api.Departed{ID: c.lost.ID, Name: node, Incarnation: c.lost.Incarnation, How: how})
 }
 
 // fence resets the lost node. A member is isolated first, and only while the cluster can spare it.
 func (c *slowCluster) fence() {
+	if len(c.fences) > 0 && c.now.Before(c.fencingFailsUntil) {
+		id := c.fences[0].ID
+		c.fences = c.fences[1:]
+		c.step(controller.FenceDone{ID: id, Result: api.FenceResult{Status: int(lrm.Error), RC: 1, Action: "reboot"}})
+		return
+	}
 	i := slices.IndexFunc(c.fences, func(r api.FenceRequest) bool { return r.Target == c.lost.Name })
 	if i < 0 {
 		if len(c.fences) > 0 && c.lost.Name == "" {
@@ -241,14 +257,42 @@ func (c *slowCluster) fence() {
 		}
 		return
 	}
-	request, lost := c.fences[i], c.lost
+	id := c.fences[i].ID
 	c.fences = slices.Delete(c.fences, i, i+1)
-	c.powerOff(lost.Name)
-	c.nodes[lost.Name], c.workers[lost.Name] = newSlowNode(), worker.New(lost.Name, newUUID(), 2)
-	c.step(controller.FenceDone{ID: request.ID, Result: api.FenceResult{Delegate: c.dc, Action: "reboot"}})
+	c.reboot()
+	c.step(controller.FenceDone{ID: id, Result: api.FenceResult{Delegate: c.dc, Action: "reboot"}})
+}
+
+// leave ends a shutdown.
+func (c *slowCluster) leave(node string) {
+	if c.lost.Name != "" {
+		return
+	}
+	c.checkDrained(node)
+	c.depart(node, api.DepartureLeft)
+	c.reboot()
+}
+
+// reboot resets the lost node, which then returns as a new incarnation.
+func (c *slowCluster) reboot() {
+	node := c.lost.Name
+	c.powerOff(node)
+	c.nodes[node], c.workers[node] = newSlowNode(), worker.New(node, newUUID(), 2)
 	c.occupy("boot", func() {
-		lost.Incarnation++
-		c.lost = api.Member{}
-		c.changeView(slices.Insert(slices.Clone(c.view.Members), int(lost.ID)-1, lost))
+		c.lost.Incarnation++
+		c.leaving = ""
+		c.rejoin()
 	})
+}
+
+func (c *slowCluster) rejoin() {
+	member := c.lost
+	c.lost = api.Member{}
+	c.changeView(slices.Insert(slices.Clone(c.view.Members), int(member.ID)-1, member))
+}
+
+// setQuorum changes the quorum without changing the members, as a quorum device does.
+func (c *slowCluster) setQuorum(isQuorate bool) {
+	c.view.Quorum.Quorate = isQuorate
+	c.step(controller.ViewChanged{View: c.view})
 }

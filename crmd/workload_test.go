@@ -25,6 +25,7 @@ var workloads = map[string]workload{
 	"primitive": {`<resources>{app}</resources>`, map[string]int{"app": 1}},
 	"group":     {`<resources><group id="g">{fs}{app}</group></resources>`, map[string]int{"fs": 1, "app": 1}},
 	"vm":        {`<resources>{vm}</resources>`, map[string]int{"vm": 1}},
+	"primary":   {`<resources>` + promotableClone + `</resources>`, map[string]int{"db": 3}},
 	"database": {`<resources>` + promotableClone + `{ip}</resources><constraints>` + followPrimary("ip") +
 		`</constraints>`, map[string]int{"db": 3, "ip": 1}},
 	"drbd": {`<resources>` + promotableClone + `<group id="g">{fs}{app}</group></resources><constraints>` +
@@ -75,7 +76,9 @@ type crossing struct {
 	// The configuration. A new port needs a restart, and a new log a reload.
 	ports, logs   map[string]int
 	disabled      map[string]bool
+	unmanaged     string // a primitive
 	inMaintenance bool
+	noProbes      bool
 	defaults      string
 	onFail        string // of the primary's monitor
 	primary       string // the node with the best promotion score
@@ -85,6 +88,8 @@ type crossing struct {
 	// begun counts the operations by task, and failNext is the task that fails once.
 	begun    map[string]int
 	failNext string
+	// failingProbe is the instance whose probes fail without showing its role.
+	failingProbe string
 
 	events []string
 	// mayStop is set once an event has given a reason to stop or demote something.
@@ -95,7 +100,7 @@ func newCrossing(t rapid.TB, w workload, seed uint64) *crossing {
 	c := &crossing{slowCluster: newSlowCluster(t, seed), workload: w, ports: map[string]int{}, logs: map[string]int{},
 		disabled: map[string]bool{}, params: map[string]map[string]string{}, begun: map[string]int{}}
 	c.agent = history.Parameters{Reloads: true, Restart: []string{"port"}}
-	c.beginAgent, c.powerOff = c.beginOperation, c.endInstances
+	c.beginAgent, c.powerOff, c.checkDrained = c.beginOperation, c.endInstances, c.checkNothingActive
 	resources := []string{"resource-stickiness=100", "failure-timeout=" + c.pick("2", "50"),
 		"migration-threshold=" + c.pick("1", "100")}
 	operations, notify := "record-pending="+c.pick("true", "true", "false"), c.pick("false", "true")
@@ -138,13 +143,17 @@ func (c *crossing) endInstances(node string) {
 
 func (c *crossing) reconfigure() {
 	c.options = fmt.Sprintf(`<nvpair id="f" name="stonith-enabled" value="true"/>
-		<nvpair id="m" name="maintenance-mode" value="%t"/>`, c.inMaintenance)
+		<nvpair id="m" name="maintenance-mode" value="%t"/><nvpair id="p" name="enable-startup-probes" value="%t"/>`,
+		c.inMaintenance, !c.noProbes)
 	text := strings.Replace(c.xml, "<resources>", "<resources>"+fenceDevice, 1)
 	for id := range c.instances {
 		monitors := `<op id="ID-m" name="monitor" interval="30s"/>`
 		meta := []string{fmt.Sprint("allow-migrate=", strings.HasPrefix(id, "vm"))}
 		if id == "db" {
 			monitors += `<op id="ID-p" name="monitor" interval="29s" role="Promoted" on-fail="` + c.onFail + `"/>`
+		}
+		if c.unmanaged == id {
+			meta = append(meta, "is-managed=false")
 		}
 		if c.disabled[id] {
 			meta = append(meta, "target-role=Stopped")
@@ -159,7 +168,7 @@ func (c *crossing) reconfigure() {
 }
 
 // beginOperation is the agent. An instance counts as active from the beginning of its start to the end of its stop.
-func (c *crossing) beginOperation(node string, op opqueue.Op) func() lrm.RC {
+func (c *crossing) beginOperation(node string, op opqueue.Op) func() opqueue.Outcome {
 	key := op.Rsc + "@" + node
 	if c.begun[op.Task]++; !op.Recurring() {
 		c.log("%s begins on %s", op.Key(), node)
@@ -172,7 +181,46 @@ func (c *crossing) beginOperation(node string, op opqueue.Op) func() lrm.RC {
 		c.promoted[key] = true
 	}
 	c.checkSafety(node, op)
-	return func() lrm.RC { return c.endOperation(node, op) }
+	target := c.nodes[op.Meta["migrate_target"]]
+	return func() opqueue.Outcome {
+		hasLostTarget := op.Task == "migrate_to" && target != c.nodes[op.Meta["migrate_target"]]
+		if hasLostTarget || op.Task == "monitor" && !op.Recurring() && key == c.failingProbe {
+			return opqueue.Outcome{RC: lrm.RCError}
+		}
+		if op.Task != c.failNext || op.Class == "stonith" {
+			return opqueue.Outcome{RC: c.endOperation(node, op)}
+		}
+		return c.failOperation(node, op)
+	}
+}
+
+// failOperation breaks the instance, or times out after doing its work.
+func (c *crossing) failOperation(node string, op opqueue.Op) opqueue.Outcome {
+	key := op.Rsc + "@" + node
+	if c.failNext = ""; op.Task == "stop" {
+		c.mayFence[node] = true
+	}
+	switch {
+	case c.random.IntN(3) == 0:
+		c.endOperation(node, op)
+		return opqueue.Outcome{Status: lrm.Timeout, RC: lrm.RCError}
+	case op.Task != "monitor":
+		delete(c.params, key)
+	case c.promoted[key] && c.random.IntN(2) == 0:
+		return opqueue.Outcome{RC: lrm.RCFailedPromoted}
+	}
+	return opqueue.Outcome{RC: lrm.RCError}
+}
+
+func (c *crossing) checkNothingActive(node string) {
+	for id := range c.instances {
+		if c.active[id+"@"+node] && !c.hasSeen("maintenance", "node-maintenance", "unmanage") {
+			c.t.Fatalf("unclean shutdown: %s is active on %s", id, node)
+		}
+		if c.active[id+"@"+node] {
+			c.mayFence[node] = true
+		}
+	}
 }
 
 func (c *crossing) checkSafety(node string, op opqueue.Op) {
@@ -187,6 +235,8 @@ func (c *crossing) checkSafety(node string, op opqueue.Op) {
 	case isDown && !c.mayStop:
 		c.t.Fatalf("needless outage: %s on %s", op.Key(), node)
 	case c.hasSeen("remove"): // orphans have no order
+	case c.hasSeen("unmanage", "node-maintenance"): // as in Pacemaker, not every order holds for unmanaged resources
+	case isDown && c.hasSeen("quorum") && c.hasSeen("refresh", "cleanup", "restart"): // such a stop waits for no probe
 	case isDown && c.isNeeded(op.Rsc, node):
 		c.t.Fatalf("wrong order: %s on %s while its dependent is active", op.Key(), node)
 	case (op.Task == "start" || op.Task == "migrate_from") && !c.hasDependencies(op.Rsc, node):
@@ -215,18 +265,6 @@ func (c *crossing) hasDependencies(dependent, node string) bool {
 
 func (c *crossing) endOperation(node string, op opqueue.Op) lrm.RC {
 	key := op.Rsc + "@" + node
-	if op.Task == c.failNext && op.Class != "stonith" {
-		if op.Task == "stop" {
-			c.mayFence[node] = true
-		}
-		c.failNext = ""
-		if op.Task != "monitor" {
-			delete(c.params, key)
-		} else if c.promoted[key] {
-			return lrm.RCFailedPromoted
-		}
-		return lrm.RCError
-	}
 	switch op.Task {
 	case "start":
 		if c.params[key] == nil {
@@ -270,9 +308,11 @@ func (c *crossing) endOperation(node string, op opqueue.Op) lrm.RC {
 	return lrm.RCOK
 }
 
-func (c *crossing) setStandby(only string) {
+func (c *crossing) setStandby(only string) { c.flagNode("standby", only) }
+
+func (c *crossing) flagNode(attribute, only string) {
 	for _, node := range hypervisorNames {
-		c.attribute(node, "standby", strconv.FormatBool(node == only))
+		c.attribute(node, attribute, strconv.FormatBool(node == only))
 	}
 }
 
