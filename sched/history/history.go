@@ -192,7 +192,7 @@ func (r *reader) ask(kind model.RequestKind, x *model.Resource, n *model.Node) {
 	q := model.Request{Kind: kind, Rsc: x, Node: n, Required: true,
 		Verdict: r.m.Judge(r.st, x, task, n, false, model.NeedsNothing, true)}
 	r.m.Requests = append(r.m.Requests, q)
-	if q.Verdict.Fence {
+	if q.Verdict.Fence && !r.st.Node(n).Maintenance { // addRunning is about to make the resource unmanaged
 		r.fence(n, "stop is unrunnable", false)
 	}
 }
