@@ -44,7 +44,8 @@ func (c *crossing) inject(event, id, node string) {
 		c.inMaintenance = !c.inMaintenance
 		c.reconfigure()
 	case "node-maintenance":
-		c.flagNode("maintenance", c.pick(node, node, ""))
+		c.maintained = c.pick(node, node, "")
+		c.reconfigure()
 	case "unmanage":
 		c.unmanaged = c.pick(id, id, "")
 		c.reconfigure()
@@ -119,8 +120,7 @@ func (c *crossing) finishRun() {
 	if c.hasSeen("standby", "disable", "remove", "maintenance", "node-maintenance", "unmanage") {
 		c.log("event: everything may run again")
 		clear(c.disabled)
-		c.inMaintenance, c.unmanaged = false, ""
-		c.flagNode("maintenance", "")
+		c.inMaintenance, c.unmanaged, c.maintained = false, "", ""
 		c.reconfigure()
 		c.setStandby("")
 	}
@@ -284,7 +284,8 @@ func TestCrossing_ProbeOfThePrimaryFails(t *testing.T) {
 	})
 	runCrossings(t, "primary", func(c *crossing) {
 		c.events = append(c.events, "node-maintenance")
-		c.flagNode("maintenance", "n2")
+		c.maintained = "n2"
+		c.reconfigure()
 		c.preferPrimary("n3")
 		c.run(time.Minute)
 		c.failProbe("db", "n2", c.pick("refresh", "restart"))
@@ -313,4 +314,20 @@ func (c *crossing) failProbe(id, node, event string) {
 	c.inject(event, id, node)
 	c.run(time.Minute)
 	c.failingProbe = ""
+}
+
+// The node has been told to leave, so it answers no probe for the resource that it leaves running.
+func TestCrossing_RefreshWhileANodeLeavesInMaintenance(t *testing.T) {
+	runCrossings(t, "primitive", func(c *crossing) {
+		node := c.where("app")[0]
+		c.events, c.maintained = append(c.events, "node-maintenance"), node
+		c.reconfigure()
+		c.run(time.Minute)
+		c.busy["to "+node] = true
+		c.inject("shutdown", "", node)
+		c.runUntil(time.Minute, func() bool { return c.findAction(node) >= 0 })
+		c.inject("refresh", "app", "")
+		c.busy["to "+node] = false
+		c.run(time.Minute)
+	})
 }

@@ -39,6 +39,7 @@ type slowCluster struct {
 	mayFence map[string]bool
 	// leaving is the node that is shutting down, until it has booted.
 	leaving string
+	hasLeft bool
 	// fencingFailsUntil is the end of an outage of the fence device.
 	fencingFailsUntil time.Time
 }
@@ -216,9 +217,13 @@ func (c *slowCluster) breakConnection(node string) {
 
 // restartDaemon kills a node's crmd with its agents.
 func (c *slowCluster) restartDaemon(node string) {
+	c.replaceDaemon(node)
+	c.breakConnection(node)
+}
+
+func (c *slowCluster) replaceDaemon(node string) {
 	c.nodes[node].queue, c.workers[node] = &opqueue.Queue{}, worker.New(node, newUUID(), 2)
 	c.workers[node].Recall(slices.Collect(maps.Values(c.nodes[node].started)))
-	c.breakConnection(node)
 }
 
 func (c *slowCluster) moveDC(node string) {
@@ -257,20 +262,25 @@ func (c *slowCluster) fence() {
 		}
 		return
 	}
+	if c.hasLeft && !c.mayFence[c.lost.Name] {
+		c.t.Fatalf("fence after a clean shutdown: %+v", c.fences[i])
+	}
 	id := c.fences[i].ID
 	c.fences = slices.Delete(c.fences, i, i+1)
 	c.reboot()
 	c.step(controller.FenceDone{ID: id, Result: api.FenceResult{Delegate: c.dc, Action: "reboot"}})
 }
 
-// leave ends a shutdown.
+// leave ends a shutdown. The daemons start again without a reboot, so unmanaged resources keep running.
 func (c *slowCluster) leave(node string) {
 	if c.lost.Name != "" {
 		return
 	}
 	c.checkDrained(node)
 	c.depart(node, api.DepartureLeft)
-	c.reboot()
+	c.replaceDaemon(node)
+	c.hasLeft = true
+	c.boot(time.Duration(c.random.IntN(20)) * time.Second)
 }
 
 // reboot resets the lost node, which then returns as a new incarnation.
@@ -278,9 +288,17 @@ func (c *slowCluster) reboot() {
 	node := c.lost.Name
 	c.powerOff(node)
 	c.nodes[node], c.workers[node] = newSlowNode(), worker.New(node, newUUID(), 2)
-	c.occupy("boot", func() {
+	c.boot(0)
+}
+
+func (c *slowCluster) boot(downtime time.Duration) {
+	if c.busy["boot"] {
+		return
+	}
+	c.busy["boot"] = true
+	c.delay(downtime, func() {
 		c.lost.Incarnation++
-		c.leaving = ""
+		c.leaving, c.hasLeft, c.busy["boot"] = "", false, false
 		c.rejoin()
 	})
 }

@@ -37,6 +37,8 @@ type simulation struct {
 	// promoted are those of them that are; clones may be active on several nodes.
 	promoted, clones map[string]bool
 	calls            int
+	// maintained is the node in maintenance.
+	maintained string
 
 	// holds says which orders are still on their way, late are those; lasts says which operations go on running, running are those.
 	holds   func(node string, o api.Order) bool
@@ -122,6 +124,8 @@ func (s *simulation) configure(configuration string) {
 		`<nvpair id="b" name="dc-version" value="%s"/><nvpair id="c" name="cluster-infrastructure" value="corosync"/>`+
 		`<nvpair id="d" name="cluster-name" value="shop"/>%s<nvpair id="e" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`+
 		`<nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes>%s</configuration></cib>`, s.epoch, version.Number, s.options, configuration)
+	text = strings.Replace(text, `uname="`+s.maintained+`"/>`, `uname="`+s.maintained+`"><instance_attributes id="n">`+
+		`<nvpair id="n-m" name="maintenance" value="true"/></instance_attributes></node>`, 1)
 	doc, err := cibxml.Parse(text)
 	if err != nil {
 		s.t.Fatal(err)

@@ -141,6 +141,15 @@ func (c *crossing) endInstances(node string) {
 	}
 }
 
+// configure allows the fence of a leaving node if what it leaves running may be managed again.
+func (c *crossing) configure(text string) {
+	if c.leaving != "" && c.hasSeen("maintenance", "node-maintenance", "unmanage") && !c.inMaintenance &&
+		c.maintained != c.leaving {
+		c.mayFence[c.leaving] = true
+	}
+	c.simulation.configure(text)
+}
+
 func (c *crossing) reconfigure() {
 	c.options = fmt.Sprintf(`<nvpair id="f" name="stonith-enabled" value="true"/>
 		<nvpair id="m" name="maintenance-mode" value="%t"/><nvpair id="p" name="enable-startup-probes" value="%t"/>`,
@@ -216,9 +225,6 @@ func (c *crossing) checkNothingActive(node string) {
 	for id := range c.instances {
 		if c.active[id+"@"+node] && !c.hasSeen("maintenance", "node-maintenance", "unmanage") {
 			c.t.Fatalf("unclean shutdown: %s is active on %s", id, node)
-		}
-		if c.active[id+"@"+node] {
-			c.mayFence[node] = true
 		}
 	}
 }
@@ -308,11 +314,9 @@ func (c *crossing) endOperation(node string, op opqueue.Op) lrm.RC {
 	return lrm.RCOK
 }
 
-func (c *crossing) setStandby(only string) { c.flagNode("standby", only) }
-
-func (c *crossing) flagNode(attribute, only string) {
+func (c *crossing) setStandby(only string) {
 	for _, node := range hypervisorNames {
-		c.attribute(node, attribute, strconv.FormatBool(node == only))
+		c.attribute(node, "standby", strconv.FormatBool(node == only))
 	}
 }
 

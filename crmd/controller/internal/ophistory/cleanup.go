@@ -60,10 +60,11 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 
 func isReload(a *inflight.Action) bool { return lrm.Reloads(a.Task) }
 
-// mustRetain reports whether a cleanup has to spare a history. An absent node cannot be probed, so its history is the
-// only record of what it may still be running, and of a shutdown lock. Naming the node releases the lock.
+// mustRetain reports whether a cleanup has to spare a history. A node that is absent, leaving or pending cannot be
+// probed, so its history is the only record of what it may still be running, and of a shutdown lock. Naming the node
+// releases the lock.
 func (m *Machine) mustRetain(n *livestatus.Node, r *livestatus.Resource, req api.CleanupRequest) bool {
-	if m.members.Member(n.Key().Name) != nil {
+	if m.members.Member(n.Key().Name) != nil && n.State().Expected != livestatus.Down {
 		return false
 	}
 	return r.IsLocked() && req.Node == "" || r.IsActive() && !n.IsRemote() && m.c.IsFencingEnabled()
