@@ -34,7 +34,7 @@ var guards = []guard{
 		"tests/matrix", "TestCells"},
 	{"crmd stops nothing before a related probe",
 		"crmd/controller/internal/evidence/evidence.go", "d.orderAfterProbes()", "",
-		"crmd", "TestSlowProbe_StopsNothing"},
+		"tests/controller", "TestSlowProbe_StopsNothing"},
 	{"a node does not vouch for its own unfencing in a new incarnation",
 		"crmd/attrs/incarnation.go", "case a.isOwnUnfencing(*e):", "case false:",
 		"crmd/attrs", "TestSetMembers_OnlyAPeerCarriesUnfencingIntoANewIncarnation"},

@@ -20,8 +20,8 @@ type stage struct {
 
 // simulations are the packages below tests/ that need no lab, so that they belong to the unit tests.
 var simulations = []string{
-	"tests/access", "tests/arch", "tests/cluster", "tests/guards", "tests/internal/suite", "tests/lab/journal",
-	"tests/matrix/judge", "tests/simnet",
+	"tests/access", "tests/arch", "tests/cluster", "tests/controller", "tests/guards", "tests/internal/suite",
+	"tests/lab/journal", "tests/matrix/judge", "tests/simnet",
 }
 
 // slowest are the packages whose unit tests take longest. They start first, so that the run does not end with them.
@@ -46,7 +46,7 @@ var blackBox = []string{
 var sequential = []string{
 	"cib/acl", "cib/cibxml", "cib/schema", "cib/upgrade", "clusterfile/export", "corosyncd/internal/vsync",
 	"corosyncd/quorum", "fenced/plan/device", "resource-agents/arbitration", "tests/arch", "tests/cluster",
-	"tests/peers/simfuzz",
+	"tests/controller", "tests/peers/scheduler", "tests/peers/simfuzz",
 }
 
 // smokeTests are the tests with real clusters that "make test" adds to the unit tests.

@@ -1,4 +1,4 @@
-package crmd
+package controller_test
 
 import (
 	"fmt"

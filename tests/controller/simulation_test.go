@@ -1,7 +1,10 @@
-package crmd
+// These tests run the DC's controller, the scheduler and the nodes' workers in one goroutine, on a simulated clock.
+// They check the order of operations. tests/cluster adds membership, raft and the network.
+package controller_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -84,6 +87,8 @@ func simulate(t rapid.TB, configuration string) *simulation {
 	s.step(controller.ViewChanged{View: v})
 	return s
 }
+
+func newUUID() string { return fmt.Sprintf("00000000-0000-4000-8000-%012x", rand.Uint64N(1<<48)) }
 
 // machine is a new controller for the node that is the DC.
 func (s *simulation) machine() *controller.Machine {
