@@ -1,6 +1,8 @@
 package create
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
@@ -152,7 +154,8 @@ func (m *Maker) step(r *model.Resource, from, to model.Role, n *model.Node, opti
 // are stopped.
 func (m *Maker) spared(r *model.Resource, n *model.Node) bool {
 	st := m.S.Rsc(r)
-	return m.restarting == r && st.UnexpectedStop && st.NextRole > model.Stopped && n != nil && m.node(r) == n
+	return m.restarting == r && st.UnexpectedStop && st.NextRole > model.Stopped && m.node(r) == n &&
+		slices.Contains(st.Running, n)
 }
 
 func (m *Maker) stop(r *model.Resource, optional bool) {
