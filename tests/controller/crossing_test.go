@@ -316,6 +316,21 @@ func (c *crossing) failProbe(id, node, event string) {
 	c.failingProbe = ""
 }
 
+func TestCrossing_FenceAfterACleanShutdownNamesTheResource(t *testing.T) {
+	c := newCrossing(t, workloads["primitive"], 0)
+	node := c.where("app")[0]
+	c.inject("maintenance", "", "")
+	c.inject("shutdown", "", node)
+	c.busy["boot"], c.busy["fenced"] = true, true
+	c.run(time.Minute)
+	c.inject("maintenance", "", "")
+	c.run(10 * time.Second)
+	want := node + " left the cluster, but app is thought to be active there"
+	if len(c.fences) != 1 || c.fences[0].Reason != want {
+		t.Errorf("got the fences %+v, want one because %s", c.fences, want)
+	}
+}
+
 // The node has been told to leave, so it answers no probe for the resource that it leaves running.
 func TestCrossing_RefreshWhileANodeLeavesInMaintenance(t *testing.T) {
 	runCrossings(t, "primitive", func(c *crossing) {

@@ -87,6 +87,9 @@ func (m *Machine) explain(r *request) string {
 		return r.target + " must be unfenced before it can run resources"
 	}
 	if d := m.c.Departure(r.target); d != nil {
+		if why := m.plan.Reasons[r.target]; why != "" && d.How == api.DepartureLeft {
+			return r.target + " left the cluster, but " + why
+		}
 		return fmt.Sprintf("%s %s: %s", r.target, d.How, d.Reason)
 	}
 	if why := m.remotes.ExplainFailure(r.target); why != "" {
