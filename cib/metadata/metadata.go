@@ -157,17 +157,24 @@ func (a *Agent) atLeast11() bool {
 	return err1 == nil && (x > 1 || x == 1 && err2 == nil && y >= 1)
 }
 
+// ReloadAction is the action that makes the agent take new parameters. OCF 1.1 has renamed it.
+func (a *Agent) ReloadAction() string {
+	if a.atLeast11() {
+		return "reload-agent"
+	}
+	return "reload"
+}
+
 // RestartParams names the parameters whose change needs a restart, for op-force-restart. ok is false when
 // the agent cannot reload at all. Pacemaker lists them in the reverse of the declared order.
 func (a *Agent) RestartParams() (names []string, ok bool) {
-	modern := a.atLeast11()
 	switch {
-	case modern && a.Supports("reload-agent"):
+	case !a.Supports(a.ReloadAction()):
+		return nil, false
+	case a.atLeast11():
 		return a.names(func(p *Param) bool { return !p.Reloadable }), true
-	case !modern && a.Supports("reload"):
-		return a.names(func(p *Param) bool { return p.Unique }), true
 	}
-	return nil, false
+	return a.names(func(p *Param) bool { return p.Unique }), true
 }
 
 // SecureParams names the secret parameters, for op-secure-params. Where the agent marks none, those with

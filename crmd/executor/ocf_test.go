@@ -234,3 +234,21 @@ func TestOCF_OutputIsBounded(t *testing.T) {
 		t.Errorf("%d bytes of output, %d of reason", len(r.Output), len(r.ExitReason))
 	}
 }
+
+func TestOCF_ReloadUsesTheActionOfTheAgentsVersion(t *testing.T) {
+	l := newLab(t, nil)
+	for name, c := range map[string]struct{ version, actions, want string }{
+		"Old":     {"1.0", `<action name="reload"/>`, "reload"},
+		"OldBoth": {"1.0", `<action name="reload"/><action name="reload-agent"/>`, "reload"},
+		"New":     {"1.1", `<action name="reload"/><action name="reload-agent"/>`, "reload-agent"},
+	} {
+		l.agent(name, fmt.Sprintf(`case $1 in
+			meta-data) echo '<resource-agent name="x"><version>%s</version><actions>%s</actions></resource-agent>';;
+			%s) ;;
+			*) exit 3;;
+			esac`, c.version, c.actions, c.want))
+		if r := l.do(ocfOp(name, "reload-agent")); r.RC != lrm.RCOK || r.Op.Task != "reload-agent" {
+			t.Errorf("%s: %s returned %v; want it to run as %s", name, r.Op.Task, r.RC, c.want)
+		}
+	}
+}

@@ -84,7 +84,7 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 			return Outcome{Status: lrm.Done, RC: lrm.RCNotInstalled, ExitReason: err.Error()}, remains{}
 		}
 	}
-	x, err := e.exec(ctx, op, path, op.Task, e.ocfEnvironment(op), secrets)
+	x, err := e.exec(ctx, op, path, e.chooseAction(ctx, op), e.ocfEnvironment(op), secrets)
 	if err != nil {
 		return notStarted(path, err), remains{}
 	}
@@ -100,6 +100,19 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 		out.ExitReason = exitReason(string(x.Stderr))
 	}
 	return out, s
+}
+
+// chooseAction returns the argument for an OCF agent. The scheduler has no metadata, and always plans reload-agent.
+func (e *Executor) chooseAction(ctx context.Context, op Op) string {
+	if op.Task != "reload-agent" {
+		return op.Task
+	}
+	agent, err := e.Metadata(ctx, op.Class, op.Provider, op.Type)
+	if err != nil {
+		e.log.Warn("cannot read the agent's OCF version; assuming 1.1", "op", op.Key(), "err", err)
+		return op.Task
+	}
+	return agent.ReloadAction()
 }
 
 // ocfCode returns the exit code if OCF defines it.
