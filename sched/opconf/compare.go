@@ -22,6 +22,8 @@ type digestKey struct {
 	rsc, node int
 	name      string
 	interval  int64
+	// hasRestart tells a successful start from a failed one, whose record has no restart digest.
+	hasRestart bool
 }
 
 // Compare returns how the parameters of a recorded operation differ from the present ones.
@@ -40,7 +42,7 @@ func (v *Resolver) OnlySecretsChanged(r *model.Resource, op *model.Op, n *model.
 
 // DigestsOf returns the digests that a recorded operation would have now.
 func (v *Resolver) DigestsOf(r *model.Resource, op *model.Op, n *model.Node, addr string) Digests {
-	k := digestKey{r.Index, n.Index, op.Task, op.IntervalMs}
+	k := digestKey{r.Index, n.Index, op.Task, op.IntervalMs, op.Task == "start" && op.RestartDigest != ""}
 	if d, ok := v.digests[k]; ok {
 		return d
 	}
