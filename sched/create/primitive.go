@@ -155,7 +155,7 @@ func (m *Maker) step(r *model.Resource, from, to model.Role, n *model.Node, opti
 func (m *Maker) spared(r *model.Resource, n *model.Node) bool {
 	st := m.S.Rsc(r)
 	return m.restarting == r && st.UnexpectedStop && st.NextRole > model.Stopped && m.node(r) == n &&
-		slices.Contains(st.Running, n)
+		slices.Contains(st.Healthy, n)
 }
 
 func (m *Maker) stop(r *model.Resource, optional bool) {

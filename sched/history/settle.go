@@ -131,6 +131,9 @@ func (r *reader) activity(x *model.Resource, n *model.Node, onFail model.OnFail,
 	r.addRunning(x, n, failed)
 	switch onFail {
 	case model.FailIgnore:
+		if x.Multiple == model.StopUnexpected && (st.PendingNode != n || st.Pending != "stop") {
+			st.Healthy = append(st.Healthy, n)
+		}
 	case model.FailDemote, model.FailBlock:
 		st.Failed = true
 	default:

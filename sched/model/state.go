@@ -32,6 +32,9 @@ type RscState struct {
 	FailureTimeout int64 // seconds; 0 never expires
 	// Running are the nodes on which the resource is active, in the order of discovery.
 	Running []*Node
+	// Healthy are those that multiple-active=stop_unexpected may spare: the node's own history shows the resource
+	// active, and neither failed nor stopping.
+	Healthy []*Node
 	// Dangling are the nodes on which a migration has left something that must be stopped.
 	Dangling []*Node
 	// Known are the nodes on which the state of the resource is known.
@@ -78,7 +81,7 @@ func (s *State) Clone() *State {
 		r := &c.Rscs[i]
 		n := copy(block, r.Allowed)
 		r.Allowed, block = block[:n:n], block[n:]
-		r.Running, r.Dangling = slices.Clip(r.Running), slices.Clip(r.Dangling)
+		r.Running, r.Healthy, r.Dangling = slices.Clip(r.Running), slices.Clip(r.Healthy), slices.Clip(r.Dangling)
 		r.Known = slices.Clone(r.Known)
 	}
 	return c

@@ -346,3 +346,12 @@ func TestCrossing_RefreshWhileANodeLeavesInMaintenance(t *testing.T) {
 		c.run(time.Minute)
 	})
 }
+
+func TestCrossing_NewParameterAfterAFailedStart(t *testing.T) {
+	runCrossings(t, "primitive", func(c *crossing) {
+		c.defaults, c.retriesStarts, c.failNext = "", true, "start"
+		c.inject("port", "app", "")
+		c.run(20 * time.Second)
+		c.inject("port", "app", "")
+	})
+}

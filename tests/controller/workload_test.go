@@ -79,6 +79,7 @@ type crossing struct {
 	unmanaged     string // a primitive
 	inMaintenance bool
 	noProbes      bool
+	retriesStarts bool
 	defaults      string
 	onFail        string // of the primary's monitor
 	primary       string // the node with the best promotion score
@@ -102,7 +103,7 @@ func newCrossing(t rapid.TB, w workload, seed uint64) *crossing {
 	c.agent = history.Parameters{Reloads: true, Restart: []string{"port"}}
 	c.beginAgent, c.powerOff, c.checkDrained = c.beginOperation, c.endInstances, c.checkNothingActive
 	resources := []string{"resource-stickiness=100", "failure-timeout=" + c.pick("2", "50"),
-		"migration-threshold=" + c.pick("1", "100")}
+		"migration-threshold=" + c.pick("1", "100"), "multiple-active=" + c.pick("stop_start", "stop_unexpected")}
 	operations, notify := "record-pending="+c.pick("true", "true", "false"), c.pick("false", "true")
 	c.defaults = "<rsc_defaults>" + formatMeta("rsc", resources...) + "</rsc_defaults><op_defaults>" +
 		formatMeta("op", operations) + "</op_defaults>"
@@ -152,8 +153,8 @@ func (c *crossing) configure(text string) {
 
 func (c *crossing) reconfigure() {
 	c.options = fmt.Sprintf(`<nvpair id="f" name="stonith-enabled" value="true"/>
-		<nvpair id="m" name="maintenance-mode" value="%t"/><nvpair id="p" name="enable-startup-probes" value="%t"/>`,
-		c.inMaintenance, !c.noProbes)
+		<nvpair id="m" name="maintenance-mode" value="%t"/><nvpair id="p" name="enable-startup-probes" value="%t"/>
+		<nvpair id="s" name="start-failure-is-fatal" value="%t"/>`, c.inMaintenance, !c.noProbes, !c.retriesStarts)
 	text := strings.Replace(c.xml, "<resources>", "<resources>"+fenceDevice, 1)
 	for id := range c.instances {
 		monitors := `<op id="ID-m" name="monitor" interval="30s"/>`
