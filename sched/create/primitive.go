@@ -1,8 +1,6 @@
 package create
 
 import (
-	"slices"
-
 	"github.com/holdfast-ha/holdfast/sched/action"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
@@ -154,8 +152,7 @@ func (m *Maker) step(r *model.Resource, from, to model.Role, n *model.Node, opti
 // are stopped.
 func (m *Maker) spared(r *model.Resource, n *model.Node) bool {
 	st := m.S.Rsc(r)
-	return m.restarting == r && st.UnexpectedStop && st.NextRole > model.Stopped && m.node(r) == n &&
-		slices.Contains(st.Healthy, n)
+	return m.restarting == r && st.UnexpectedStop && st.NextRole > model.Stopped && n != nil && m.node(r) == n
 }
 
 func (m *Maker) stop(r *model.Resource, optional bool) {
