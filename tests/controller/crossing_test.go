@@ -19,9 +19,10 @@ var (
 	// harmlessEvents must not interrupt any service.
 	harmlessEvents = []string{"refresh", "cleanup", "reload", "takeover", "reconnect", "maintenance"}
 	crossingEvents = append([]string{"failure", "port", "standby", "switchover", "disable", "remove", "restart",
-		"isolate", "fail", "error", "quorum", "bmc", "heal", "shutdown", "unmanage", "node-maintenance"},
-		harmlessEvents...)
-	agentTasks = []string{"start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from"}
+		"isolate", "fail", "error", "quorum", "bmc", "heal", "shutdown"}, harmlessEvents...)
+	// unmanagedEvents end the checks of the order, so they have runs of their own.
+	unmanagedEvents = append([]string{"unmanage", "node-maintenance"}, crossingEvents...)
+	agentTasks      = []string{"start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from"}
 )
 
 // inject applies an event to a primitive, a node, or both.
@@ -144,7 +145,7 @@ func runCrossings(t *testing.T, workload string, script func(*crossing)) {
 	}
 }
 
-func injectRandomEvents(c *crossing) {
+func (c *crossing) injectRandomEvents(events []string) {
 	if c.random.IntN(2) == 0 {
 		c.failNext, c.mayStop = c.pick(agentTasks...), true
 	}
@@ -155,7 +156,7 @@ func injectRandomEvents(c *crossing) {
 		if on := c.where(id); len(on) == 1 && c.random.IntN(4) > 0 {
 			node = on[0]
 		}
-		c.inject(c.pick(crossingEvents...), id, node)
+		c.inject(c.pick(events...), id, node)
 		for range c.random.IntN(6) {
 			c.run(c.drawLatency())
 		}
@@ -167,7 +168,13 @@ func injectRandomEvents(c *crossing) {
 
 func TestCrossing_RandomEvents(t *testing.T) {
 	for workload := range workloads {
-		runCrossings(t, workload, injectRandomEvents)
+		runCrossings(t, workload, func(c *crossing) { c.injectRandomEvents(crossingEvents) })
+	}
+}
+
+func TestCrossing_RandomEventsWithUnmanagedResources(t *testing.T) {
+	for workload := range workloads {
+		runCrossings(t, workload, func(c *crossing) { c.injectRandomEvents(unmanagedEvents) })
 	}
 }
 

@@ -24,3 +24,16 @@ func TestStopUnexpected_StartsWhereTheResourceWasNotActive(t *testing.T) {
 		t.Errorf("active: %v, want fs and app on n3", s.active)
 	}
 }
+
+func TestStopUnexpected_SparesAHealthyInstance(t *testing.T) {
+	s := simulate(t, `<resources>`+listDummies("fs")+`</resources><constraints>
+		<rsc_location id="l" rsc="fs" node="n1" score="100"/></constraints><rsc_defaults>`+
+		formatMeta("rsc", "multiple-active=stop_unexpected")+`</rsc_defaults>`)
+	s.pass(5 * time.Second)
+	s.active["fs@n2"] = true
+	p := refreshSlowly(s, "fs")
+	p.answer()
+	if p.expect("stop fs"); !slices.Equal(s.where("fs"), []string{"n1"}) {
+		t.Errorf("fs is active on %v, want n1", s.where("fs"))
+	}
+}

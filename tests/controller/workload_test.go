@@ -242,7 +242,7 @@ func (c *crossing) checkSafety(node string, op opqueue.Op) {
 	case isDown && !c.mayStop:
 		c.t.Fatalf("needless outage: %s on %s", op.Key(), node)
 	case c.hasSeen("remove"): // orphans have no order
-	case c.hasSeen("unmanage", "node-maintenance"): // as in Pacemaker, not every order holds for unmanaged resources
+	case c.hasSeen("unmanage", "node-maintenance"): // a dependency may stop under an unmanaged resource
 	case isDown && c.hasSeen("quorum") && c.hasSeen("refresh", "cleanup", "restart"): // such a stop waits for no probe
 	case isDown && c.isNeeded(op.Rsc, node):
 		c.t.Fatalf("wrong order: %s on %s while its dependent is active", op.Key(), node)
