@@ -201,6 +201,15 @@ func TestSwitchover_WaitsForThePromotionScore(t *testing.T) {
 	}
 }
 
+func TestSwitchover_RefusesWithoutAPromotionScore(t *testing.T) {
+	x := newShop(t, "1 n1 north 2 2 n1,n2 7", says("n1", "primary 0 2 9 - - 0"), says("n2", "standby 0 2 9 n1 - 0"))
+	x.setScore("-INFINITY")
+	code := Main(t.Context(), x.s, []string{"database", "switchover", "shop", "n2"})
+	if code != api.CodeError || !strings.Contains(x.said.String(), "the promotion score of n2 is -INFINITY") {
+		t.Errorf("exit status %d: %s", code, x.said.String())
+	}
+}
+
 // The only server with the newest commits was gone for good, and nothing made another one the primary.
 func TestFailover_GivesUpWhatOnlyTheLostHad(t *testing.T) {
 	last := api.AttrValue{Name: "replication-shop.commit", Node: "n2", Value: "1795292100 1280"}
