@@ -113,6 +113,7 @@ type Daemon struct {
 	couriers     *orders.Couriers
 	mirrors      mirror.Server
 	lag          lag
+	causality    causality
 	staleStatus  string            // see api.CRMStatus; the loop owns it
 	contacts     *contacts.Machine // only the loop touches it
 	newContacts  chan []string     // capacity 1: the latest recipients, for fetchRevisions

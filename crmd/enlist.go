@@ -28,6 +28,8 @@ type enlistment struct {
 	lag     *lag
 	view    func() *api.View
 	client  func(node string) *ipc.Client
+	// loaded is the version of the last status section that the controller got from a DC. The loop owns it.
+	loaded dcVersion
 }
 
 // enlist asks a node to take orders. Only the loop calls it.
@@ -100,9 +102,12 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 
 // mirrored takes the status section of the DC that this node obeys.
 func (e *enlistment) mirrored(dc string, status *cibxml.Element, said api.Mirror) error {
-	e.lag.heard(dc, said)
-	return e.control.input(controller.Mirrored{DC: dc, Status: status, NumUpdates: said.NumUpdates, Acting: said.Acting, Committed: controller.Progress(said.Log),
-		Tickets: said.Tickets})
+	version := e.lag.heard(dc, said)
+	return e.control.calls.Post(func(now time.Time) {
+		e.loaded = version
+		e.control.step(now, controller.Mirrored{DC: dc, Status: status, NumUpdates: said.NumUpdates,
+			Acting: said.Acting, Committed: controller.Progress(said.Log), Tickets: said.Tickets})
+	})
 }
 
 func hasMember(v *api.View, name string) bool {

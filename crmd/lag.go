@@ -18,9 +18,11 @@ type dcVersion struct {
 }
 
 // heard notes what a DC has said. An older one names no version.
-func (l *lag) heard(dc string, said api.Mirror) {
+func (l *lag) heard(dc string, said api.Mirror) dcVersion {
 	v, _ := cib.ParseVersion(said.Version)
-	l.last.Store(&dcVersion{dc, said.Acting, v})
+	last := dcVersion{dc, said.Acting, v}
+	l.last.Store(&last)
+	return last
 }
 
 // behind reports whether the DC of a snapshot has a later configuration.

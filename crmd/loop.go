@@ -65,9 +65,15 @@ func (d *Daemon) publish() {
 	} else if s.dc == "" {
 		s.dc = s.obeys
 	}
+	if s.leads {
+		s.statusVersion = cib.VersionOf(s.doc)
+	} else if d.enlistment.loaded.dc == s.dc {
+		s.statusVersion = d.enlistment.loaded.Version
+	}
 	d.updateContacts(time.Now(), s)
 	if old != nil && s.doc == old.doc && s.dc == old.dc && s.obeys == old.obeys && s.leads == old.leads && s.acting == old.acting && s.log == old.log &&
 		s.tickets == old.tickets && s.awaitsVote == old.awaitsVote && s.pendingFences == old.pendingFences &&
+		s.statusVersion == old.statusVersion &&
 		slices.Equal(s.leftActive, old.leftActive) && reflect.DeepEqual(s.status, old.status) {
 		return // nobody needs to be woken
 	}

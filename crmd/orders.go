@@ -3,8 +3,10 @@ package crmd
 import (
 	"context"
 
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/metrics"
+	"github.com/holdfast-ha/holdfast/crmd/orders"
 )
 
 // sendOrder gives an order to a node, or to this one.
@@ -14,8 +16,12 @@ func (d *Daemon) sendOrder(o controller.Send) {
 	}
 	in := o.Orders(d.node)
 	if o.Node != d.node {
-		d.couriers.Send(o.Node, o.Session, in)
-	} else if err := d.operations.obey(in); err != nil {
+		d.couriers.SendRequest(o.Node, o.Session,
+			orders.Request{Orders: in, Context: d.causality.makeContext(attrs.Channel{Peer: o.Node})})
+		return
+	}
+	d.causality.raiseBarrier(d.node, controller.ReadVersion(d.control.machine)) // it is published after this step
+	if err := d.operations.obey(in); err != nil {
 		d.tasks.spawn(func(context.Context) { d.crmGone(o.Node, o.Session, err.Error()) })
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/internal/container"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remotehost"
 	"github.com/holdfast-ha/holdfast/crmd/orders"
+	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 	"github.com/holdfast-ha/holdfast/internal/pki"
@@ -32,6 +33,7 @@ type remoteNodes struct {
 	host       *remotehost.Host
 	containers *container.Preparer
 	control    *control
+	causality  *causality
 	records    *remoteRecords
 	reports    *reports
 	snaps      *snapshots
@@ -46,6 +48,8 @@ type relayed[T any] struct {
 	Node string `json:"node"`
 	DC   string `json:"dc"`
 	Body T      `json:"body"`
+	// Context is for the host, which answers the queries of the node's agents.
+	Context orders.CausalContext `json:"context,omitzero" older:"omit"`
 }
 
 // The routes of remote nodes between crmds.
@@ -57,6 +61,7 @@ var (
 		}}
 	routeRemoteActions = peerRoute[relayed[api.Orders], noReply]{"/peer/v1/remote/actions",
 		func(r *remoteNodes, ctx context.Context, from string, in relayed[api.Orders]) (noReply, error) {
+			r.causality.applyContext(from, in.Context)
 			return noReply{}, relay(ctx, r, from, in, remotelink.PathActions, &noReply{})
 		}}
 	routeRemoteProbe = peerRoute[api.RemoteProbe, api.RemoteProbeResult]{"/peer/v1/remote/probe",
@@ -69,8 +74,8 @@ var (
 				return c.Call(ctx, http.MethodPost, api.PathFail, in, nil)
 			})
 		}}
-	routeRemoteUpdates = peerRoute[api.Updates, noReply]{"/peer/v1/remote/updates",
-		func(r *remoteNodes, ctx context.Context, _ string, in api.Updates) (noReply, error) {
+	routeRemoteUpdates = peerRoute[reportRequest, noReply]{"/peer/v1/remote/updates",
+		func(r *remoteNodes, ctx context.Context, _ string, in reportRequest) (noReply, error) {
 			return noReply{}, r.reports.take(ctx, in)
 		}}
 	routeRemoteSilence = peerRoute[[]api.RemoteSilence, noReply]{"/peer/v1/remote/silence",
@@ -135,7 +140,8 @@ func (r *remoteNodes) enlist(o controller.EnlistRemote) {
 		result := controller.EnlistResult{Node: o.Node, Err: r.announce(ctx, o)}
 		if result.Err == nil {
 			result.Answer, result.Err = routeRemoteJoin.call(ctx, r, o.Host,
-				relayed[api.Enlist]{o.Node, r.node, api.Enlist{DC: r.node, Generation: o.Generation, Leases: true}})
+				relayed[api.Enlist]{Node: o.Node, DC: r.node,
+					Body: api.Enlist{DC: r.node, Generation: o.Generation, Leases: true}})
 		}
 		r.control.report(result)
 		if result.Err == nil {
@@ -186,10 +192,14 @@ func (r *remoteNodes) deliver(c *orders.RelayCall) {
 	if c == nil {
 		return
 	}
+	request := relayed[api.Orders]{Node: c.Node, DC: r.node, Body: c.Orders}
+	if len(c.Orders.Orders) > 0 { // not for a renewal of leases
+		request.Context = r.causality.makeContext(attrs.Channel{Peer: c.Host, IsRelay: true})
+	}
 	r.tasks.spawn(func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
-		_, err := routeRemoteActions.call(ctx, r, c.Host, relayed[api.Orders]{c.Node, r.node, c.Orders})
+		_, err := routeRemoteActions.call(ctx, r, c.Host, request)
 		_ = r.control.calls.Post(func(now time.Time) { // fails only when the daemon ends
 			if err != nil && r.queues.IsCurrent(c) { // the DC resends what is in flight when the node has joined again
 				r.control.step(now, controller.CRMGone{Node: c.Node, Session: c.Session, Reason: err.Error()})
@@ -267,7 +277,12 @@ func (r *remoteNodes) forwardUpdates(ctx context.Context, node string, in api.Re
 	if in.Updates.Node = node; in.DC != dc {
 		in.Updates = api.Updates{Node: node}
 	}
-	_, err := routeRemoteUpdates.call(ctx, r, dc, in.Updates)
+	changes, err := loop.Ask(ctx, r.control.calls, func() []attrs.Entry {
+		return controller.TakeAttrChanges(r.control.machine, attrs.Channel{Peer: dc, IsRelay: true})
+	})
+	if err == nil {
+		_, err = routeRemoteUpdates.call(ctx, r, dc, reportRequest{in.Updates, changes})
+	}
 	return err
 }
 
@@ -275,7 +290,7 @@ func (r *remoteNodes) forwardUpdates(ctx context.Context, node string, in api.Re
 func (d *Daemon) wireRemoteNodes() {
 	r := &d.remotes
 	*r = remoteNodes{node: d.node, control: &d.control, reports: &d.reports, snaps: &d.snaps, tasks: &d.tasks,
-		client: d.peers.RelayClient, fencer: d.fencer, records: &d.records}
+		client: d.peers.RelayClient, fencer: d.fencer, records: &d.records, causality: &d.causality}
 	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode}
 	r.host = remotehost.New(remotehost.Config{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "remote"),
 		Identity: d.identity.Identity, Sign: d.signRemoteNode, Resolve: d.resolveClusterNode,

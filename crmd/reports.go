@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
@@ -18,6 +19,13 @@ type reports struct {
 	worker        *worker.Worker
 	client        func(node string) *ipc.Client
 	wake          chan struct{} // capacity 1: there may be something to report
+}
+
+// reportRequest is the body of pathUpdates.
+type reportRequest struct {
+	api.Updates
+	// Attributes were set through the sender since its previous report. The DC needs them before it acts on a result.
+	Attributes []attrs.Entry `json:"attributes,omitempty" older:"omit"`
 }
 
 // poke has the DC told when it is another node. Any goroutine may call it.
@@ -66,13 +74,17 @@ func (r *reports) run(ctx context.Context) {
 func (r *reports) send(ctx context.Context) error {
 	var dc string
 	var up api.Updates
-	err := r.control.calls.Do(ctx, func(time.Time) { dc, up = r.worker.DC(), r.worker.Unsent() })
+	var changes []attrs.Entry
+	err := r.control.calls.Do(ctx, func(time.Time) {
+		dc, up = r.worker.DC(), r.worker.Unsent()
+		changes = controller.TakeAttrChanges(r.control.machine, attrs.Channel{Peer: dc})
+	})
 	if err != nil || dc == "" || dc == r.node {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := r.client(dc).Call(ctx, "POST", pathUpdates, up, nil); err != nil {
+	if err := r.client(dc).Call(ctx, "POST", pathUpdates, reportRequest{up, changes}, nil); err != nil {
 		return err
 	}
 	if n := len(up.Updates); n > 0 {
@@ -83,10 +95,13 @@ func (r *reports) send(ctx context.Context) error {
 
 // take gives the report of another node to the controller. The node may forget it when this returns nil. While the node
 // is being enlisted (again) it has to keep what it reports.
-func (r *reports) take(ctx context.Context, in api.Updates) error {
+func (r *reports) take(ctx context.Context, in reportRequest) error {
 	ok, err := loop.Ask(ctx, r.control.calls, func() bool {
 		takes := r.control.machine.Takes(in.Node, in.Session)
-		r.control.step(time.Now(), controller.NodeReported{Updates: in}) // another session tells of a restart
+		if takes && len(in.Attributes) > 0 {
+			r.control.step(time.Now(), controller.AttrReceived{Entries: in.Attributes})
+		}
+		r.control.step(time.Now(), controller.NodeReported{Updates: in.Updates}) // another session tells of a restart
 		return takes
 	})
 	if err == nil && !ok {

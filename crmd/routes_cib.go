@@ -23,9 +23,10 @@ import (
 
 // cibRoutes read and write the CIB.
 type cibRoutes struct {
-	dc      toDC
-	control *control
-	lag     *lag
+	dc        toDC
+	control   *control
+	lag       *lag
+	causality *causality
 }
 
 // serve answers a request of PathCIB in the form that the client has asked for.
@@ -75,6 +76,7 @@ const lagLimit = time.Second
 // query chooses whose copy is read. A command that reads an old one would find nothing to change or to delete, and report success.
 func (c cibRoutes) query(r *http.Request, cmd cib.Command, req api.CIBRequest) (api.CIBReply, error) {
 	here := func(context.Context) (api.CIBReply, error) { return c.read(cmd, req, r.URL.Query()) }
+	c.causality.awaitStatus(r.Context())
 	if req.Latest {
 		return runOnDC(c.dc, r, req, here)
 	}

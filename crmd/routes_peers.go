@@ -48,7 +48,7 @@ func (d *Daemon) peerHandler() http.Handler {
 	mux.HandleFunc("GET "+pathProgress, d.raft.serveProgress)
 	mux.HandleFunc("GET "+pathSnapshot, d.raft.serveSnapshot)
 	mux.HandleFunc("POST "+orders.PathOrders, func(w http.ResponseWriter, r *http.Request) {
-		var in api.Orders
+		var in orders.Request
 		if err := ipc.Read(r, &in); err != nil {
 			ipc.Fail(w, err)
 			return
@@ -57,11 +57,12 @@ func (d *Daemon) peerHandler() http.Handler {
 			ipc.Fail(w, ipc.Errorf(api.CodePermission, "%s cannot send actions on behalf of %s", peer, in.DC))
 			return
 		}
-		err, stopping := loop.Ask(r.Context(), d.calls, func() error { return d.operations.obey(in) })
+		d.causality.applyContext(in.DC, in.Context)
+		err, stopping := loop.Ask(r.Context(), d.calls, func() error { return d.operations.obey(in.Orders) })
 		finish(w, nil, firstError(stopping, err))
 	})
 	mux.HandleFunc("POST "+pathUpdates, func(w http.ResponseWriter, r *http.Request) {
-		var in api.Updates
+		var in reportRequest
 		if err := ipc.Read(r, &in); err != nil {
 			ipc.Fail(w, err)
 			return

@@ -28,8 +28,8 @@ type remoteRoutes struct {
 
 func (d *Daemon) remoteHandler(node string) http.Handler {
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, user: "root@" + node}
-	routes := remoteRoutes{nodeRoutes: nodeRoutes{cibRoutes: cibRoutes{dc: dc, control: &d.control, lag: &d.lag},
-		remotes: &d.remotes}, agents: d.agents, node: node}
+	forCIB := cibRoutes{dc: dc, control: &d.control, lag: &d.lag, causality: &d.causality}
+	routes := remoteRoutes{nodeRoutes: nodeRoutes{cibRoutes: forCIB, remotes: &d.remotes}, agents: d.agents, node: node}
 	mux := http.NewServeMux()
 	for pattern, answer := range map[string]func(*http.Request) (any, error){
 		"POST " + remotelink.PathUpdates: routes.takeUpdates,
@@ -138,6 +138,7 @@ func (x remoteRoutes) useCIB(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	x.causality.awaitCIB(r.Context())
 	for attempt := 1; ; attempt++ {
 		doc := x.dc.snaps.doc()
 		if doc == nil {

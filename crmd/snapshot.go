@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/mirror"
 )
@@ -22,6 +23,8 @@ type snapshot struct {
 	acting  bool
 	log     api.LogPosition // how far the configuration log is committed
 	tickets int64           // revision of the tickets in doc
+	// statusVersion is the DC's version of the status section in doc. That of doc mixes it with raft's epoch.
+	statusVersion cib.Version
 	// awaitsVote is set on the DC while a member has not become a raft voter.
 	awaitsVote bool
 	// pendingFences counts the lost nodes that are about to be fenced.

@@ -118,6 +118,7 @@ func (d *Daemon) wireLoop(file *config) {
 		return schedule(doc, now)
 	}, d.log)
 	d.worker = worker.New(d.node, d.session, runtime.NumCPU())
+	d.causality = causality{control: &d.control, snaps: &d.snaps}
 	d.control = control{calls: d.calls, perform: d.perform, decided: d.decided, tickets: make(map[int]chan controller.Answer),
 		machine: controller.New(controller.Config{Node: d.node, ID: d.id, UUID: newUUID(), Version: version.Number, FeatureSet: cib.FeatureSet,
 			Watchdog: guarded(guardPid), Throttle: file.throttles(), Times: d.cfg.Times, MaxGroup: maxGroup})}

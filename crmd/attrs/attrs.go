@@ -79,6 +79,7 @@ type Attrs struct {
 	byName  map[string]*attribute
 	writer  bool
 	own     uint64 // rises with each change of an attribute of this node
+	changes changeLog
 
 	incarnations map[string]api.Incarnation // of the members
 }
@@ -243,6 +244,7 @@ func (a *Attrs) store(now time.Time, at *attribute, e Entry) {
 		at.values[e.Node], at.sorted = &e, slices.Insert(at.sorted, at.search(e.Node), &e)
 	}
 	delete(at.written, e.Node)
+	a.changes.add(e)
 	if e.Node == a.local || e.Node == api.ClusterScope || a.isRemote(e.Node) {
 		a.own++
 	}
@@ -285,6 +287,7 @@ func (a *Attrs) drop(name, node string) {
 // the dampening of a recent change run out: the fault that changed the writer may have caused that change too.
 func (a *Attrs) SetWriter(now time.Time, writer bool) []Output {
 	if writer && !a.writer {
+		a.changes = changeLog{} // the members get all attributes when they join
 		for _, at := range a.byName {
 			at.markUnwritten()
 		}

@@ -20,7 +20,6 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 			at = &attribute{set: e.Set, private: e.Private, values: make(map[string]*Entry)}
 			a.byName[e.Name] = at
 		}
-		at.dampen = time.Duration(e.Dampen) * time.Millisecond
 		old := at.values[e.Node]
 		if old != nil && !e.Version.Newer(old.Version) {
 			if e.Version == old.Version && a.isOwnUnfencing(e) {
@@ -28,6 +27,7 @@ func (a *Attrs) Merge(now time.Time, entries []Entry) []Output {
 			}
 			continue
 		}
+		at.dampen = time.Duration(e.Dampen) * time.Millisecond
 		same := old != nil && old.Value == e.Value && old.Deleted == e.Deleted
 		forgotten := old == nil && e.Settled
 		e.Settled = false

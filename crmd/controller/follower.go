@@ -2,6 +2,7 @@ package controller
 
 import (
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 )
@@ -46,3 +47,11 @@ func DeliverOwnReports(m *Machine, w *worker.Worker, session string, step func(N
 		}
 	}
 }
+
+// TakeAttrChanges returns the attributes that have to go with the next actions or reports on a channel.
+func TakeAttrChanges(m *Machine, c attrs.Channel) []attrs.Entry {
+	return m.attributes.Store.TakeChanges(c)
+}
+
+// ReadVersion returns the version of Document, without rendering it.
+func ReadVersion(m *Machine) cib.Version { return m.documents.Version() }

@@ -18,7 +18,7 @@ import (
 
 // Paths between crmds.
 const (
-	PathOrders = "/peer/v1/orders" // POST api.Orders
+	PathOrders = "/peer/v1/orders" // POST Request
 	PathAttrs  = "/peer/v1/attrs"  // POST []attrs.Entry
 )
 
@@ -89,7 +89,12 @@ func (c *Couriers) Members(v *api.View) {
 
 // Send hands over orders for a session of a node's crmd. It does not wait; Gone is told when too much waits already.
 func (c *Couriers) Send(node, session string, orders api.Orders) {
-	if !c.put(node, Parcel{Orders: &orders, Session: session}) {
+	c.SendRequest(node, session, Request{Orders: orders})
+}
+
+// SendRequest is Send with a causal context.
+func (c *Couriers) SendRequest(node, session string, r Request) {
+	if !c.put(node, Parcel{Orders: &r.Orders, Session: session, Context: r.Context}) {
 		c.cfg.Spawn(func(context.Context) { c.cfg.Gone(node, session, "it does not accept actions") })
 	}
 }
@@ -196,7 +201,7 @@ func (c *Couriers) call(ctx context.Context, client *ipc.Client, call Call) (err
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if call.Orders != nil {
-		return client.Call(ctx, http.MethodPost, PathOrders, *call.Orders, nil)
+		return client.Call(ctx, http.MethodPost, PathOrders, Request{*call.Orders, call.Context}, nil)
 	}
 	if call.AllAttributes {
 		if call.Entries, err = c.cfg.Attrs(ctx); err != nil {

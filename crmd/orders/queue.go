@@ -24,6 +24,7 @@ type Queue struct {
 type Parcel struct {
 	Orders  *api.Orders
 	Session string
+	Context CausalContext // of the actions
 	Entries []attrs.Entry
 }
 
@@ -145,6 +146,7 @@ func (q *Queue) next(now time.Time) *Call {
 			break
 		}
 		batch.Orders = append(batch.Orders, p.Orders.Orders...)
+		call.Context = CausalContext{p.Context.CIBVersion, append(call.Context.Attributes, p.Context.Attributes...)}
 	}
 	call.Orders = &batch
 	return &call

@@ -63,3 +63,14 @@ func TestQueue_SendsWaitingAttributesInOneCall(t *testing.T) {
 		t.Error("the slice of other members' queues was changed")
 	}
 }
+
+func TestQueue_MergesTheContextsOfABatch(t *testing.T) {
+	action := func(version, attribute string) Parcel {
+		return Parcel{Orders: &api.Orders{}, Context: CausalContext{version, []attrs.Entry{{Name: attribute}}}}
+	}
+	var q Queue
+	out := q.Step(time.Unix(0, 0), Put{[]Parcel{action("0.1.1", "a"), action("0.1.2", "b")}})
+	if got := out[0].(Call).Context; got.CIBVersion != "0.1.2" || len(got.Attributes) != 2 {
+		t.Errorf("sent %+v", got)
+	}
+}

@@ -48,7 +48,8 @@ func (d *crm) send(o controller.Send) {
 		return
 	}
 	if o.Node != d.n.name {
-		if !d.put(o.Node, orders.Parcel{Orders: &in, Session: o.Session}) {
+		causal := orders.CausalContext{Attributes: controller.TakeAttrChanges(d.machine, attrs.Channel{Peer: o.Node})}
+		if !d.put(o.Node, orders.Parcel{Orders: &in, Session: o.Session, Context: causal}) {
 			gone("it does not accept actions")
 		}
 	} else if err := d.obey(in); err != nil {
@@ -94,9 +95,10 @@ func (d *crm) callMember(node string, k *courier, call orders.Call) {
 	}
 	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
 		if call.Orders == nil {
-			o.step(controller.AttrReceived{Entries: o.n.c.filterAttributes(call.Entries)})
+			o.mergeAttributes(call.Entries)
 			reply(struct{}{}, nil)
 		} else if !o.n.c.now().Before(o.n.deaf) {
+			o.mergeAttributes(call.Context.Attributes)
 			reply(struct{}{}, o.obey(*call.Orders))
 		}
 	}, func(_ struct{}, err error) {
@@ -107,7 +109,13 @@ func (d *crm) callMember(node string, k *courier, call orders.Call) {
 // share sends attributes to a member, past its queue.
 func (d *crm) share(node string, entries []attrs.Entry, done func(error)) {
 	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
-		o.step(controller.AttrReceived{Entries: o.n.c.filterAttributes(entries)})
+		o.mergeAttributes(entries)
 		reply(struct{}{}, nil)
 	}, func(_ struct{}, err error) { done(err) })
+}
+
+func (d *crm) mergeAttributes(entries []attrs.Entry) {
+	if len(entries) > 0 {
+		d.step(controller.AttrReceived{Entries: d.n.c.filterAttributes(entries)})
+	}
 }

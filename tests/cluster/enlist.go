@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 )
 
@@ -103,7 +104,9 @@ func (d *crm) report() {
 		return
 	}
 	d.reporting = true
-	callCRM(d, dc, func(o *crm, reply func(struct{}, error)) { reply(struct{}{}, o.take(up)) }, func(_ struct{}, err error) {
+	changes := controller.TakeAttrChanges(d.machine, attrs.Channel{Peer: dc})
+	deliver := func(o *crm, reply func(struct{}, error)) { reply(struct{}{}, o.take(up, changes)) }
+	callCRM(d, dc, deliver, func(_ struct{}, err error) {
 		d.reporting = false
 		if err != nil {
 			d.after(reportPause, d.report)
@@ -118,10 +121,11 @@ func (d *crm) report() {
 
 var errNotDC = errors.New("it is not the DC, or has not enlisted the node")
 
-func (d *crm) take(in api.Updates) error {
+func (d *crm) take(in api.Updates, changes []attrs.Entry) error {
 	if !d.machine.Takes(in.Node, in.Session) {
 		return errNotDC
 	}
+	d.mergeAttributes(changes)
 	if d.n.c.mistake != lostReport || d.n.c.rng.IntN(10) > 0 {
 		d.n.c.agents.heard(d, in.Node, in.Updates)
 		d.step(controller.NodeReported{Updates: in})

@@ -4,6 +4,7 @@ package document
 import (
 	"strconv"
 
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
@@ -58,6 +59,13 @@ func (a *Assembler) Count() {
 
 // SetUpdates takes num_updates from the DC.
 func (a *Assembler) SetUpdates(n int) { a.updates = n }
+
+// Version returns that of Get's document, without rendering it.
+func (a *Assembler) Version() cib.Version {
+	version := cib.VersionOf(a.c.Config)
+	version.NumUpdates = a.updates
+	return version
+}
 
 // Get returns the CIB with the committed configuration, nil if there is none. It is the same element until something
 // changes.
