@@ -81,6 +81,14 @@ type OpEvent struct {
 	Params map[string]string `json:"params,omitempty" older:"omit"`
 	// Fatal tells that the resource is to leave the node because of this failure.
 	Fatal bool `json:"fatal,omitempty"`
+	// Retry is set if the node has deleted the history by itself. The DC then clears the fail counts.
+	Retry *Retry `json:"retry,omitempty" older:"omit"`
+}
+
+// Retry says why a resource may be able to run where its start or probe has failed.
+type Retry struct {
+	// Appeared is new on the node, such as "interface eth1". It is empty after a timer or a repeated probe.
+	Appeared string `json:"appeared,omitempty"`
 }
 
 // Hang is the moment at which an agent or a service was found not to answer.

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/internal/confinement"
 	"github.com/holdfast-ha/holdfast/crmd/notify"
 	"github.com/holdfast-ha/holdfast/crmd/rights"
+	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/remotelink"
 )
@@ -32,13 +33,14 @@ func (d *Daemon) remoteHandler(node string) http.Handler {
 	routes := remoteRoutes{nodeRoutes: nodeRoutes{cibRoutes: forCIB, remotes: &d.remotes}, agents: d.agents, node: node}
 	mux := http.NewServeMux()
 	for pattern, answer := range map[string]func(*http.Request) (any, error){
-		"POST " + remotelink.PathUpdates: routes.takeUpdates,
-		"POST " + api.PathCIB:            routes.useCIB,
-		"GET " + api.PathCRMStatus:       routes.getStatus,
-		"GET " + api.PathAttrs:           routes.getAttr,
-		"POST " + api.PathAttrs:          routes.setOwnAttribute,
-		"POST " + api.PathCleanup:        routes.cleanUpOwn,
-		"/":                              routes.refuse,
+		"POST " + remotelink.PathUpdates:  routes.takeUpdates,
+		"GET " + remotelink.PathElsewhere: routes.findActiveElsewhere,
+		"POST " + api.PathCIB:             routes.useCIB,
+		"GET " + api.PathCRMStatus:        routes.getStatus,
+		"GET " + api.PathAttrs:            routes.getAttr,
+		"POST " + api.PathAttrs:           routes.setOwnAttribute,
+		"POST " + api.PathCleanup:         routes.cleanUpOwn,
+		"/":                               routes.refuse,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			v, err := answer(r)
@@ -70,6 +72,11 @@ func (x remoteRoutes) takeUpdates(r *http.Request) (any, error) {
 	}
 	x.agents.RemoteEnded(x.node, in.Updates.Updates)
 	return nil, nil
+}
+
+func (x remoteRoutes) findActiveElsewhere(r *http.Request) (any, error) {
+	return loop.Ask(r.Context(), x.control.calls,
+		func() map[string]bool { return controller.FindActiveElsewhere(x.control.machine, x.node) })
 }
 
 func (x remoteRoutes) getStatus(*http.Request) (any, error) {

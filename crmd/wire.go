@@ -39,6 +39,7 @@ import (
 	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/daemon/node"
 	"github.com/holdfast-ha/holdfast/daemon/views"
+	"github.com/holdfast-ha/holdfast/internal/inventory"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/mesh"
 	"github.com/holdfast-ha/holdfast/internal/ocfexec"
@@ -59,7 +60,7 @@ func New(cfg Config) (*Daemon, error) {
 		cfg.Reset = func() { sysrq.End(sysrq.Restart) }
 	}
 	if cfg.Inventory == nil {
-		cfg.Inventory = inventory
+		cfg.Inventory = inventory.Read
 	}
 	if cfg.Times == (controller.Times{}) {
 		cfg.Times = controller.DefaultTimes()
@@ -242,8 +243,8 @@ func (d *Daemon) wireHost(file *config) {
 	d.operations = operations{node: d.node, calls: d.calls, tasks: &d.tasks, worker: d.worker, confirm: late, exec: d.exec, started: d.started,
 		reports: &d.reports, host: &d.host, agents: d.agents, counts: &d.counts, incidents: &d.incidents, timeline: &d.timeline,
 		view: d.views.Load, leave: d.departure.inOrder, log: d.log}
-	d.arrivals = arrivals{node: d.node, inventory: d.cfg.Inventory, control: &d.control, worker: d.worker,
-		act: d.operations.act, reports: &d.reports, timeline: &d.timeline}
+	d.arrivals = arrivals{inventory: d.cfg.Inventory, control: &d.control, worker: d.worker,
+		act: d.operations.act, reports: &d.reports}
 	d.departure = departure{marker: d.cfg.Dirs.Left(), joined: d.cfg.Dirs.Joined(), client: d.peers.Client,
 		worker: d.worker, snaps: &d.snaps, mirrors: &d.mirrors, raft: &d.raft, corosync: d.corosync,
 		agents: d.agents, tasks: &d.tasks, reset: d.cfg.Reset, dropAddresses: d.operations.dropAddresses, log: d.log, left: make(chan struct{})}

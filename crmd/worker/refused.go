@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
@@ -18,6 +20,8 @@ type refusal struct {
 	single bool  // it runs on one node at a time
 	timer  retryTimer
 	probe  *failedProbe // or nil
+	// appeared is the latest thing that has made it due, or "".
+	appeared string
 }
 
 // retryMarker is the line of stderr by which an agent says that its failed start is safe to repeat.
@@ -80,6 +84,9 @@ func (w *Worker) note(r Result) {
 // HasRefusals reports whether any resource would be retried if something appeared.
 func HasRefusals(w *Worker) bool { return len(w.refusals) > 0 }
 
+// IsIdle reports whether no operation is in flight, and no resource waits for a retry.
+func IsIdle(w *Worker) bool { return len(w.running) == 0 && !HasRefusals(w) }
+
 // Arrived says that something has appeared on this node that was not there before.
 func (w *Worker) Arrived() {
 	for _, r := range w.refusals {
@@ -113,8 +120,23 @@ func (w *Worker) TryAgain(nowSeconds int64, elsewhere func(rsc string) bool) []s
 			r.tries++
 		}
 		w.hist.Delete(rsc)
-		w.report(rsc, nil)
+		w.report(rsc, &api.OpEvent{Rsc: rsc, Op: lrm.Op{Task: "delete", CallID: -1},
+			Retry: &api.Retry{Appeared: r.appeared}})
+		r.appeared = ""
 		out = append(out, rsc)
 	}
 	return out
+}
+
+// PollRetries repeats the probes and retries the starts that are due. appeared is what is new on the node, or "".
+func PollRetries(w *Worker, uptime time.Duration, appeared string, elsewhere func(rsc string) bool) (
+	probes []Output, hasReports bool) {
+	if appeared != "" {
+		w.Arrived()
+		for _, r := range w.refusals {
+			r.appeared = appeared
+		}
+	}
+	now := int64(uptime.Seconds())
+	return RepeatProbes(w, now, elsewhere), len(w.TryAgain(now, elsewhere)) > 0
 }

@@ -29,7 +29,7 @@ func TestTryAgain_WhenSomethingHasCome(t *testing.T) {
 		again(int64(5 + 100*i))
 		elsewhere = false
 		again(int64(5+100*i), "d1")
-		if got := sent(n.w); got != "history" || n.w.hist.Element("d1") != nil {
+		if got := sent(n.w); got != "delete:/0" || n.w.hist.Element("d1") != nil {
 			t.Errorf("the DC hears %q and the history is %v; it has to probe", got, n.w.hist.Element("d1"))
 		}
 	}

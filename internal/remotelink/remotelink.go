@@ -44,6 +44,7 @@ const (
 	PathDisconnect  = "/remote/v1/disconnect"  // POST: the connection is being stopped
 	PathCertificate = "/remote/v1/certificate" // GET -> a certificate request; PUT pki.Signed
 	PathUpdates     = "/remote/v1/updates"     // POST api.RemoteUpdates
+	PathElsewhere   = "/remote/v1/elsewhere"   // GET -> the set of resources that are active on other nodes
 )
 
 // The errors of Dial and Probe that prove that the machine is alive.

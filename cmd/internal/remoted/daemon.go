@@ -1,6 +1,7 @@
 // Package remoted is holdfast-remote: crmd's worker and executor on a machine that is not a member of the cluster.
 //
-// One loop owns the worker. Each link from a cluster node has goroutines of its own, and one more sends the reports.
+// One loop owns the worker. Each link from a cluster node has goroutines of its own, one more sends the reports,
+// and one retries failures.
 package remoted
 
 import (
@@ -59,6 +60,8 @@ type Daemon struct {
 	leases  leases
 	// unsent has capacity 1, and says that there may be something to report.
 	unsent chan struct{}
+	// submitted has capacity 1, and says that an operation has begun.
+	submitted chan struct{}
 
 	running  context.Context
 	leave    context.CancelFunc
@@ -83,8 +86,9 @@ func New(cfg Config) (*Daemon, error) {
 	}
 	d := &Daemon{cfg: cfg, log: cfg.Log, node: pki.RemoteName(identity.Cert.Leaf), unsent: make(chan struct{}, 1),
 		identity: pki.Keep(cfg.Dirs.RemotePKI(), identity), links: links{changed: make(chan struct{})},
-		calls:   loop.New(maxCalls, errors.New("holdfast-remote is stopping")),
-		started: started.Files{Dir: filepath.Join(cfg.Dirs.Run, "remote", "started"), Log: cfg.Log}}
+		submitted: make(chan struct{}, 1),
+		calls:     loop.New(maxCalls, errors.New("holdfast-remote is stopping")),
+		started:   started.Files{Dir: filepath.Join(cfg.Dirs.Run, "remote", "started"), Log: cfg.Log}}
 	if d.node == "" {
 		return nil, fmt.Errorf("invalid certificate in %s: it is not that of a remote node", cfg.Dirs.RemotePKI())
 	}
@@ -148,6 +152,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	g.Go(func() error { return ipc.Serve(ctx, d.socket, d.commandHandler(), d.log) })
 	g.Go(func() error { d.calls.Run(ctx, loop.Owner{}); return nil })
 	g.Go(func() error { d.sendReports(ctx); return nil })
+	g.Go(func() error { d.retryFailures(ctx); return nil })
 	g.Go(func() error { sdnotify.Report(ctx, d.calls.Alive); return nil })
 	_ = os.WriteFile(d.cfg.Dirs.Joined(), nil, 0o644) // without it, commands do not wait for a restart
 	d.log.Info("holdfast-remote started", "version", version.Number, "node", d.node,

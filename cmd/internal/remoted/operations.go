@@ -28,6 +28,7 @@ func (d *Daemon) perform(outputs []worker.Output) {
 		case worker.Forget:
 			d.started.Drop(o.Rsc)
 		case worker.Submit:
+			wake(d.submitted)
 			if _, err := d.exec.Submit(o.Op()); err != nil {
 				d.perform(d.worker.Result(o.Rejected(err)))
 			}
@@ -64,9 +65,11 @@ func (d *Daemon) takeResult(r executor.Result) {
 	})
 }
 
-func (d *Daemon) wakeReports() {
+func (d *Daemon) wakeReports() { wake(d.unsent) }
+
+func wake(pending chan<- struct{}) {
 	select {
-	case d.unsent <- struct{}{}:
+	case pending <- struct{}{}:
 	default:
 	}
 }

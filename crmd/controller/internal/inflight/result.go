@@ -2,6 +2,7 @@ package inflight
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -49,6 +50,10 @@ func (m *Machine) judge(in Result) {
 		m.out.Warnf("protocol", in.Node, "ignored a result from %s for an action on %s", in.Node, a.Node)
 		return
 	}
+	if ev.Retry != nil {
+		m.allowRetry(in.Node, ev)
+		return
+	}
 	ok := hasSucceeded(a, ev)
 	if a != nil {
 		m.remove(ev.Key)
@@ -88,6 +93,16 @@ func (m *Machine) judge(in Result) {
 			Ignored: a != nil && a.Order.Meta["on_fail"] == "ignore"})
 	}
 	m.out.Add(Judged{in.Node, a, ev, ok})
+}
+
+// allowRetry clears the fail counts. The node cannot do that itself: the DC may not have counted the failure yet.
+func (m *Machine) allowRetry(node string, ev api.OpEvent) {
+	reason := "the missing prerequisite may be available now"
+	if ev.Retry.Appeared != "" {
+		reason = ev.Retry.Appeared + " has appeared"
+	}
+	m.out.Notef("try-again", ev.Rsc, "retrying %s on %s, where it could not run: %s", ev.Rsc, node, reason)
+	m.out.Add(attribute.ClearFailures{Resources: regexp.QuoteMeta(ev.Rsc), Node: node})
 }
 
 // hasSucceeded reports whether what depends on an operation may start. a is nil if it was not in flight.

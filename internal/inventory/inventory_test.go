@@ -1,4 +1,4 @@
-package crmd
+package inventory
 
 import (
 	"context"
@@ -52,14 +52,14 @@ func TestWatchLosses_SubscribesAgainAfterAnOverflow(t *testing.T) {
 	})
 }
 
-func TestInventory_ListsCarriersAsNetlinkNamesThem(t *testing.T) {
+func TestRead_ListsCarriersAsNetlinkNamesThem(t *testing.T) {
 	lo, err := netlink.LinkByName("lo")
 	if err != nil {
 		t.Fatal(err)
 	}
 	update := netlink.LinkUpdate{Link: lo}
 	update.Flags = lo.Attrs().RawFlags
-	if thing, lost := lostCarrier(update); inventory()[thing] == lost {
+	if thing, lost := lostCarrier(update); Read()[thing] == lost {
 		t.Errorf("%s: lost is %v, and the inventory disagrees", thing, lost)
 	}
 }
