@@ -9,3 +9,6 @@ const (
 	// CIBParamNoHistory omits the nodes' operation history (<lrm>), which is most of a large CIB.
 	CIBParamNoHistory = "no-history"
 )
+
+// CIBParamFenceWait is a URL parameter of PathCIB: how many milliseconds a write may wait for a fence or an election.
+const CIBParamFenceWait = "fence-wait"

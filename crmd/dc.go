@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -35,17 +36,21 @@ const dcWait = 10 * time.Second
 const fenceWait = time.Minute
 
 // limitFenceWait returns how long a blocked write waits: so long that the client still gets the refusal. An agent's
-// does not wait, because its operation would time out, and a running service would count as failed.
+// waits only as long as it asks, because its operation would time out, and a running service would count as failed.
 func (t toDC) limitFenceWait(r *http.Request) time.Duration {
+	limit := fenceWait
+	if timeout, ok := ipc.ReadTimeout(r); ok {
+		limit = timeout - time.Second
+	}
+	if ms, err := strconv.ParseUint(r.URL.Query().Get(api.CIBParamFenceWait), 10, 32); err == nil {
+		return min(limit, time.Duration(ms)*time.Millisecond)
+	}
 	if t.named() {
 		if o, _ := revision.ParseOrigin(t.request.name); o.Agent != "" {
 			return 0
 		}
 	}
-	if timeout, ok := ipc.ReadTimeout(r); ok {
-		return timeout - time.Second
-	}
-	return fenceWait
+	return limit
 }
 
 // noReply is the reply of a request that has none.

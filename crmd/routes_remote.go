@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -190,7 +191,8 @@ func (x remoteRoutes) commitTrusted(r *http.Request, req api.CIBRequest) (api.CI
 		return api.CIBReply{}, err
 	}
 	cmd.Origin, cmd.Now = x.node, time.Now().Unix()
-	r.URL.RawQuery = "" // it would be forwarded
+	// The query is forwarded, and its other parameters are not for a remote node to set.
+	r.URL.RawQuery = url.Values{api.CIBParamFenceWait: r.URL.Query()[api.CIBParamFenceWait]}.Encode()
 	reply, err := writeOnDC(x.dc, r, req, write[api.CIBReply]{
 		commit: func(ctx context.Context, request string) (api.CIBReply, error) { return x.write(ctx, cmd, request) },
 		replay: func(version string) api.CIBReply { return api.CIBReply{Version: version} }})

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -18,9 +17,6 @@ type processID struct {
 	PID   int    `json:"pid"`
 	Start uint64 `json:"start"`
 }
-
-// clockTick is the unit of start times in /proc.
-const clockTick = 10 * time.Millisecond
 
 // locateProgram loads the state, and adds copies of the program that the agent has not started. A single copy that has
 // replaced the program is adopted. Any other copy may be unrelated, so it becomes a suspect.
@@ -79,13 +75,12 @@ func listAdopted(c *ocf.Call) (list []processID) {
 // recordRunning reports the program to the supervisor, and saves what identifies a later replacement of it.
 func (s *state) recordRunning(c *ocf.Call) {
 	c.ReportService(ocf.Service{PID: s.PID, Start: s.Start})
-	var now unix.Timespec
-	err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &now)
+	now := proc.ReadClock()
 	leader, running := s.leader()
-	if err != nil || !running {
+	if !running {
 		return
 	}
-	s.Seen = uint64(time.Duration(now.Nano()) / clockTick)
+	s.Seen = now
 	if args := readProgramArgs(leader, c.Text("command")); len(args) > 0 {
 		s.Args = args
 	}

@@ -13,7 +13,7 @@ import (
 // startByHand runs a shell command in the test's own session, and waits until it has reached its sleep.
 func (l *lab) startByHand(line string) (pid, sleeper int) {
 	l.t.Helper()
-	time.Sleep(2 * clockTick) // start times have this resolution
+	time.Sleep(2 * proc.ClockTick) // start times have this resolution
 	cmd := exec.Command("/bin/sh", "-c", line)
 	cmd.Dir, cmd.Env = l.dir, []string{"PATH=" + os.Getenv("PATH")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -27,19 +27,23 @@ func (w *world) runShell(n *lab.Node, command string) string {
 	return out
 }
 
+func (w *world) awaitVoters() {
+	for _, n := range w.Nodes() {
+		w.Until(n.Name+" knows all voters", func(ctx context.Context) (bool, error) {
+			crmd, st := n.Client("crmd"), api.CRMStatus{}
+			defer crmd.Close()
+			err := crmd.Call(ctx, "GET", api.PathCRMStatus, nil, &st)
+			return len(st.Voters) == len(w.Nodes()), err
+		})
+	}
+}
+
 // onTwoAndThree runs a procedure of docs/recovery.md on n1, in a cluster in which every node votes.
 func onTwoAndThree(t *testing.T, procedure func(w *world, n1 *lab.Node, others []*lab.Node)) {
 	for _, size := range []int{2, 3} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			w := start(t, size, 1)
-			for _, n := range w.Nodes() {
-				w.Until(n.Name+" knows all voters", func(ctx context.Context) (bool, error) {
-					crmd, st := n.Client("crmd"), api.CRMStatus{}
-					defer crmd.Close()
-					err := crmd.Call(ctx, "GET", api.PathCRMStatus, nil, &st)
-					return len(st.Voters) == size, err
-				})
-			}
+			w.awaitVoters()
 			procedure(w, w.Nodes()[0], w.Nodes()[1:])
 			w.Once()
 		})

@@ -58,7 +58,8 @@ func Open(env *cli.Env) (*Conn, error) {
 // OpenLive connects to the running cluster, whatever the environment says. Whether that runs shows with the
 // first command.
 func OpenLive(env *cli.Env) *Conn {
-	return &Conn{source: &live{client: ipc.NewCRMClient(env.Dirs, ipc.AgentWaits), groups: env.Getenv("CIB_user_groups")}, env: env}
+	return &Conn{env: env, source: &live{client: ipc.NewCRMClient(env.Dirs, ipc.AgentWaits),
+		groups: env.Getenv("CIB_user_groups"), agentTimeout: env.Getenv("OCF_RESKEY_CRM_meta_timeout")}}
 }
 
 // OpenFile reads a CIB from a file and checks it.

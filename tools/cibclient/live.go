@@ -17,6 +17,8 @@ import (
 type live struct {
 	client *ipc.Client
 	groups string // CIB_user_groups: what pcsd knows of a user that it runs a command for
+	// agentTimeout is that of the operation in which the command runs, or "".
+	agentTimeout string
 }
 
 func (l *live) close() { l.client.Close() }
@@ -37,6 +39,8 @@ func (l *live) do(ctx context.Context, cmd cib.Command) (Result, error) {
 	path := api.PathCIB
 	if cmd.Op == cib.OpQuery {
 		path += "?" + api.CIBParamRaw + "=1"
+	} else if limit, isAgent := limitAgentWait(l.agentTimeout); isAgent {
+		path += fmt.Sprintf("?%s=%d", api.CIBParamFenceWait, limit.Milliseconds())
 	}
 	if err := l.client.CallRaw(ctx, http.MethodPost, path, req, &reply, &reply.XML); err != nil {
 		return Result{}, explain(cmd, err)
