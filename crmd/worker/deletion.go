@@ -26,8 +26,8 @@ func (w *Worker) delete(o api.Order) []Output {
 		if l.NeverRan {
 			out = append(out, Forget{o.Rsc})
 		}
-	} else if l != nil && !l.interrupted {
-		out = append(out, l.clearUnfinished()...) // a cleanup acknowledges a failure that the agent has reported
+	} else if l != nil {
+		out = append(out, l.acknowledgeFailure()...)
 	}
 	w.forget(o.Rsc)
 	w.deleted(o)

@@ -100,3 +100,22 @@ func TestStop_TimeoutWithoutAStartIsNoReasonToFence(t *testing.T) {
 		t.Errorf("the stop is recorded as %+v", last)
 	}
 }
+
+func TestCleanup_LeavesNoFailureAfterARepairOrACorrection(t *testing.T) {
+	for _, address := range []string{"10.0.0.1", "corrected"} {
+		n := newNode(t)
+		n.refuses["start"], n.refuses["stop"] = lrm.RCError, lrm.RCError
+		n.run("start", "IPaddr2", "10.0.0.1")
+		n.run("stop", "IPaddr2", "10.0.0.1")
+		n.refresh()
+		n.run("monitor", "IPaddr2", address)
+		if address != "corrected" {
+			clear(n.refuses)
+			n.run("stop", "IPaddr2", address)
+		}
+		failure := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_failure_0"))
+		if failure.RC == lrm.RCError || n.kept["d1"].Unfinished != "" {
+			t.Errorf("%s: the failure is %+v, and the record %+v", address, failure, n.kept["d1"])
+		}
+	}
+}

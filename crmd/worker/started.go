@@ -64,6 +64,8 @@ type run struct {
 	unreported bool
 	// mayHaveStarted says that the agent may have done a part of a start, even if NeverRan is set.
 	mayHaveStarted bool
+	// repeatsStop is set by the first cleanup after a failed start and stop.
+	repeatsStop bool
 }
 
 // environment are the meta attributes that say which group, clone or bundle the resource is part of. The others belong to
@@ -188,6 +190,8 @@ func (w *Worker) begin(o api.Order) (Submit, []Output) {
 		l, changed = &run{Started: startedWith(o), again: !w.neverRanHere(o.Rsc)}, true
 		w.runs[o.Rsc] = l
 	case l == nil:
+	case isProbe(o) && l.repeatsStop && l.NeverRan && !l.like(o): // the stop would get the wrong parameters again
+		return submit, l.clearUnfinished()
 	case o.Task == "migrate_to" && !l.over:
 		l.SentTo, changed = o.Meta["migrate_target"], true
 		submit = Submit{Order: l.as(o), Secrets: l.Secrets}
@@ -235,6 +239,9 @@ func (w *Worker) learn(r Result) (*Result, []Output) {
 		l.NeverRan = false // the failed start has left something that does not stop
 		return &r, []Output{Remember{l.Started}}
 	case o.Task == "stop" && ok && !w.starts(o.Rsc):
+		if l.repeatsStop {
+			w.hist.ClearFailure(o.Rsc, "monitor", 0) // or the inconclusive probe would need another cleanup
+		}
 		return &r, append(w.ended(o.Rsc), w.renamed(l)...)
 	}
 	return &r, nil

@@ -50,6 +50,20 @@ func (l *run) finishOperation(r Result) []Output {
 	return nil
 }
 
+// acknowledgeFailure follows a cleanup, by which the administrator says that a failure of the agent is repaired. After
+// a failed start and stop, no fence has removed the leftovers, so the first cleanup repeats the stop instead. The
+// second one is for an agent whose stop always fails if nothing runs.
+func (l *run) acknowledgeFailure() []Output {
+	if l.interrupted {
+		return nil
+	}
+	if l.NeverRan && l.Unfinished != "" && !l.repeatsStop {
+		l.interrupted, l.repeatsStop = true, true
+		return nil
+	}
+	return l.clearUnfinished()
+}
+
 func (l *run) clearUnfinished() []Output {
 	isStored := l.Unfinished != "" && (!l.over || l.NeverRan)
 	l.Unfinished, l.interrupted, l.unreported = "", false, false

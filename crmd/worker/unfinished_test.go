@@ -39,6 +39,7 @@ func TestProbe_IsEvidenceOnlyAfterCompletedOperations(t *testing.T) {
 	stopFails, stopTimesOut := ends("stop", lrm.Done, lrm.RCError), ends("stop", lrm.Timeout, lrm.RCError)
 	findsNothing, findsIt := ends("monitor", lrm.Done, lrm.RCNotRunning), ends("monitor", lrm.Done, lrm.RCOK)
 	restart, refresh := (*node).restart, (*node).refresh
+	neverRan := func(n *node) { ends("start", lrm.Done, lrm.RCError)(n); stopFails(n); refresh(n); findsNothing(n) }
 	const running, stopped, failed, missing = lrm.RCOK, lrm.RCNotRunning, lrm.RCError, lrm.RCNotInstalled
 	for name, c := range map[string]struct {
 		steps        []step
@@ -58,6 +59,9 @@ func TestProbe_IsEvidenceOnlyAfterCompletedOperations(t *testing.T) {
 		"stop timeout, refresh":    {[]step{start, stopTimesOut, refresh}, stopped, failed},
 		"failed stop, restart":     {[]step{start, stopFails, restart}, stopped, failed},
 		"failed stop, cleanup":     {[]step{start, stopFails, refresh, restart}, stopped, stopped},
+		"start and stop fail":      {[]step{neverRan, refresh}, stopped, failed},
+		"the next stop succeeds":   {[]step{neverRan, stop, refresh}, stopped, stopped},
+		"the next stop fails too":  {[]step{neverRan, stopFails, refresh}, stopped, stopped},
 		"refused start":            {[]step{ends("start", lrm.Done, missing), restart}, missing, missing},
 		"agent removed":            {[]step{start, refresh}, missing, failed},
 		"agent removed after stop": {[]step{start, stop, refresh}, missing, missing},
