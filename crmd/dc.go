@@ -67,12 +67,16 @@ func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context
 		r = r.WithContext(ctx)
 	}
 	var doubt error // of the first try that may have been carried out
-	for {
+	for isFirst := true; ; isFirst = false {
 		s, err := t.snaps.await(r.Context(), time.Until(give), func(s *snapshot) bool { return s.dc != "" })
 		if err != nil {
 			return zero, cmp.Or(unanswered(doubt), explainMissingDC(err))
 		}
+		began := time.Now()
 		v, end, err := tryOnDC(t, r, s, body, here)
+		if isFirst { // a DC that was paused refuses late, and only then does the election begin
+			give = give.Add(time.Since(began))
+		}
 		switch {
 		case errors.As(err, new(controller.Blocked)) && time.Now().Before(blockedUntil):
 			give = time.Now().Add(dcWait)

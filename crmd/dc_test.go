@@ -1,10 +1,15 @@
 package crmd
 
 import (
+	"context"
+	"net/http"
+	"net/http/httptest"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/crmd/store"
 )
 
 // A machine that stands still and then loses its power neither answers nor closes a connection. Commands waited for it for ever.
@@ -39,5 +44,24 @@ func TestChange_DoesNotWaitForADCThatIsLost(t *testing.T) {
 		t.Logf("the answer: %v", err)
 	} else if _, err := n2.cib(api.CIBRequest{Op: "query", Local: true, XPath: "//primitive[@id='d1']"}); err != nil {
 		t.Errorf("the change was acknowledged, and is not there: %v", err)
+	}
+}
+
+func TestRunOnDC_WaitsForTheElectionAfterAPause(t *testing.T) {
+	for election, succeeds := range map[time.Duration]bool{dcWait / 2: true, 2 * dcWait: false} {
+		synctest.Test(t, func(t *testing.T) {
+			dc, resumed := toDC{snaps: new(snapshots)}, time.Now().Add(2*dcWait)
+			dc.snaps.latest.Store(&snapshot{dc: "n1", leads: true})
+			request := httptest.NewRequest(http.MethodPost, "/", nil)
+			_, err := runOnDC(dc, request, nil, func(context.Context) (noReply, error) {
+				if <-time.After(time.Until(resumed)); time.Since(resumed) < election {
+					return noReply{}, &store.NotLeader{}
+				}
+				return noReply{}, nil
+			})
+			if (err == nil) != succeeds {
+				t.Errorf("with an election of %s: %v", election, err)
+			}
+		})
 	}
 }
