@@ -10,5 +10,5 @@ const (
 	CIBParamNoHistory = "no-history"
 )
 
-// CIBParamFenceWait is a URL parameter of PathCIB: how many milliseconds a write may wait for a fence or an election.
-const CIBParamFenceWait = "fence-wait"
+// CIBParamWait is a URL parameter of PathCIB: how many milliseconds a write may wait for a fence or a DC.
+const CIBParamWait = "wait-ms"

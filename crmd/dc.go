@@ -42,8 +42,8 @@ func (t toDC) limitFenceWait(r *http.Request) time.Duration {
 	if timeout, ok := ipc.ReadTimeout(r); ok {
 		limit = timeout - time.Second
 	}
-	if ms, err := strconv.ParseUint(r.URL.Query().Get(api.CIBParamFenceWait), 10, 32); err == nil {
-		return min(limit, time.Duration(ms)*time.Millisecond)
+	if requested, ok := readRequestedWait(r); ok {
+		return min(limit, requested)
 	}
 	if t.named() {
 		if o, _ := revision.ParseOrigin(t.request.name); o.Agent != "" {
@@ -51,6 +51,11 @@ func (t toDC) limitFenceWait(r *http.Request) time.Duration {
 		}
 	}
 	return limit
+}
+
+func readRequestedWait(r *http.Request) (time.Duration, bool) {
+	ms, err := strconv.ParseUint(r.URL.Query().Get(api.CIBParamWait), 10, 32)
+	return time.Duration(ms) * time.Millisecond, err == nil
 }
 
 // noReply is the reply of a request that has none.
@@ -66,9 +71,16 @@ func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context
 		defer cancel()
 		r = r.WithContext(ctx)
 	}
+	_, hasOwnLimit := readRequestedWait(r)
+	timeLeft := func() time.Duration {
+		if hasOwnLimit {
+			return max(time.Until(give), time.Until(blockedUntil))
+		}
+		return time.Until(give)
+	}
 	var doubt error // of the first try that may have been carried out
 	for isFirst := true; ; isFirst = false {
-		s, err := t.snaps.await(r.Context(), time.Until(give), func(s *snapshot) bool { return s.dc != "" })
+		s, err := t.snaps.await(r.Context(), timeLeft(), func(s *snapshot) bool { return s.dc != "" })
 		if err != nil {
 			return zero, cmp.Or(unanswered(doubt), explainMissingDC(err))
 		}
@@ -89,7 +101,7 @@ func runOnDC[T any](t toDC, r *http.Request, body any, here func(context.Context
 		case end == unknown && doubt == nil:
 			doubt, give, t.request.repeated = err, time.Now().Add(dcWait), true // only the next DC can tell
 		}
-		if time.Now().After(give) || r.Context().Err() != nil {
+		if timeLeft() < 0 || r.Context().Err() != nil {
 			if doubt != nil {
 				err = unanswered(doubt)
 			}

@@ -48,19 +48,23 @@ func TestChange_DoesNotWaitForADCThatIsLost(t *testing.T) {
 }
 
 func TestRunOnDC_WaitsForTheElectionAfterAPause(t *testing.T) {
-	for election, succeeds := range map[time.Duration]bool{dcWait / 2: true, 2 * dcWait: false} {
+	for _, c := range []struct {
+		election time.Duration
+		query    string
+		succeeds bool
+	}{{dcWait / 2, "", true}, {2 * dcWait, "", false}, {2 * dcWait, api.CIBParamWait + "=50000", true}} {
 		synctest.Test(t, func(t *testing.T) {
 			dc, resumed := toDC{snaps: new(snapshots)}, time.Now().Add(2*dcWait)
 			dc.snaps.latest.Store(&snapshot{dc: "n1", leads: true})
-			request := httptest.NewRequest(http.MethodPost, "/", nil)
+			request := httptest.NewRequest(http.MethodPost, "/?"+c.query, nil)
 			_, err := runOnDC(dc, request, nil, func(context.Context) (noReply, error) {
-				if <-time.After(time.Until(resumed)); time.Since(resumed) < election {
+				if <-time.After(time.Until(resumed)); time.Since(resumed) < c.election {
 					return noReply{}, &store.NotLeader{}
 				}
 				return noReply{}, nil
 			})
-			if (err == nil) != succeeds {
-				t.Errorf("with an election of %s: %v", election, err)
+			if (err == nil) != c.succeeds {
+				t.Errorf("%+v: %v", c, err)
 			}
 		})
 	}

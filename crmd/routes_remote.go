@@ -192,7 +192,7 @@ func (x remoteRoutes) commitTrusted(r *http.Request, req api.CIBRequest) (api.CI
 	}
 	cmd.Origin, cmd.Now = x.node, time.Now().Unix()
 	// The query is forwarded, and its other parameters are not for a remote node to set.
-	r.URL.RawQuery = url.Values{api.CIBParamFenceWait: r.URL.Query()[api.CIBParamFenceWait]}.Encode()
+	r.URL.RawQuery = url.Values{api.CIBParamWait: r.URL.Query()[api.CIBParamWait]}.Encode()
 	reply, err := writeOnDC(x.dc, r, req, write[api.CIBReply]{
 		commit: func(ctx context.Context, request string) (api.CIBReply, error) { return x.write(ctx, cmd, request) },
 		replay: func(version string) api.CIBReply { return api.CIBReply{Version: version} }})

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
-// limitAgentWait returns how long a resource agent's write may wait for a fence: until half of the operation's timeout
+// limitAgentWait returns how long an agent's write may wait for a fence or a DC: until half of the operation's timeout
 // has passed, however many writes it makes. Agents ignore a failed write, but a timeout would restart their service.
 // timeoutMs is from the environment, and isAgent is false without one.
 func limitAgentWait(timeoutMs string) (limit time.Duration, isAgent bool) {

@@ -40,7 +40,7 @@ func (l *live) do(ctx context.Context, cmd cib.Command) (Result, error) {
 	if cmd.Op == cib.OpQuery {
 		path += "?" + api.CIBParamRaw + "=1"
 	} else if limit, isAgent := limitAgentWait(l.agentTimeout); isAgent {
-		path += fmt.Sprintf("?%s=%d", api.CIBParamFenceWait, limit.Milliseconds())
+		path += fmt.Sprintf("?%s=%d", api.CIBParamWait, limit.Milliseconds())
 	}
 	if err := l.client.CallRaw(ctx, http.MethodPost, path, req, &reply, &reply.XML); err != nil {
 		return Result{}, explain(cmd, err)
