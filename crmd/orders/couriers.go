@@ -200,13 +200,14 @@ func (k *courier) await(ctx context.Context, deadline time.Time) Input {
 func (c *Couriers) call(ctx context.Context, client *ipc.Client, call Call) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if call.Orders != nil {
-		return client.Call(ctx, http.MethodPost, PathOrders, Request{*call.Orders, call.Context}, nil)
-	}
 	if call.AllAttributes {
 		if call.Entries, err = c.cfg.Attrs(ctx); err != nil {
 			return err
 		}
+		call.Context.Attributes = call.Entries
+	}
+	if call.Orders != nil {
+		return client.Call(ctx, http.MethodPost, PathOrders, Request{*call.Orders, call.Context}, nil)
 	}
 	return client.Call(ctx, http.MethodPost, PathAttrs, call.Entries, nil)
 }

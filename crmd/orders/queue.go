@@ -18,6 +18,8 @@ type Queue struct {
 	retryAt time.Time
 	// resyncAt is when all attributes are sent, because some were lost; zero if none were.
 	resyncAt time.Time
+	// isReachable says that a call has succeeded since attributes were lost, so the resync need not wait.
+	isReachable bool
 }
 
 // Parcel has either actions for one session of the member's crmd, or attributes.
@@ -47,7 +49,7 @@ type (
 type Output interface{ output() }
 
 type (
-	// Call sends a parcel or, with AllAttributes, every attribute. No other Call comes before its Ended.
+	// Call sends a parcel, and with AllAttributes every attribute. No other Call comes before its Ended.
 	Call struct {
 		Parcel
 		AllAttributes bool
@@ -105,9 +107,11 @@ func (q *Queue) Len() int { return len(q.waiting) }
 
 func (q *Queue) end(now time.Time, in Ended) (out []Output) {
 	switch call := q.current; {
-	case call == nil, in.Err == nil:
+	case call == nil:
+	case in.Err == nil:
+		q.isReachable = true
 	case call.Orders == nil:
-		q.resyncAt = now.Add(attrsRetry)
+		q.resyncAt, q.isReachable = now.Add(attrsRetry), false
 	case !in.Refused && q.tries < orderTries:
 		q.retryAt = now.Add(orderRetry)
 		return nil
@@ -124,14 +128,16 @@ func (q *Queue) next(now time.Time) *Call {
 	for len(q.waiting) > 0 && q.waiting[0].Orders == nil && !q.resyncAt.IsZero() {
 		q.waiting = q.waiting[1:] // the resync contains it
 	}
-	if len(q.waiting) == 0 {
-		if q.resyncAt.IsZero() || now.Before(q.resyncAt) {
-			return nil
-		}
+	needsResync := !q.resyncAt.IsZero()
+	if needsResync && (q.isReachable || len(q.waiting) == 0 && !now.Before(q.resyncAt)) {
 		q.resyncAt = time.Time{}
 		return &Call{AllAttributes: true}
 	}
-	call := Call{Parcel: q.waiting[0]}
+	if len(q.waiting) == 0 {
+		return nil
+	}
+	// Actions do not wait for a resync, but their agents need the attributes. It follows anyway, for an older version.
+	call := Call{Parcel: q.waiting[0], AllAttributes: needsResync}
 	if q.waiting = q.waiting[1:]; call.Orders == nil {
 		call.Entries = slices.Clip(call.Entries) // other members' queues have the same slice
 		for len(q.waiting) > 0 && q.waiting[0].Orders == nil && len(call.Entries) < maxBatch {

@@ -25,7 +25,7 @@ func TestQueue_KeepsTheOrderAndRetries(t *testing.T) {
 		{Put{[]Parcel{action("s", "a"), action("s", "b"), attribute, action("s", "c"), attribute, action("t", "d")}},
 			"ab"},
 		{Put{}, ""}, {timeout, ""}, {Wake{}, "ab"}, {timeout, ""}, {Wake{}, "ab"}, {timeout, "gone(s)attribute"},
-		{timeout, "c"}, {refusal, "gone(s)d"}, {Ended{}, ""}, {Wake{}, "all"}, {timeout, ""}, {Wake{}, "all"},
+		{timeout, "all+c"}, {refusal, "gone(s)all+d"}, {Ended{}, "all"}, {timeout, ""}, {Wake{}, "all"},
 		{Ended{}, ""}, {Put{[]Parcel{attribute}}, "attribute"},
 	} {
 		if step.in == (Wake{}) {
@@ -36,6 +36,8 @@ func TestQueue_KeepsTheOrderAndRetries(t *testing.T) {
 			switch call, isCall := o.(Call); {
 			case !isCall:
 				got += fmt.Sprintf("gone(%s)", o.(Gone).Session)
+			case call.AllAttributes && call.Orders != nil:
+				got += "all+" + call.Orders.Orders[0].Key
 			case call.AllAttributes:
 				got += "all"
 			case call.Orders == nil:

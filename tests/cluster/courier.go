@@ -92,6 +92,7 @@ func (d *crm) deliver(node string, k *courier, in orders.Input) {
 func (d *crm) callMember(node string, k *courier, call orders.Call) {
 	if call.AllAttributes {
 		call.Entries = d.machine.AllAttrs()
+		call.Context.Attributes = call.Entries
 	}
 	callCRM(d, node, func(o *crm, reply func(struct{}, error)) {
 		if call.Orders == nil {
