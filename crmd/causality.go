@@ -65,7 +65,7 @@ func (b *readBarrier) isActive(now time.Time, dc string) bool {
 // each of their reads would.
 func (c *causality) awaitStatus(ctx context.Context) {
 	c.awaitBarrier(ctx, func(s *snapshot, version cib.Version) bool {
-		return s.statusVersion.Compare(version) >= 0 || !isAgent(ctx)
+		return s.doc != nil && s.statusVersion.Compare(version) >= 0 || !isAgent(ctx)
 	})
 }
 
