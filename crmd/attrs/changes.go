@@ -24,7 +24,7 @@ type changeLog struct {
 	taken map[Channel]int // the count at each channel's last message
 }
 
-// add skips the cluster's internal attributes. No agent sets them, and some have their own rules for being repeated.
+// add skips all names that begin with #, because some of them have their own rules for being repeated.
 func (l *changeLog) add(e Entry) {
 	if !strings.HasPrefix(e.Name, "#") {
 		l.keys[l.count%maxChanges] = entryKey{e.Name, e.Node}
