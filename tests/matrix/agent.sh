@@ -18,7 +18,9 @@ read -r node </etc/hostname
 [ -d $dir ] || mkdir -p $dir
 [ "$op.${OCF_RESKEY_CRM_meta_interval:-0}" != monitor.0 ] || op=probe
 
-log() { [ "$op" = monitor ] || echo "$(date +%T.%3N) $node $type $op $*" >>/run/lab/operations; }
+# The date of busybox, in a bundle, has no milliseconds. A new process has them in /proc.
+now() { stat -Lc %y /proc/self | cut -c12-23; }
+log() { [ "$op" = monitor ] || echo "$(now) $node $type $op $*" >>/run/lab/operations; }
 is_running() { [ -s "$dir/$1" ] && read -r pid <"$dir/$1" && kill -0 "$pid" 2>/dev/null; }
 start_process() {
 	is_running "$1" || [ "$(setsid matrix-workload "$@" </dev/null 2>>/run/lab/operations & echo $! >"$dir/$1")" = ready ]

@@ -61,6 +61,7 @@ var causes = []struct{ prefix, names string }{
 	{"remote-pause", "node-down remote-daemon"},
 	{"remote-partition", "heartbeat.network"},
 	{"remote-kill", "remote-daemon"},
+	{"container", "agent node-down remote-daemon"},
 	{"connection-path", "connectivity"},
 	{"connection-disable", "asked"},
 	{"connection-delete", "asked unclean-boot"},

@@ -80,6 +80,10 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.cluster.sbd != noSBD && (strings.HasPrefix(c.state.name, "unclean") || c.state.name == "fence-broken"):
 		return false // there is no power switch to break
+	case c.event.has(needsBundle) && !c.cluster.bundle, c.cluster.bundle && peer:
+		return false
+	case c.cluster.bundle && c.event.variant == "-late-agents": // a container keeps the mount that hides them
+		return false
 	case c.cluster.unfencing && c.state.name == "fence-broken": // a node that boots may run nothing
 		return false
 	case c.event.family == "stop-failure" && c.state.name == "fence-broken": // only a fence recovers from that
@@ -111,7 +115,7 @@ func listCells(peer bool) []cell {
 // coverageClass names the group of cells of which the standard selection needs one.
 func (c cell) coverageClass() string {
 	switch {
-	case c.cluster.large && c.event.family != "link",
+	case c.cluster.large && c.event.family != "link" && !c.event.has(needsBundle),
 		c.cluster.remote && c.state.name != "healthy" && !c.event.has(onRemote):
 		return c.cluster.name + " " + c.state.name
 	case c.cluster.vm && !c.event.has(needsVM):

@@ -16,6 +16,8 @@ type cluster struct {
 	database bool
 	// vm adds a virtual machine on the owner. With remote, that is a guest node.
 	vm bool
+	// bundle runs the promotable service in a podman container on each node.
+	bundle bool
 	// large clusters get a smaller share of the standard selection.
 	large bool
 }
@@ -38,6 +40,8 @@ var clusters = []cluster{
 	{name: "postgres-links-three", nodes: 3, links: 2, database: true, large: true},
 	{name: "vm", nodes: 3, vm: true},
 	{name: "guest", nodes: 3, vm: true, remote: true},
+	{name: "bundle-two", nodes: 2, bundle: true, large: true},
+	{name: "bundle-three", nodes: 3, bundle: true, large: true},
 	{name: "five", nodes: 5, large: true},
 	{name: "eight", nodes: 8, large: true},
 }

@@ -36,6 +36,7 @@ const (
 	dataVolume                      // needs the database on a file system of its own
 	withoutSBD                      // would let every watchdog expire
 	needsVM                         // acts on the storage of the virtual machine
+	needsBundle                     // acts on a container
 	losesPower                      // is the failure that hcs doctor forecasts
 )
 
@@ -128,6 +129,11 @@ var events = append(expandTargets([]event{
 	{"database", "-renamed", renameDataDirectory, needsDatabase},
 	{"database", "-permissions", breakPermissions, needsDatabase},
 	{"database", "-replication-hang", hangReplication, needsDatabase | needsPair},
+	{"container", "-crash", crashContainer, needsBundle},
+	{"container", "-hang-3s", hangContainer(short), needsBundle},
+	{"container", "-hang-45s", hangContainer(3 * long), needsBundle},
+	{"container", "-firewall-3s", blockControlPort(short), needsBundle},
+	{"container", "-firewall-150s", blockControlPort(10 * long), needsBundle},
 	{"standby", "", enterStandby, 0},
 }), []event{
 	{"upgrade", "", upgradePackages, holdfastOnly},
@@ -171,6 +177,7 @@ var events = append(expandTargets([]event{
 	{"database", "-restart", restartDatabase, needsDatabase},
 	{"database", "-reinit", reinitReplica, needsDatabase | needsPair},
 	{"standby", "-revoked", revokeStandby, needsVM},
+	{"container", "-crash-all", crashAllContainers, needsBundle},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},
 	{"configure", "", changeParameter, 0},

@@ -21,7 +21,7 @@ var overlapDelays = []string{"100ms", "500ms", "1.2s", "2s", "3s", "5s", "7.5s",
 // overlappingFamilies have events that make no assumption about the rest of the cluster.
 var overlappingFamilies = strings.Fields(`kill-crmd kill-fenced kill-corosyncd restart-crmd restart-corosyncd
 	power pause partition hang network link arbiter restart-stack standby upgrade mutual-fence stop-failure remote
-	refresh cleanup configure database switchover`)
+	refresh cleanup configure database switchover container`)
 
 // overlapStates leave all nodes running, so that every event has a target.
 var overlapStates = []string{"healthy", "all-on-dc", "freeze", "slow-start", "slow-promote", "slow-stop", "slow-probe",

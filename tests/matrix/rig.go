@@ -55,6 +55,7 @@ type rig struct {
 
 	hasDatabase     bool
 	hasVM           bool
+	hasBundle       bool
 	isInMaintenance bool
 	isOwnerPending  bool
 	isFencingBroken bool

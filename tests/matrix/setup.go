@@ -63,6 +63,10 @@ func (r *rig) createMachines(c cell) {
 	o.Software, err = holdfast.Software()
 	r.must(err)
 	r.must(addWorkload(o.Software))
+	if c.cluster.bundle {
+		holdfast.AddPodman(o.Software)
+		o.Before = holdfast.PodmanBoot + "; " + o.Before
+	}
 	if c.cluster.qdevice {
 		o.Bare++
 		o.Sections += fmt.Sprintf("[quorum.device]\nmodel = \"net\"\n[quorum.device.net]\nhost = \"n%d\"\n", o.Nodes+1)
@@ -119,12 +123,13 @@ func (r *rig) formCluster(c cell) {
 	if c.cluster.unfencing {
 		devices = strings.Replace(devices, "<operations>", unfencingXML+"<operations>", 1)
 	}
-	var scores strings.Builder
-	for _, n := range r.nodes {
-		fmt.Fprintf(&scores, scoreXML, n.ID, n.Name)
+	primitive := fmt.Sprintf(promotableXML, monitorInterval.Milliseconds(), monitorInterval.Milliseconds()-500)
+	replicas := fmt.Sprintf(cloneXML, primitive)
+	if c.cluster.bundle {
+		replicas = r.prepareBundle(primitive)
 	}
-	r.mustRun(r.dc, "cibadmin --modify -o configuration -X '"+fmt.Sprintf(workloadXML, &scores, devices,
-		r.stack.addressAgent, r.lab.Net.Float(0), monitorInterval.Milliseconds(), monitorInterval.Milliseconds()-500,
+	r.mustRun(r.dc, "cibadmin --modify -o configuration -X '"+fmt.Sprintf(workloadXML, r.formatScores(r.owner), devices,
+		r.stack.addressAgent, r.lab.Net.Float(0), monitorInterval.Milliseconds(), replicas,
 		fmt.Sprintf(preferenceXML, r.owner.Name))+"'")
 	if c.cluster.vm {
 		r.createVM()
@@ -154,11 +159,11 @@ const unfencingXML = `<meta_attributes id="power-meta">
 <nvpair id="power-provides" name="provides" value="unfencing"/></meta_attributes>`
 
 const scoreXML = `<node id="%[1]d" uname="%[2]s"><instance_attributes id="nodes-%[1]d">
-<nvpair id="nodes-%[1]d-master-db" name="master-db" value="10"/></instance_attributes></node>`
+<nvpair id="nodes-%[1]d-master-db" name="master-db" value="%[3]d"/></instance_attributes></node>`
 
 // workloadXML starts app before its address. Were it the other way round, a running address would hold a half-stopped
 // app on its node and hide a double start.
-const workloadXML = `<configuration><nodes>%[1]s</nodes><resources>%[2]s
+const workloadXML = `<configuration>%[1]s<resources>%[2]s
 <group id="service">
  <primitive id="app" class="ocf" provider="lab" type="app">
   <operations><op id="app-monitor" name="monitor" interval="%[5]dms"/></operations></primitive>
@@ -166,21 +171,24 @@ const workloadXML = `<configuration><nodes>%[1]s</nodes><resources>%[2]s
   <instance_attributes id="vip-params"><nvpair id="vip-ip" name="ip" value="%[4]s"/></instance_attributes>
   <operations><op id="vip-monitor" name="monitor" interval="%[5]dms"/></operations></primitive>
 </group>
-<clone id="db-clone">
- <meta_attributes id="db-meta"><nvpair id="db-promotable" name="promotable" value="true"/></meta_attributes>
- <primitive id="db" class="ocf" provider="lab" type="db"><operations>
-  <op id="db-monitor" name="monitor" interval="%[5]dms"/>
-  <op id="db-monitor-promoted" name="monitor" interval="%[6]dms" role="Promoted"/></operations></primitive>
-</clone></resources>%[7]s
+%[6]s</resources>%[7]s
 <op_defaults><meta_attributes id="op-defaults"><nvpair id="op-timeout" name="timeout" value="60s"/></meta_attributes>
 </op_defaults></configuration>`
+
+const cloneXML = `<clone id="db-clone">
+<meta_attributes id="db-meta"><nvpair id="db-promotable" name="promotable" value="true"/></meta_attributes>%s</clone>`
+
+const promotableXML = `<primitive id="db" class="ocf" provider="lab" type="db"><operations>
+<op id="db-monitor" name="monitor" interval="%dms"/>
+<op id="db-monitor-promoted" name="monitor" interval="%dms" role="Promoted"/></operations></primitive>`
 
 const preferenceXML = `<constraints><rsc_location id="prefer-service" rsc="service" node="%[1]s" score="100"/>
 <rsc_location id="prefer-primary" rsc="db-clone" role="Promoted" node="%[1]s" score="100"/></constraints>`
 
 // preferNode asks the cluster to move the service and the primary.
 func (r *rig) preferNode(n *lab.Node) {
-	r.mustRun(r.dc, "cibadmin --modify -o constraints -X '"+fmt.Sprintf(preferenceXML, n.Name)+"'")
+	r.mustRun(r.dc, "cibadmin --modify -o configuration -X '<configuration>"+r.formatScores(n)+
+		fmt.Sprintf(preferenceXML, n.Name)+"</configuration>'")
 }
 
 func (r *rig) moveServices(n *lab.Node) {
