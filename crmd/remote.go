@@ -291,7 +291,8 @@ func (d *Daemon) wireRemoteNodes() {
 	r := &d.remotes
 	*r = remoteNodes{node: d.node, control: &d.control, reports: &d.reports, snaps: &d.snaps, tasks: &d.tasks,
 		client: d.peers.RelayClient, fencer: d.fencer, records: &d.records, causality: &d.causality}
-	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode}
+	r.containers = &container.Preparer{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "bundles"), Sign: d.signRemoteNode,
+		Log: d.log}
 	r.host = remotehost.New(remotehost.Config{Dir: filepath.Join(d.cfg.Dirs.Run, "crmd", "remote"),
 		Identity: d.identity.Identity, Sign: d.signRemoteNode, Resolve: d.resolveClusterNode,
 		Token:   func() time.Duration { return d.file.load().Totem.Effective() },

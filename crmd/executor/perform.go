@@ -99,6 +99,9 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 	if out.ExitReason == "" {
 		out.ExitReason = exitReason(string(x.Stderr))
 	}
+	if e.cfg.Verify != nil {
+		out = e.cfg.Verify(ctx, op, out)
+	}
 	return out, s
 }
 

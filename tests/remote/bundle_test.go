@@ -35,7 +35,7 @@ func startWithPodman(t *testing.T) *world {
 	return w
 }
 
-var promotedReplica = regexp.MustCompile(`db-bundle-(\d) .*\s Promoted (n\d)\n`)
+var promotedReplica = regexp.MustCompile(`db-bundle-(\d)\s.*\s Promoted (n\d)\n`)
 
 // awaitReplicas waits until so many replicas run, and the agent in one container says that it is promoted.
 func (w *world) awaitReplicas(count int) (container string, host *lab.Node) {
@@ -106,6 +106,38 @@ func TestBundle_RunsAPromotableServiceInAnImageWithoutClusterSoftware(t *testing
 	for _, n := range w.Nodes() {
 		w.awaitOutput(n, "echo containers: $(podman ps -q).", "containers: .")
 	}
+}
+
+// The podman agent takes a container in which /bin/true fails for stopped, and its stop then succeeds at once.
+func TestBundle_AsksTheKernelWhetherAContainerIsDown(t *testing.T) {
+	t.Parallel()
+	w := startWithPodman(t)
+	w.Modify("resources", fmt.Sprintf(`<resources><bundle id="db-bundle">
+<podman image="%s" replicas="1" promoted-max="1" network="host"/><network control-port="3121"/>
+<primitive id="db" class="ocf" provider="lab" type="service"/></bundle></resources>`, holdfast.Image))
+	container, host := w.awaitReplicas(1)
+	w.run(host, "podman run -d --net=none --name backup --volumes-from "+container+" "+holdfast.Image+" sleep 9999")
+	w.run(host, "podman exec "+container+
+		` sh -c 'rm /bin/true; printf "#!/bin/sh\nexit 255\n" >/bin/true; chmod +x /bin/true'`)
+	const listDaemons = "echo $(pgrep -x pacemaker-remot -r D,R,S)"
+	before := w.run(host, listDaemons)
+
+	w.run(host, "hcs resource refresh")
+	w.Idle()
+	if now := w.run(host, listDaemons); now == "" || now != before {
+		t.Errorf("the container's processes have changed from %q to %q", before, now)
+	}
+	if out := w.run(host, "crm_mon -1"); !promotedReplica.MatchString(out+"\n") || strings.Contains(out, "Failed") {
+		t.Errorf("after a refresh, crm_mon prints %s", out)
+	}
+
+	w.run(host, "hcs resource disable db-bundle --wait")
+	if left := w.run(host, listDaemons); left != "" {
+		t.Errorf("the processes %s have outlived the container's stop", left)
+	}
+	w.run(host, "podman exec backup true")
+	w.run(host, "hcs resource enable db-bundle")
+	w.awaitReplicas(1)
 }
 
 // guestState prints what the guest's agent has done, and the ID of its container.

@@ -5,6 +5,7 @@ package container
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -40,6 +41,7 @@ type Preparer struct {
 	// Dir has a directory for each running replica. A boot must empty it.
 	Dir  string
 	Sign func(node string, csrPEM []byte) (pki.Signed, error)
+	Log  *slog.Logger
 }
 
 // Hosts reports whether a remote node is a replica that this node has started.
@@ -48,13 +50,21 @@ func (p *Preparer) Hosts(node string) bool {
 	return err == nil
 }
 
-// Prepare returns the operation that the agent gets. Only the start of a replica with a resource inside is changed.
-func (p *Preparer) Prepare(op opqueue.Op) (opqueue.Op, error) {
+// findReplica returns the node in the container of an operation, or "" if that is no replica with a resource inside.
+func findReplica(op opqueue.Op) string {
 	name := replica.FindStringSubmatch(op.Rsc)
 	if name == nil || !remotelink.IsReplica(op.Provider, op.Params) {
+		return ""
+	}
+	return name[1] + "-" + name[2]
+}
+
+// Prepare returns the operation that the agent gets. Only the start of a replica with a resource inside is changed.
+func (p *Preparer) Prepare(op opqueue.Op) (opqueue.Op, error) {
+	node := findReplica(op)
+	if node == "" {
 		return op, nil
 	}
-	node := name[1] + "-" + name[2]
 	switch op.Task {
 	case "stop":
 		_ = os.RemoveAll(filepath.Join(p.Dir, node, "pki")) // the next start replaces it
