@@ -164,6 +164,8 @@ type Relations struct {
 	Forced []*graph.Action
 	// Migratable are the stops that move a healthy resource which allows live migration.
 	Migratable []*graph.Action
+	// BeforeSwitchover are the starts for which the plan leaves out a switchover. Each result needs a new plan.
+	BeforeSwitchover []*graph.Action
 	// HasDependents are the resources whose stop or demotion is ordered after an action of another resource.
 	HasDependents map[string]bool
 	// Reaches reports whether a component may have a resource on a remote node. nil means that every one may.

@@ -87,15 +87,7 @@ func (m *Machine) RunsElsewhere(rsc string) bool {
 
 // FindActiveElsewhere returns the resources that are active on any node but the given one.
 func FindActiveElsewhere(m *Machine, node string) map[string]bool {
-	active := make(map[string]bool)
-	for _, n := range m.cluster.Status.Nodes() {
-		if n.Key().Name != node {
-			for _, rsc := range n.ListActive() {
-				active[rsc] = true
-			}
-		}
-	}
-	return active
+	return m.cluster.Status.FindActiveExcept(node)
 }
 
 // Attrs answers queries.

@@ -32,13 +32,15 @@ func Schedule(doc *cibxml.Element, now time.Time) (p Plan) {
 	if err != nil {
 		return Plan{Err: err}
 	}
-	d := whatif.Plan(sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}, sched.Options{})
+	in := sched.Input{Doc: current, Now: now.Unix(), Zone: time.Local}
+	d, awaitedStarts := postponeSwitchovers(in, whatif.Plan(in, sched.Options{}))
 	m, r := d.Model, d.Result
 	p = Plan{Graph: executable(r), Notes: account.Changes(r), Changes: changesOf(r), Banned: bannedBy(r)}
 	p.Load, p.Managed, p.Unmanaged = computeLoad(r, current, now), managedBy(r), listUnmanagedNodes(r)
 	p.Excluded, p.Instances = d.Excludes, instancesIn(r)
 	p.Duplicates, p.FenceReasons = findDuplicates(m), fenceReasons(r)
 	p.RemoteNodes, p.LeaseSteps, p.Relations = listRemoteNodes(r), listLeaseSteps(d), findRelations(r, p.Graph)
+	p.Relations.BeforeSwitchover = pickActions(p.Graph, awaitedStarts)
 	p.LeavesInactive, p.IsGain = leavesInactive(r), isGain(p.Graph)
 	for _, w := range d.Withheld {
 		p.Notes = append(p.Notes, api.Note{Subject: w.ID, Stage: "order", Why: w.Why()})

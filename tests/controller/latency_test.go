@@ -35,6 +35,8 @@ type slowCluster struct {
 	checkDrained func(node string)
 	// lost is the node that has left the membership, until it has been fenced and has booted.
 	lost api.Member
+	// downtime is how long a fenced node takes to boot.
+	downtime time.Duration
 	// mayFence are the nodes on which a stop has failed.
 	mayFence map[string]bool
 	// leaving is the node that is shutting down, until it has booted.
@@ -288,7 +290,7 @@ func (c *slowCluster) reboot() {
 	node := c.lost.Name
 	c.powerOff(node)
 	c.nodes[node], c.workers[node] = newSlowNode(), worker.New(node, newUUID(), 2)
-	c.boot(0)
+	c.boot(c.downtime)
 }
 
 func (c *slowCluster) boot(downtime time.Duration) {

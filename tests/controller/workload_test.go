@@ -32,6 +32,11 @@ var workloads = map[string]workload{
 		followPrimary("g") + `</constraints>`, map[string]int{"db": 3, "fs": 1, "app": 1}},
 	"stack": {`<resources>` + storageClone + `{vm}</resources><constraints>` + followStorage("vm") + `</constraints>`,
 		map[string]int{"san": 3, "vm": 1}},
+	"served": {`<resources>` + storageClone + `<group id="g">{fs}{app}</group></resources><constraints>` +
+		followStorage("g") + `</constraints>`, map[string]int{"san": 3, "fs": 1, "app": 1}},
+	"lb": {`<resources><clone id="proxies">{proxy}</clone>{vip}</resources><constraints>
+		<rsc_colocation id="c" rsc="vip" with-rsc="proxies" score="INFINITY"/></constraints>`,
+		map[string]int{"proxy": 3, "vip": 1}},
 	"nfs": {`<resources>{nfs}{vm}</resources><constraints><rsc_order id="o" first="nfs" then="vm"/></constraints>`,
 		map[string]int{"nfs": 1, "vm": 1}},
 	"chain": {`<resources>{nfs}<group id="g">{fs}{app}</group></resources><constraints>

@@ -11,17 +11,16 @@ func (d *Doubts) findChangingClones() {
 	if len(d.plan.Migratable) == 0 {
 		return
 	}
-	type cloneTask struct{ resource, task string }
-	planned := map[cloneTask]bool{}
+	planned := map[resourceTask]bool{}
 	for _, s := range d.plan.graph.Synapses {
 		if a := s.Action; a.Kind == graph.Resource && (a.Task == "start" || a.Task == "stop") && a.Meta("clone") != "" {
-			planned[cloneTask{livestatus.TrimInstance(a.Resource.ID), a.Task}] = true
+			planned[resourceTask{livestatus.TrimInstance(a.Resource.ID), a.Task}] = true
 		}
 	}
-	changing, opposite := map[string]bool{}, map[string]string{"start": "stop", "stop": "start"}
+	changing := map[string]bool{}
 	for a := range d.from.Flights.All() {
 		id := livestatus.TrimInstance(a.Order.Rsc)
-		if d.plan.HasDependents[id] && planned[cloneTask{id, opposite[a.Task]}] {
+		if d.plan.HasDependents[id] && planned[resourceTask{id, oppositeTasks[a.Task]}] {
 			changing[d.plan.componentOf(id)], d.resolving[a.Work] = true, true
 		}
 	}

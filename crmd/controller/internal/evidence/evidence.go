@@ -29,6 +29,8 @@ type Sources struct {
 	Migrations *migration.Machine
 	Histories  *ophistory.Machine
 	Remotes    *remote.Machine
+	// HasDuplicates is set if a resource is active or promoted on more nodes than allowed.
+	HasDuplicates bool
 }
 
 // Doubts are what one plan does not know.
@@ -56,7 +58,7 @@ type Doubts struct {
 	resolving map[transition.Work]bool
 }
 
-// Find collects the doubts about a plan, and orders the actions of its graph after the probes that resolve them.
+// Find collects the doubts about a plan, and orders the actions of its graph after those that resolve them.
 func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 	d := &Doubts{from: from, Silent: from.Members.ListSilent(), Awaited: from.Remotes.ListDoubtful(remote.Awaited),
 		awaits: make(map[string]bool), nodes: make(map[string]bool),
@@ -81,6 +83,10 @@ func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 	d.findOverlookedPromotions()
 	d.findChangingClones()
 	d.findMigrations()
+	for _, start := range relations.BeforeSwitchover {
+		d.resolving[transition.WorkOf(start)] = true
+	}
+	d.orderMovesAfterCloneStarts()
 	d.orderAfterProbes()
 	return d
 }

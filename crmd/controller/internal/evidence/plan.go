@@ -15,12 +15,13 @@ import (
 
 // Relations say which of a plan's decisions depend on the state of which resources. See controller.Relations.
 type Relations struct {
-	Components    map[string]string
-	Rebalanced    map[string]bool
-	Forced        []*graph.Action
-	Migratable    []*graph.Action
-	HasDependents map[string]bool
-	Reaches       func(component, node string) bool
+	Components       map[string]string
+	Rebalanced       map[string]bool
+	Forced           []*graph.Action
+	Migratable       []*graph.Action
+	BeforeSwitchover []*graph.Action
+	HasDependents    map[string]bool
+	Reaches          func(component, node string) bool
 }
 
 // reaches reports whether the state of a remote node can matter to a resource.
@@ -80,7 +81,7 @@ func newPlan(g *graph.Graph, relations Relations, isReachable func(node string) 
 	}
 	independent := make(map[int]bool)
 	for _, a := range probes {
-		if isReachable(a.Node) && p.isIndependent(a, independent) {
+		if isReachable(a.Node) && p.isIndependent(a, isBeyondProbing, independent) {
 			p.probes[placeOf(a)] = a
 		}
 	}
@@ -89,15 +90,17 @@ func newPlan(g *graph.Graph, relations Relations, isReachable func(node string) 
 
 func placeOf(a *graph.Action) lrm.Place { return lrm.Place{Node: a.Node, Resource: a.Resource.ID} }
 
-// isIndependent reports whether an action can end before any resource has changed its state.
-func (p *plan) isIndependent(a *graph.Action, known map[int]bool) bool {
+func isBeyondProbing(a *graph.Action) bool { return a.Kind == graph.Resource && !ophistory.IsProbe(a) }
+
+// isIndependent reports whether an action can end without any action of some kind.
+func (p *plan) isIndependent(a *graph.Action, of func(*graph.Action) bool, known map[int]bool) bool {
 	if answer, visited := known[a.ID]; visited {
 		return answer
 	}
 	known[a.ID] = false // the answer in a cycle
 	s := p.synapses[a.ID]
-	known[a.ID] = s != nil && (a.Kind != graph.Resource || ophistory.IsProbe(a)) &&
-		!slices.ContainsFunc(s.Inputs, func(input *graph.Action) bool { return !p.isIndependent(input, known) })
+	known[a.ID] = s != nil && !of(a) &&
+		!slices.ContainsFunc(s.Inputs, func(input *graph.Action) bool { return !p.isIndependent(input, of, known) })
 	return known[a.ID]
 }
 
@@ -121,10 +124,10 @@ func (d *Doubts) stopWaits(a *graph.Action) bool {
 			d.from.Cluster.View.Quorum.Quorate
 }
 
-// barrier is a set of probes that actions wait for.
+// barrier is a set of actions that others wait for.
 type barrier struct {
-	probes []*graph.Action
-	end    *graph.Action // nil until an action waits
+	actions []*graph.Action
+	end     *graph.Action // nil until an action waits
 }
 
 // barriers are indexed by a resource, a component or a node.
@@ -134,7 +137,7 @@ func (b barriers) add(key string, probe *graph.Action) {
 	if b[key] == nil {
 		b[key] = &barrier{}
 	}
-	b[key].probes = append(b[key].probes, probe)
+	b[key].actions = append(b[key].actions, probe)
 }
 
 // orderAfterProbes makes each action wait for the probes whose answers could make it wrong. An answer that the plan
@@ -143,7 +146,7 @@ func (d *Doubts) orderAfterProbes() {
 	p, all, byResource, byComponent, byNode := d.plan, &barrier{}, barriers{}, barriers{}, barriers{}
 	for _, s := range p.graph.Synapses {
 		if a := s.Action; a.Resource != nil && p.probes[placeOf(a)] == a {
-			all.probes = append(all.probes, a)
+			all.actions = append(all.actions, a)
 			byResource.add(livestatus.TrimInstance(a.Resource.ID), a)
 			byNode.add(a.Node, a)
 			byComponent.add(p.componentOf(a.Resource.ID), a)
@@ -168,18 +171,18 @@ func (d *Doubts) orderAfterProbes() {
 	}
 }
 
-// orderAfter adds one input, however many probes there are, so that the graph grows linearly.
+// orderAfter adds one input, however large the barrier is, so that the graph grows linearly.
 func (p *plan) orderAfter(s *graph.Synapse, b *barrier) {
 	switch {
-	case b == nil || len(b.probes) == 0:
+	case b == nil || len(b.actions) == 0:
 		return
-	case len(b.probes) == 1:
-		b.end = b.probes[0]
+	case len(b.actions) == 1:
+		b.end = b.actions[0]
 	case b.end == nil:
 		p.lastID++
-		b.end = &graph.Action{ID: p.lastID, Kind: graph.Pseudo, Task: "probed", Key: "probed"}
+		b.end = &graph.Action{ID: p.lastID, Kind: graph.Pseudo, Task: "barrier", Key: "barrier"}
 		p.graph.Synapses = append(p.graph.Synapses,
-			&graph.Synapse{ID: len(p.graph.Synapses), Action: b.end, Inputs: b.probes})
+			&graph.Synapse{ID: len(p.graph.Synapses), Action: b.end, Inputs: b.actions})
 	}
 	s.Inputs = append(slices.Clip(s.Inputs), b.end)
 }

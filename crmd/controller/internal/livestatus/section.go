@@ -160,3 +160,16 @@ func (s *Section) SetTickets(e *cibxml.Element) {
 		s.markChanged()
 	}
 }
+
+// FindActiveExcept returns the resources that are active on any node but the given one, which may be "".
+func (s *Section) FindActiveExcept(node string) map[string]bool {
+	active := make(map[string]bool)
+	for _, n := range s.Nodes() {
+		if n.Key().Name != node {
+			for _, rsc := range n.ListActive() {
+				active[rsc] = true
+			}
+		}
+	}
+	return active
+}

@@ -63,7 +63,12 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 	addMissingOrders(in.Graph)
 	bypassDeferredFences(in.Graph, m.defersFence)
 	t.doubts = evidence.Find(evidence.Sources{Cluster: c, Members: m.parts.Members, Flights: m.parts.Flights,
-		Migrations: m.parts.Migrations, Histories: m.parts.Histories, Remotes: m.parts.Remotes}, in.Graph, in.Relations)
+		Migrations: m.parts.Migrations, Histories: m.parts.Histories, Remotes: m.parts.Remotes,
+		HasDuplicates: len(in.Duplicates) > 0}, in.Graph, in.Relations)
+	if t.hasDeferred = len(in.Relations.BeforeSwitchover) > 0; t.hasDeferred {
+		m.out.Notef("deferred", c.Node, "transition %d defers a switchover until the clone's instances have started",
+			c.Transition)
+	}
 	t.hasSilentMembers, t.awaited = len(t.doubts.Silent) > 0, t.doubts.Awaited
 	t.unfenced = m.parts.Remotes.ListDoubtful(remote.Unfenced)
 	for _, s := range in.Graph.Synapses {
