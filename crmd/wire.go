@@ -183,7 +183,8 @@ func raftHeartbeat(f *config) time.Duration {
 func (d *Daemon) openExecutor() (err error) {
 	dirs, e := d.cfg.Dirs, d.cfg.Executor
 	e.Dirs, e.Report, e.Stonith, e.Log, e.Stopped = dirs, d.operations.ended, d.deviceCall, d.log, d.views.Stopped
-	e.Connect, e.Prepare, e.Verify = d.remotes.host.Perform, d.remotes.containers.Prepare, d.remotes.containers.Verify
+	e.Connect, e.Prepare = d.remotes.host.Perform, d.remotes.containers.Prepare
+	e.Supervise = d.remotes.containers.Supervise
 	if e.Systemd.Before == nil {
 		// Not crmd's own unit: its restart would wait for a slow start, and the node would be fenced for its silence.
 		e.Systemd.Before = []string{"holdfast.service"}

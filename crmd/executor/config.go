@@ -28,8 +28,8 @@ type Config struct {
 	Connect func(context.Context, Op) Outcome
 	// Prepare may change what an OCF agent gets. The result is reported for the operation as it was submitted.
 	Prepare func(Op) (Op, error)
-	// Verify may correct the outcome of an OCF agent. The operation lasts until it returns.
-	Verify func(context.Context, Op, Outcome) Outcome
+	// Supervise calls run, which runs an OCF agent, and may correct its outcome. The operation lasts until it returns.
+	Supervise func(ctx context.Context, op Op, run func() Outcome) Outcome
 	// Stopped reports whether this process was paused and does not yet know what was decided meanwhile. While it returns
 	// true, no operation starts; call Thaw when it has become false. nil means never.
 	Stopped func() bool

@@ -43,7 +43,7 @@ func (e *Executor) perform(ctx context.Context, op Op) (Outcome, remains) {
 	}
 	switch op.Class {
 	case "ocf":
-		return e.ocf(ctx, op)
+		return e.superviseOCF(ctx, op)
 	case "lsb":
 		return e.lsb(ctx, op)
 	case "systemd":
@@ -60,6 +60,17 @@ func (e *Executor) perform(ctx context.Context, op Op) (Outcome, remains) {
 			ExitReason: fmt.Sprintf("unknown resource class %q; use ocf, systemd, lsb, service or stonith",
 				op.Class)}, remains{}
 	}
+}
+
+func (e *Executor) superviseOCF(ctx context.Context, op Op) (out Outcome, left remains) {
+	if e.cfg.Supervise == nil {
+		return e.ocf(ctx, op)
+	}
+	out = e.cfg.Supervise(ctx, op, func() Outcome {
+		out, left = e.ocf(ctx, op)
+		return out
+	})
+	return out, left
 }
 
 func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
@@ -98,9 +109,6 @@ func (e *Executor) ocf(ctx context.Context, op Op) (Outcome, remains) {
 	}
 	if out.ExitReason == "" {
 		out.ExitReason = exitReason(string(x.Stderr))
-	}
-	if e.cfg.Verify != nil {
-		out = e.cfg.Verify(ctx, op, out)
 	}
 	return out, s
 }

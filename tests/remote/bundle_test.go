@@ -108,14 +108,33 @@ func TestBundle_RunsAPromotableServiceInAnImageWithoutClusterSoftware(t *testing
 	}
 }
 
+func (w *world) addSingleReplica() (container string, host *lab.Node) {
+	w.T.Helper()
+	w.Modify("resources", fmt.Sprintf(`<resources><bundle id="db-bundle">
+<podman image="%s" replicas="1" promoted-max="1" network="host"/><network control-port="3121"/>
+<primitive id="db" class="ocf" provider="lab" type="service"/></bundle></resources>`, holdfast.Image))
+	return w.awaitReplicas(1)
+}
+
+func TestBundle_FencesAHungReplicaWithoutWaitingForTheStopTimeout(t *testing.T) {
+	t.Parallel()
+	w := startWithPodman(t)
+	container, host := w.addSingleReplica()
+	w.run(host, "crm_attribute -t op_defaults -n timeout -v 1h")
+	id := "podman inspect -f '{{.Id}}' " + container
+	before := w.run(host, id)
+	w.run(host, "pkill -STOP -x pacemaker-remot; crm_resource --fail -r db-bundle-0 -N "+host.Name)
+	w.awaitOutput(host, id+" | grep -v "+before+" && echo replaced", "replaced")
+	if w.awaitReplicas(1); w.countFences(host.Name) > 0 {
+		t.Error("the replica's host was fenced")
+	}
+}
+
 // The podman agent takes a container in which /bin/true fails for stopped, and its stop then succeeds at once.
 func TestBundle_AsksTheKernelWhetherAContainerIsDown(t *testing.T) {
 	t.Parallel()
 	w := startWithPodman(t)
-	w.Modify("resources", fmt.Sprintf(`<resources><bundle id="db-bundle">
-<podman image="%s" replicas="1" promoted-max="1" network="host"/><network control-port="3121"/>
-<primitive id="db" class="ocf" provider="lab" type="service"/></bundle></resources>`, holdfast.Image))
-	container, host := w.awaitReplicas(1)
+	container, host := w.addSingleReplica()
 	w.run(host, "podman run -d --net=none --name backup --volumes-from "+container+" "+holdfast.Image+" sleep 9999")
 	w.run(host, "podman exec "+container+
 		` sh -c 'rm /bin/true; printf "#!/bin/sh\nexit 255\n" >/bin/true; chmod +x /bin/true'`)
