@@ -217,7 +217,7 @@ func notStarted(path string, err error) Outcome {
 		return Outcome{Status: lrm.NotInstalled, RC: lrm.RCNotInstalled, ExitReason: path + ": " + err.Error()}
 	}
 	var errno syscall.Errno
-	if !errors.As(err, &errno) {
+	if !errors.As(err, &errno) || errors.Is(err, ocfexec.ErrExhausted) {
 		return Outcome{Status: lrm.Error, RC: lrm.RCError, ExitReason: err.Error()}
 	}
 	reason := capital(errno.Error())

@@ -23,6 +23,10 @@ func (e *Executor) runAgent(ctx context.Context, op Op, c ocfexec.Command) (ocfe
 	}
 	for {
 		x, err := e.runner.Exec(ctx, c)
+		if err == nil && op.Task == "start" && x.Code != 0 && !x.TimedOut && !x.Cancelled {
+			// The exit code would mislead: a shell that cannot fork exits with "invalid parameter", at any step.
+			err = e.runner.DetectShortage()
+		}
 		if op.IntervalMs == 0 || !errors.Is(err, syscall.EMFILE) { // that limit is this daemon's own
 			return x, err
 		}

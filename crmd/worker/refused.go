@@ -41,8 +41,9 @@ type retryTimer struct {
 func (t *retryTimer) arm(r Result) {
 	t.deadline = 0
 	isMarked := r.Status == lrm.Done && slices.Contains(strings.Split(r.Output, "\n"), retryMarker)
-	lacksAgent := r.Status == lrm.NotInstalled || r.Status == lrm.Error && r.RC == lrm.RCNoPrivilege
-	t.isArmed = (isMarked || lacksAgent) && strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
+	// The agent could not be run, or was killed by a signal, which says nothing about the resource.
+	isHostFault := r.Status == lrm.NotInstalled || r.Status == lrm.Error
+	t.isArmed = (isMarked || isHostFault) && strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
 }
 
 // poll reports whether the timer has expired.

@@ -109,9 +109,12 @@ func TestTryAgain_RetryableStartsWithBackoff(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, later, onFail string
 		arrival              int64
+		status               lrm.Status
 		want                 []int64
 	}{
 		"marked":              {first: marked, later: marked, want: []int64{11, 32, 73, 154, 315, 616, 917}},
+		"execution error":     {status: lrm.Error, want: []int64{11, 32, 73, 154, 315, 616, 917}},
+		"timeout":             {first: marked, status: lrm.Timeout},
 		"unmarked":            {first: "ocf-exit-reason:ocf-retryable\n"},
 		"another cause later": {first: marked, want: []int64{11}},
 		"on-fail=standby":     {first: marked, later: marked, onFail: "standby"},
@@ -123,7 +126,12 @@ func TestTryAgain_RetryableStartsWithBackoff(t *testing.T) {
 			start := op(len(retries)+1, "start", 0)
 			start.Meta = map[string]string{"on_fail": c.onFail}
 			give(t, w, start)
-			w.Result(Result{Order: start, CallID: len(retries) + 1, RC: lrm.RCError, Output: output})
+			w.Result(Result{Order: start, CallID: len(retries) + 1, Status: c.status, RC: lrm.RCError, Output: output})
+			if c.status != lrm.Done { // without an answer, only a stop shows that nothing runs
+				stop := op(100+len(retries), "stop", 0)
+				give(t, w, stop)
+				w.Result(Result{Order: stop, CallID: len(retries) + 2})
+			}
 		}
 		fail(c.first)
 		for now := int64(1); now < 1000; now++ {

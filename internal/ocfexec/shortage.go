@@ -117,6 +117,18 @@ func (r *Runner) execWithHeadroom(ctx context.Context, c Command, isUrgent bool)
 	return x, err
 }
 
+// DetectShortage returns an ErrExhausted if the host lacks the headroom now. It explains the failure of a command that
+// cannot simply be repeated.
+func (r *Runner) DetectShortage() error {
+	err := r.checkHeadroom()
+	if err != nil {
+		err = fmt.Errorf("%w: %w", ErrExhausted, err)
+		r.isExhausted.Store(true)
+		r.noteShortage("an agent failed during a shortage", err)
+	}
+	return err
+}
+
 // checkHeadroom takes the headroom for a moment, which tests the PID limits and the commit limit, but not free memory.
 // Each process is killed immediately, and keeps its PID as a zombie.
 func (r *Runner) checkHeadroom() error {

@@ -102,3 +102,14 @@ func TestExec_RunsDespiteALastingShortage(t *testing.T) {
 		t.Errorf("an urgent command has the exit status %d", x.Code)
 	}
 }
+
+func TestDetectShortage_ReportsOnlyAPresentOne(t *testing.T) {
+	failHeadroomChecks(t, 1)
+	r := startRunner(t, "")
+	if err := r.DetectShortage(); !errors.Is(err, ErrExhausted) || r.Shortage() == nil {
+		t.Errorf("during the shortage: error %v, shortage %v", err, r.Shortage())
+	}
+	if err := r.DetectShortage(); err != nil {
+		t.Errorf("after the shortage: %v", err)
+	}
+}

@@ -36,3 +36,18 @@ func installAgentsLate(r *rig) {
 	r.mustRun(r.dc, "crm_resource --refresh -r app")
 	r.awaitIdle()
 }
+
+// startWithFewPIDs starts the application before any monitor has noticed a shortage.
+func startWithFewPIDs(r *rig, n *lab.Node) {
+	const setRole = "crm_resource -r service --meta -p target-role -v "
+	r.disrupt(r.lab.Nodes()...)
+	r.tryRun(n, setRole+"Stopped")
+	r.atRecovery(setRole + "Started")
+	r.sleep(time.Second)
+	r.background.Go(func() {
+		if r.idle(blip / 2) {
+			r.tryRun(n, setRole+"Started")
+		}
+	})
+	exhaustPIDs(2, long)(r, n)
+}

@@ -43,6 +43,7 @@ var causes = []struct{ prefix, names string }{
 	{"network-restart", "agent heartbeat.network"},
 	{"network-firewall", "crmd-unreachable"},
 	{"network", "heartbeat.network isolated"},
+	{"host-few-pids-start", "asked agent agents.shortage"},
 	{"host-no-pids", "agents.shortage"},
 	{"clock", "agent clock.jump"},
 	{"cleanup", "agent"},

@@ -98,6 +98,7 @@ var events = append(expandTargets([]event{
 	{"host", "-no-pids", exhaustPIDs(0, 2*long), 0},
 	{"host", "-no-pids-150s", exhaustPIDs(0, 10*long), 0},
 	{"host", "-few-pids", exhaustPIDs(2, 2*long), 0},
+	{"host", "-few-pids-start", startWithFewPIDs, 0},
 	{"host", "-memory", exhaustMemory, 0},
 	{"network", "-stale-flows", dropFlows, needsPair},
 	{"host", "-ports", exhaustPorts, needsPair},
