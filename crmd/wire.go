@@ -244,7 +244,7 @@ func (d *Daemon) wireHost(file *config) {
 	d.operations = operations{node: d.node, calls: d.calls, tasks: &d.tasks, worker: d.worker, confirm: late, exec: d.exec, started: d.started,
 		reports: &d.reports, host: &d.host, agents: d.agents, counts: &d.counts, incidents: &d.incidents, timeline: &d.timeline,
 		view: d.views.Load, leave: d.departure.inOrder, log: d.log}
-	d.arrivals = arrivals{inventory: d.cfg.Inventory, control: &d.control, worker: d.worker,
+	d.arrivals = arrivals{node: d.node, inventory: d.cfg.Inventory, control: &d.control, worker: d.worker,
 		act: d.operations.act, reports: &d.reports}
 	d.departure = departure{marker: d.cfg.Dirs.Left(), joined: d.cfg.Dirs.Joined(), client: d.peers.Client,
 		worker: d.worker, snaps: &d.snaps, mirrors: &d.mirrors, raft: &d.raft, corosync: d.corosync,

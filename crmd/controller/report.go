@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
@@ -78,16 +79,22 @@ func (m *Machine) CountPendingFences() (count int) {
 	return count
 }
 
-// RunsElsewhere reports whether a resource is active on another node than this one.
-func (m *Machine) RunsElsewhere(rsc string) bool {
-	return slices.ContainsFunc(m.cluster.Status.Nodes(), func(n *livestatus.Node) bool {
-		return n.Key().Name != m.cluster.Node && slices.Contains(n.ListActive(), rsc)
-	})
-}
+// RunsElsewhere reports whether a resource is active or starting on another node.
+func (m *Machine) RunsElsewhere(rsc string) bool { return FindActiveElsewhere(m, m.cluster.Node)[rsc] }
 
-// FindActiveElsewhere returns the resources that are active on any node but the given one.
+// FindActiveElsewhere returns the resources that are active or starting on any node but the given one. A retry there
+// would interrupt them.
 func FindActiveElsewhere(m *Machine, node string) map[string]bool {
-	return m.cluster.Status.FindActiveExcept(node)
+	active := m.cluster.Status.FindActiveExcept(node)
+	isInFlight := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
+	for _, n := range m.cluster.Status.Nodes() {
+		for _, r := range n.Resources() {
+			if n.Key().Name != node && r.HasOp(isInFlight) {
+				active[livestatus.TrimInstance(r.ID())] = true
+			}
+		}
+	}
+	return active
 }
 
 // Attrs answers queries.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crmd/controller"
 )
 
 const slowStart = 15 * time.Second
@@ -64,6 +66,20 @@ func TestFailback_DelaysNoForcedStop(t *testing.T) {
 		c.inject(c.pick("failure", "standby", "quorum"), service, node)
 		if c.run(slowStart); c.begun["stop"] == stops {
 			c.t.Fatalf("nothing was stopped on %s", node)
+		}
+	})
+}
+
+func TestFailback_NoRetryDuringAStartElsewhere(t *testing.T) {
+	runCrossings(t, "primitive", func(c *crossing) {
+		c.durations["start"], c.failNext = slowStart, "start"
+		c.defaults = ""
+		c.inject("port", "app", "")
+		c.await("start")
+		failed := c.where("app")[0]
+		c.await("start")
+		if c.run(slowStart / 2); !controller.FindActiveElsewhere(c.m, failed)["app"] {
+			c.t.Fatalf("%s may retry app, which is starting on %v", failed, c.where("app"))
 		}
 	})
 }
