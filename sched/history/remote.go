@@ -21,13 +21,16 @@ func (r *reader) restoreConnection(state *cibxml.Element) {
 // that cannot reach it. If another DC may have started resources there, it is fenced unless it can be connected and
 // asked.
 func (r *reader) applyReachability(n *model.Node) {
-	if !n.IsRemote() || n.Connection == nil {
+	if n.Connection == nil || !n.IsRemote() && !n.Connection.Bundled() {
 		return
 	}
 	for _, name := range strings.Fields(n.State.Get(lrm.AttrUnreachableFrom)) {
 		if host := r.m.NodeNamed(name); host != nil {
 			r.st.Ban(n.Connection, host)
 		}
+	}
+	if !n.IsRemote() {
+		return
 	}
 	st, connection := r.st.Node(n), r.st.Rsc(n.Connection)
 	if r.m.Options.Fencing && connection.Managed && !st.Online && !st.Unclean && !st.Maintenance &&

@@ -32,6 +32,7 @@ type Decision struct {
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
 //   - A promoted instance that is unmanaged, as on a node in maintenance, counts against promoted-max.
 //   - A promoted instance that an order constraint restarts is promoted again, and every promotion is monitored.
+//   - A bundle's promotion does not wait for a replica whose connection has already failed to start.
 //   - Without quorum, no stop waits for a resource on a lost node.
 func Plan(in sched.Input, opt sched.Options) *Decision {
 	in.Doc = upgrade.Readable(in.Doc)
@@ -60,6 +61,7 @@ func Plan(in sched.Input, opt sched.Options) *Decision {
 		in.Doc = overridden(in.Doc, ids, "allow-migrate", "false")
 		r = sched.Schedule(in, opt)
 	}
+	in, r = skipUnreachableReplicas(in, r, opt)
 	if overlooksPromotion(r) {
 		in.Doc = editPlanInput(in.Doc, func(p *lrm.PlanInput) { p.PinPromotedGroups, p.ReservePromotions = true, true })
 		r = sched.Schedule(in, opt)
