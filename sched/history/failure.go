@@ -232,7 +232,9 @@ func (p *progress) underWay(out *outcome) {
 		p.clearPastFailure()
 		p.st.Role = model.Promoted
 	case "stop":
-		p.clearPastFailure()
+		if !p.needsContainerRestart() {
+			p.clearPastFailure()
+		}
 		p.st.NoMigration = true
 		p.setActive()
 	case "demote":

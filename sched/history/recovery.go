@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/model"
@@ -52,6 +53,14 @@ func (p *progress) isRecovered(failure *model.Op) bool {
 		}
 		return o.Task != "monitor" && o.IntervalMs == 0 || o.RC == int(lrm.RCNotRunning) && !hasFailed(o)
 	})
+}
+
+// needsContainerRestart reports whether the last failure still requires a restart of the resource's container, of which
+// its own stop is only the first step. The stop that ends a live migration is no such step.
+func (p *progress) needsContainerRestart() bool {
+	at := slices.Index(p.sorted, p.lastFailure)
+	return p.onFail == model.FailRestartContainer && at >= 0 &&
+		!slices.ContainsFunc(p.sorted[at:], func(o *model.Op) bool { return strings.HasPrefix(o.Task, "migrate_") })
 }
 
 // hasFailed does not count a probe whose answer is only unexpected.

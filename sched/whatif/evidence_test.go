@@ -55,3 +55,35 @@ n2 db monitor 1 crm-debug-origin=`+lrm.OriginInconclusive+"\n"), sched.Options{}
 		}
 	}
 }
+
+func TestPlan_RestartsAFailedGuestWhoseConnectionIsAlreadyStopping(t *testing.T) {
+	const failure = "n1 g1 asyncmon 1"
+	for history, restarts := range map[string]bool{
+		failure: true,
+		"":      false,
+		failure + " " + lrm.AttrStoppedSince + "=true":                       false,
+		failure + "\nn1 g1 migrate_to 0 migrate_source=n1 migrate_target=n2": false,
+	} {
+		in := cluster(t, `The stop of the connection is in flight.
+
+-- nodes --
+n1
+n2
+g1 remote
+-- resources --
+<dummy id="vm" meta="remote-node=g1 resource-stickiness=1"/>
+-- history --
+n1 vm start
+n1 g1 start
+`+history+"\n")
+		stop := lrm.InFlight{Place: lrm.Place{Node: "n1", Resource: "g1"}, Task: "stop",
+			Key: lrm.Key{Transition: 99, UUID: "u"}}
+		status, known := in.Doc.Child("status"), lrm.PlanInput{InFlight: []lrm.InFlight{stop}}
+		in.Doc = in.Doc.WithChild(status, status.WithChild(nil, known.XML()))
+		g := whatif.Plan(in, sched.Options{}).Transition.Graph(0)
+		got := slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool { return s.Action.Key == "vm_stop_0" })
+		if got != restarts {
+			t.Errorf("after %q, the container is restarted: %t", history, got)
+		}
+	}
+}

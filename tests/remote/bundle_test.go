@@ -124,6 +124,7 @@ func TestBundle_FencesAHungReplicaWithoutWaitingForTheStopTimeout(t *testing.T) 
 	id := "podman inspect -f '{{.Id}}' " + container
 	before := w.run(host, id)
 	w.run(host, "pkill -STOP -x pacemaker-remot; crm_resource --fail -r db-bundle-0 -N "+host.Name)
+	w.run(host, "attrd_updater -n unrelated -U 1") // a new plan during the stop of the connection
 	w.awaitOutput(host, id+" | grep -v "+before+" && echo replaced", "replaced")
 	if w.awaitReplicas(1); w.countFences(host.Name) > 0 {
 		t.Error("the replica's host was fenced")
