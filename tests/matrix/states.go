@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
@@ -34,6 +35,7 @@ const (
 	longDwell = 25 * time.Second
 	// slowOperation is how long a slow agent continues after the event has begun.
 	slowOperation = 8 * time.Second
+	churnInterval = 400 * time.Millisecond
 )
 
 var states = []state{
@@ -52,6 +54,7 @@ var states = []state{
 	{name: "no-quorum", enter: loseQuorum, down: countHalf},
 	{name: "maintenance", enter: enterMaintenance, dwell: 2 * defaultDwell},
 	{name: "freeze", enter: freezeWithoutQuorum},
+	{name: "replanning", enter: churnAttributes, dwell: longDwell},
 	{name: "slow-start", enter: holdArrival("start")},
 	{name: "slow-promote", enter: holdArrival("promote")},
 	{name: "slow-stop", enter: holdStop},
@@ -187,6 +190,20 @@ func loseQuorum(r *rig) {
 
 // freezeWithoutQuorum leaves it to fencing to end the services of a minority.
 func freezeWithoutQuorum(r *rig) { r.mustRun(r.dc, "crm_attribute -n no-quorum-policy -v freeze") }
+
+// churnAttributes aborts every transition, as agents do that publish a replication lag.
+func churnAttributes(r *rig) {
+	var isOver atomic.Bool
+	r.atRepair(func() { isOver.Store(true) })
+	for _, n := range r.nodes {
+		r.background.Go(func() {
+			for i := 0; r.idle(churnInterval) && !isOver.Load(); i++ {
+				_, _ = r.runScript(n, fmt.Sprint("attrd_updater -n lag -U ", i), commandTimeout) // the node may be down
+			}
+		})
+	}
+	r.await("the attribute is set", func() bool { return r.tryRun(r.dc, "attrd_updater -Q -n lag") })
+}
 
 func enterMaintenance(r *rig) {
 	r.mustRun(r.dc, "crm_attribute -n maintenance-mode -v true")
