@@ -77,6 +77,7 @@ type synapse struct {
 	missing  int  // number of inputs that have not ended
 	failure  bool // an input failed, or exists only because another action failed
 	outdated bool // it must not start any more
+	deferred bool // because of Leave
 	began    time.Time
 	deadline time.Time
 	held     time.Time // since when only a limit keeps it from starting; zero when that is not so
@@ -97,6 +98,7 @@ type Engine struct {
 	dependents map[int][]*synapse // by input action: the synapses that wait for it
 	limits     Limits
 	refused    map[string]bool // resources that could not be started before
+	notified   map[Work]bool   // until the first step: see ReuseNotifications
 	abort      Abort
 	finished   bool
 

@@ -115,44 +115,6 @@ func ends(a *graph.Action) bool {
 	return a.Kind != graph.Pseudo && (a.Task == "stop" || a.Task == "demote")
 }
 
-// announced reports whether a notification is about actions that come next and that have all been started already.
-func (e *Engine) announced(s *synapse) bool {
-	a := s.Action
-	if a.Kind == graph.Pseudo || a.Task != graph.TaskNotify || a.Meta("notify_type") != "pre" {
-		return false
-	}
-	about, begun := a.Meta("notify_operation"), false
-	seen := make(map[int]bool)
-	for next := slices.Clone(e.dependents[a.ID]); len(next) > 0; {
-		d := next[len(next)-1]
-		next = next[:len(next)-1]
-		switch task := d.Action.Task; {
-		case seen[d.Action.ID] || task != about && task != "notified":
-		case d.Action.Kind == graph.Pseudo:
-			next = append(next, e.dependents[d.Action.ID]...)
-		case d.state != fired:
-			return false
-		default:
-			begun = true
-		}
-		seen[d.Action.ID] = true
-	}
-	return begun
-}
-
-// tooLate reports whether a notification would reach its instance only after a stop of it that is in flight.
-func (e *Engine) tooLate(s *synapse) bool {
-	a := s.Action
-	if a.Kind == graph.Pseudo || a.Task != graph.TaskNotify || a.Meta("notify_type") != "pre" {
-		return false
-	}
-	stops := slices.ContainsFunc(e.inFlight, func(x *synapse) bool {
-		b := x.Action
-		return b.Task == "stop" && b.Node == a.Node && b.Resource != nil && b.Resource.ID == a.Resource.ID
-	})
-	return stops && !e.begunAnew(s)
-}
-
 // Adopted lists the actions of the graph that were already in flight when the graph was started.
 func (e *Engine) Adopted() []*graph.Action { return e.Pending() }
 
@@ -164,7 +126,7 @@ func (e *Engine) Leave(outdated func(a *graph.Action) bool) {
 		a := s.Action
 		isDeferrable := a.Resource != nil || a.Task == graph.TaskShutdown || a.Task == graph.TaskFence
 		if s.state == waiting && a.Kind != graph.Pseudo && isDeferrable && outdated(a) {
-			s.outdated, e.hasOutdated = true, true
+			s.outdated, s.deferred, e.hasOutdated = true, true, true
 		}
 	}
 }

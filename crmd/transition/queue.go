@@ -85,13 +85,13 @@ func (e *Engine) enqueueReady(now time.Time) {
 	for i := 0; i < len(e.released); i++ { // confirm appends
 		switch s := e.released[i]; {
 		case !s.ready() || s.lane != nil:
-		case s.Action.Kind == graph.Pseudo:
+		case s.Action.Kind == graph.Pseudo, e.isReused(s.Action):
 			e.confirm(s)
 		case s.Priority >= e.abort.Priority:
 			e.enqueue(now, s)
 		}
 	}
-	e.released = nil
+	e.released, e.notified = nil, nil
 }
 
 func (e *Engine) enqueue(now time.Time, s *synapse) {

@@ -25,7 +25,7 @@ type slowCluster struct {
 	timers []simulatedTimer
 	// busy has the connections with a message in transit, and the scheduler while it runs.
 	busy map[string]bool
-	// durations are the least times that tasks take.
+	// durations are the least times that tasks and the scheduler take.
 	durations map[string]time.Duration
 	// beginAgent starts an operation, and returns the function that ends it.
 	beginAgent func(node string, op opqueue.Op) func() opqueue.Outcome
@@ -84,7 +84,7 @@ func (c *slowCluster) delay(atLeast time.Duration, fire func()) {
 func (c *slowCluster) occupy(channel string, deliver func()) {
 	if !c.busy[channel] {
 		c.busy[channel] = true
-		c.delay(0, func() {
+		c.delay(c.durations[channel], func() {
 			delete(c.busy, channel)
 			deliver()
 		})

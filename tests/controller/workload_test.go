@@ -98,6 +98,7 @@ type crossing struct {
 	failingProbe string
 
 	events []string
+	churns int // changes of an irrelevant attribute
 	// mayStop is set once an event has given a reason to stop or demote something.
 	mayStop bool
 }
@@ -238,7 +239,7 @@ func (c *crossing) checkNothingActive(node string) {
 func (c *crossing) checkSafety(node string, op opqueue.Op) {
 	switch isDown := op.Task == "stop" || op.Task == "demote"; {
 	case op.Class == "stonith":
-	case c.m.Status().Transition > 100:
+	case c.m.Status().Transition > 100+c.churns:
 		c.t.Fatalf("replanning loop: %s on %s", op.Key(), node)
 	case len(c.where(op.Rsc)) > c.instances[op.Rsc]:
 		c.t.Fatalf("double start: %s is active on %v", op.Rsc, c.where(op.Rsc))

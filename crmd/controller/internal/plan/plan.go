@@ -67,6 +67,8 @@ type Machine struct {
 	current  current
 	recheck  time.Time // when to plan although nothing has happened
 	followUp followUp
+	// lastEngine is that of the last transition, also after its end.
+	lastEngine *transition.Engine
 	// noLiveMigration is set for the plan after a dependency cycle, of which live migrations are the usual cause.
 	noLiveMigration bool
 	lastSize        int // the number of actions in the last transition that has ended

@@ -99,6 +99,8 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 		inFlight = append(inFlight, a.Work)
 	}
 	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
+	t.engine.ReuseNotifications(m.lastEngine)
+	m.lastEngine = t.engine
 	t.engine.Refused(attribute.FindFailedStarts(c.Status))
 	t.engine.Prioritize(m.recovery.includes)
 	m.out.Add(Loaded{t.engine.Adopted()})
