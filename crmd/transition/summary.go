@@ -47,6 +47,9 @@ func (e *Engine) Counts() Summary {
 	return s
 }
 
+// AbortReason says why the graph was aborted, "" if it was not.
+func (e *Engine) AbortReason() string { return e.abort.Reason }
+
 // Remaining is the number of actions that are in flight or may still start.
 func (e *Engine) Remaining() int {
 	if e.abort.Priority == 0 && !e.hasOutdated {

@@ -27,6 +27,8 @@ type slowCluster struct {
 	busy map[string]bool
 	// durations are the least times that tasks and the scheduler take.
 	durations map[string]time.Duration
+	// slowStarts are added to that, by resource.
+	slowStarts map[string]time.Duration
 	// beginAgent starts an operation, and returns the function that ends it.
 	beginAgent func(node string, op opqueue.Op) func() opqueue.Outcome
 	// powerOff ends everything that runs on a node.
@@ -194,8 +196,11 @@ func (c *slowCluster) execute(node string, in opqueue.Input) (isRefused bool) {
 		case opqueue.Refused:
 			isRefused = true
 		case opqueue.Begin:
-			end := c.beginAgent(node, o.Op)
-			c.delay(c.durations[o.Op.Task], func() {
+			end, duration := c.beginAgent(node, o.Op), c.durations[o.Op.Task]
+			if o.Op.Task == "start" {
+				duration += c.slowStarts[o.Op.Rsc]
+			}
+			c.delay(duration, func() {
 				if queue == c.nodes[node].queue {
 					c.execute(node, opqueue.Finished{Run: o.Run, Outcome: end()})
 				}

@@ -141,7 +141,7 @@ func (c *crossing) setScore(node string) {
 }
 
 func (c *crossing) endInstances(node string) {
-	for _, id := range append(slices.Collect(maps.Keys(c.instances)), "fence") {
+	for _, id := range append(slices.Collect(maps.Keys(c.instances)), "fence", slowResource) {
 		delete(c.active, id+"@"+node)
 		delete(c.promoted, id+"@"+node)
 		delete(c.params, id+"@"+node)
@@ -241,7 +241,7 @@ func (c *crossing) checkSafety(node string, op opqueue.Op) {
 	case op.Class == "stonith":
 	case c.m.Status().Transition > 100+c.churns:
 		c.t.Fatalf("replanning loop: %s on %s", op.Key(), node)
-	case len(c.where(op.Rsc)) > c.instances[op.Rsc]:
+	case len(c.where(op.Rsc)) > max(1, c.instances[op.Rsc]):
 		c.t.Fatalf("double start: %s is active on %v", op.Rsc, c.where(op.Rsc))
 	case len(c.promoted) > 1:
 		c.t.Fatalf("two primaries: %v", c.promoted)

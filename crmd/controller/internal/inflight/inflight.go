@@ -75,7 +75,7 @@ func (Prolong) input()  {}
 func (NodeLost) input() {}
 func (Stalled) input()  {}
 
-// Prolonged says that an action has a new timeout.
+// Prolonged says that an action has a new deadline.
 type Prolonged struct{}
 
 func (Launch) Effect()    {}
@@ -139,7 +139,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 			a.Since = time.Time{}
 		}
 	case Result:
-		m.judge(in)
+		m.judge(now, in)
 	case Expired:
 		m.expire(now, in.Action)
 	}
@@ -157,6 +157,9 @@ func (m *Machine) launch(in Launch) {
 	a := m.add(in.Action)
 	if m.members.Member(a.Node) != nil {
 		m.markPending(a)
+	}
+	if len(m.index[a.Node][a.Order.Rsc]) > 1 {
+		m.out.Add(Prolonged{})
 	}
 	m.out.Add(effect.Note{Kind: "op-start", Subject: a.Order.Rsc, Text: in.Text})
 	if in.Began != nil {
@@ -188,9 +191,9 @@ func (m *Machine) adopt(now time.Time, planned []*graph.Action) {
 		if p := byWork[a.Work]; p != nil {
 			a.ID, a.Transition = p.ID, m.c.Transition
 			a.Outdated = a.Order.Meta["migrate_target"] != p.Meta("migrate_target")
-			if a.Since.IsZero() {
-				a.Since = now
-			}
+		}
+		if a.Since.IsZero() {
+			a.Since = now
 		}
 	}
 }

@@ -44,7 +44,7 @@ type Judged struct {
 func (Landed) Effect() {}
 func (Judged) Effect() {}
 
-func (m *Machine) judge(in Result) {
+func (m *Machine) judge(now time.Time, in Result) {
 	ev, a := in.Event, m.actions[in.Event.Key]
 	if a != nil && (a.Node != in.Node || a.Task == graph.TaskFence) {
 		m.out.Warnf("protocol", in.Node, "ignored a result from %s for an action on %s", in.Node, a.Node)
@@ -61,6 +61,7 @@ func (m *Machine) judge(in Result) {
 			a.Order.Params = ev.Params
 		}
 		m.out.Add(Landed{a, ok})
+		m.restartTimeouts(now, a)
 		if a.Task == graph.TaskDelete { // its agent has changed: the new one must probe before anything starts
 			m.out.Add(effect.Replan{Reason: "Resource history deleted"}, effect.Abort{})
 		}

@@ -151,6 +151,8 @@ func (m *Machine) Deadline() (next time.Time) {
 		next = deadline.Earliest(next, m.wanted.awaitUntil)
 	case t.engine == nil:
 		next = deadline.Earliest(next, m.recheck, m.followUp.at, m.parts.Fences.RetryAt())
+	case t.hasFailed():
+		next = deadline.Earliest(next, m.parts.Fences.RetryAt())
 	case !t.abortedAt.IsZero():
 		next = deadline.Earliest(next, t.abortedAt.Add(m.abortWait))
 	}

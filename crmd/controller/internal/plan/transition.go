@@ -37,6 +37,11 @@ func (t *current) hasAction(matches func(*graph.Action) bool) bool {
 		slices.ContainsFunc(t.graph.Synapses, func(s *graph.Synapse) bool { return matches(s.Action) })
 }
 
+// hasFailed reports whether a failed action has aborted the running transition, and no new plan was requested.
+func (t *current) hasFailed() bool {
+	return t.engine != nil && t.abortedAt.IsZero() && t.engine.AbortReason() != ""
+}
+
 func (t *current) shutsDown(node string) bool {
 	return t.hasAction(func(a *graph.Action) bool { return a.Task == graph.TaskShutdown && a.Node == node })
 }
@@ -131,23 +136,33 @@ func (m *Machine) restoreTimeouts() {
 	m.prolongTimeouts()
 }
 
-// prolongTimeouts tells the engine of timeouts that are longer than the configured ones.
+// prolongTimeouts tells the engine of deadlines that are later than the configured timeouts imply.
 func (m *Machine) prolongTimeouts() {
 	for a := range m.parts.Flights.All() {
 		if m.current.engine != nil && a.BelongsTo(m.parts.Cluster.Transition) {
-			m.current.engine.Prolong(a.ID, a.Since.Add(time.Duration(a.Order.Timeout)*time.Millisecond))
+			m.current.engine.Prolong(a.ID, m.parts.Flights.FindDeadline(a))
 		}
 	}
 }
 
 func (m *Machine) advance(now time.Time) {
-	switch t := &m.current; {
-	case t.engine == nil:
-	case m.wanted.reason != "" && t.abortedAt.IsZero():
+	t := &m.current
+	if t.engine == nil {
+		return
+	}
+	if m.wanted.reason == "" || !t.abortedAt.IsZero() {
+		m.stepEngine(now, transition.SetLimits{Limits: m.Limits()})
+	}
+	if m.replanAfterFailure(now); m.wanted.reason != "" && t.abortedAt.IsZero() {
 		t.abortedAt = now
 		m.stepEngine(now, transition.Abort{Priority: graph.Infinity, Reason: m.wanted.reason})
-	default:
-		m.stepEngine(now, transition.SetLimits{Limits: m.Limits()})
+	}
+}
+
+// replanAfterFailure waits only for the backoff of a fence, and not for the transition's other actions.
+func (m *Machine) replanAfterFailure(now time.Time) {
+	if m.current.hasFailed() && !now.Before(m.parts.Fences.RetryAt()) {
+		m.replan(m.current.engine.AbortReason())
 	}
 }
 
@@ -221,14 +236,10 @@ func (m *Machine) finish(now time.Time, s transition.Summary) {
 	m.lastSize = len(t.graph.Synapses)
 	m.noLiveMigration = deadlocked && !converges && !m.noLiveMigration &&
 		t.hasAction(func(a *graph.Action) bool { return a.Task == "migrate_to" })
-	if fenceBackoff := !m.parts.Fences.RetryAt().IsZero(); !fenceBackoff {
-		if deadlocked && (m.noLiveMigration || converges) {
-			m.replan(reasonDeadlock)
-		}
-		if s.AbortPriority > 0 && t.abortedAt.IsZero() { // by a failed action
-			m.replan(s.Reason)
-		}
+	if deadlocked && (m.noLiveMigration || converges) && m.parts.Fences.RetryAt().IsZero() {
+		m.replan(reasonDeadlock)
 	}
+	m.replanAfterFailure(now)
 	if t.replanAfter == reasonProbed && !progressed { // at once, the same plan would come again
 		t.replanAfter, m.recheck = "", deadline.Earliest(m.recheck, now.Add(probeRetry))
 	}

@@ -1,0 +1,46 @@
+package controller_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// slowResource is unrelated to the workload. Its start outlasts the run, as a restore does, so no transition ends.
+const slowResource = "archive"
+
+func (c *crossing) beginSlowStart() {
+	c.xml = strings.Replace(c.xml, "</resources>", `<primitive id="`+slowResource+`" class="ocf" provider="test"
+		type="slow"><operations><op id="slow" name="start" interval="0" timeout="2h"/></operations></primitive>
+		</resources>`, 1)
+	c.slowStarts = map[string]time.Duration{slowResource: time.Hour}
+	c.defaults, c.retriesStarts = "", true // failures expire only between transitions
+	c.reconfigure()
+	c.await("start")
+}
+
+func TestSlowStart_DelaysNoUnrelatedRecovery(t *testing.T) {
+	// A node cannot leave during the start.
+	events := slices.DeleteFunc(slices.Clone(crossingEvents), func(e string) bool { return e == "shutdown" })
+	for workload := range workloads {
+		runCrossings(t, workload, func(c *crossing) {
+			c.beginSlowStart()
+			c.injectRandomEvents(events)
+		})
+	}
+}
+
+func TestSlowStart_DoesNotTimeOutTheStopBehindIt(t *testing.T) {
+	runCrossings(t, "primitive", func(c *crossing) {
+		c.beginSlowStart()
+		node := c.where(slowResource)[0]
+		c.durations["stop"] = 15 * time.Second
+		c.inject("standby", "", node)
+		c.run(5 * time.Minute)
+		c.inject(c.pick("takeover", "reconnect", "refresh", "reload"), "app", c.pick(hypervisorNames...))
+		if c.run(time.Hour); c.active[slowResource+"@"+node] {
+			c.t.Fatalf("it was not stopped on %s", node)
+		}
+	})
+}
