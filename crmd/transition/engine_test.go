@@ -266,6 +266,21 @@ func TestNew_WhatComesAfterAStopIsBegunAnew(t *testing.T) {
 	expect(t, "stopped", e.Step(start, Done{1, true}), "run 3") // the one on n2 is the same as before
 }
 
+func TestAdoptUndone_HoldsAStopUntilTheStartHasEnded(t *testing.T) {
+	for want, in := range map[string]Input{"run 1": Done{-1, true}, "Stopped": Done{-1, false},
+		"expired -1, Stopped": Wake{}} {
+		g := build(t, "1 stop n1", "2 start n1 <- 1")
+		for _, s := range g.Synapses {
+			s.Action.Resource = &graph.Primitive{ID: "d1"}
+		}
+		inFlight := []Work{ResourceWork("n1", "d1", "start", nil)}
+		e := New(g, Limits{}, inFlight, start)
+		e.AdoptUndone(inFlight, start)
+		expect(t, "begin", e.Step(start, Wake{}), "")
+		expect(t, "an hour later", e.Step(start.Add(time.Hour), in), want)
+	}
+}
+
 func TestLeave_StartsNothingOfWhatHasChanged(t *testing.T) {
 	g := build(t, "1 start n1", "2 start n1 <- 1", "3 start n1")
 	for _, s := range g.Synapses {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -81,6 +82,47 @@ func (e *Engine) adopt(inFlight []Work, now time.Time) {
 	}
 }
 
+// AdoptUndone makes a stop or demotion wait for the start or promotion in flight that it undoes, and adopts that. In
+// the node's queue, it could not be withdrawn if its cause ended first. Only a connection's stop cancels its start.
+// Call it before the first Step.
+func (e *Engine) AdoptUndone(inFlight []Work, now time.Time) {
+	unplanned := make(map[Work]bool)
+	for _, w := range inFlight {
+		unplanned[w] = true
+	}
+	for _, s := range e.inFlight {
+		delete(unplanned, WorkOf(s.Action))
+	}
+	added := make(map[Work]int)
+	for _, s := range e.synapses {
+		if s.state != waiting || !ends(s.Action) || s.Action.Resource == nil || ofDevice(s.Action) {
+			continue
+		}
+		for _, task := range []string{"start", "promote"} {
+			w := ResourceWork(s.Action.Node, s.Action.Resource.ID, task, nil)
+			if !unplanned[w] {
+				continue
+			}
+			if added[w] == 0 {
+				id := -1 - len(added) // the graph has no negative ones
+				first := &synapse{index: len(e.synapses),
+					Synapse: &graph.Synapse{Action: deriveAction(s.Action, id, task)}}
+				added[w], e.byAction[id], e.synapses = id, first, append(e.synapses, first)
+				e.begin(now, first)
+			}
+			s.missing++
+			e.dependents[added[w]] = append(e.dependents[added[w]], s)
+		}
+	}
+}
+
+// deriveAction returns another operation of the same instance. Its real timeout is set with Prolong.
+func deriveAction(from *graph.Action, id int, task string) *graph.Action {
+	a := *from
+	a.ID, a.Task, a.Key, a.InternalKey = id, task, lrm.OpKey(a.Resource.ID, task, 0), ""
+	return &a
+}
+
 // begunAnew reports whether an action comes after its resource was stopped on the same node. Work of the same name that is
 // in flight was then started before that stop, and is not this action's. Any other change of state also ends a monitor.
 func (e *Engine) begunAnew(s *synapse) bool {
@@ -115,7 +157,7 @@ func ends(a *graph.Action) bool {
 	return a.Kind != graph.Pseudo && (a.Task == "stop" || a.Task == "demote")
 }
 
-// Adopted lists the actions of the graph that were already in flight when the graph was started.
+// Adopted lists the actions that were already in flight when the graph was started, and that it waits for.
 func (e *Engine) Adopted() []*graph.Action { return e.Pending() }
 
 // Leave keeps actions of resources, fences and the shutdown of nodes from starting, because the graph was made without

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
 // A start takes its time. It was taken back, and the stop waits behind it, when another node becomes the DC and the resource is wanted
@@ -17,9 +18,16 @@ func TestTakeover_KnowsInWhichOrderItsPredecessorHasOrdered(t *testing.T) {
 	}
 	s := simulate(t, noResources)
 	s.lasts = func(o api.Order) bool { return o.Rsc == "a" && o.Task != "monitor" }
+	s.holds = func(_ string, o api.Order) bool { return o.Task == "start" && s.dc == "n1" }
 	s.configure(conf("Started"))
+	sent := s.late[0]
+	s.deliver(sent)
 	s.configure(conf("Stopped"))
 	s.pass(2 * time.Second)
+	key, _ := lrm.ParseKey(sent.Order.Key)
+	key.Action, key.Transition = 1, key.Transition+1
+	sent.Order.Task, sent.Order.Key = "stop", key.String() // as an older version queues it
+	s.deliver(sent)
 	if len(s.running) != 2 || s.running[0].order.Task != "start" || s.running[1].order.Task != "stop" {
 		t.Fatalf("got %+v, want a start and the stop behind it", s.running)
 	}

@@ -191,9 +191,9 @@ func (m *Machine) adopt(now time.Time, planned []*graph.Action) {
 		if p := byWork[a.Work]; p != nil {
 			a.ID, a.Transition = p.ID, m.c.Transition
 			a.Outdated = a.Order.Meta["migrate_target"] != p.Meta("migrate_target")
-		}
-		if a.Since.IsZero() {
-			a.Since = now
+			if a.Since.IsZero() {
+				a.Since = now
+			}
 		}
 	}
 }

@@ -104,6 +104,7 @@ func (m *Machine) load(now time.Time, in Scheduled) {
 		inFlight = append(inFlight, a.Work)
 	}
 	t.engine = transition.New(in.Graph, m.Limits(), inFlight, now)
+	t.engine.AdoptUndone(inFlight, now)
 	t.engine.ReuseNotifications(m.lastEngine)
 	m.lastEngine = t.engine
 	t.engine.Refused(attribute.FindFailedStarts(c.Status))
