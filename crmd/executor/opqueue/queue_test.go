@@ -283,6 +283,21 @@ func TestQueue_UnregisterLetsARunFinish(t *testing.T) {
 		"20 report 3 a_monitor_0 complete rc 7 first")
 }
 
+func TestQueue_StopKillsOnlyAProbeThatARefreshHasDiscarded(t *testing.T) {
+	for _, c := range []struct {
+		task, refreshed string
+		isKilled        bool
+	}{{"monitor", "a", true}, {"monitor", "b", false}, {"start", "a", false}} {
+		q, now := &Queue{}, time.Unix(1000, 0)
+		q.Step(now, Submit{op("a", c.task, 0)})
+		q.Step(now, Unregister{c.refreshed})
+		out := q.Step(now, Submit{op("a", "stop", 0)})
+		if slices.Contains(out, Output(Kill{Run: 1})) != c.isKilled {
+			t.Errorf("%+v: got %v", c, out)
+		}
+	}
+}
+
 // A start that cannot be killed may still mount the disk. So nothing may run beside it, and a stop that waits for it must
 // be reported as timed out.
 func TestQueue_HeldResourceTimesOutWhatWaits(t *testing.T) {

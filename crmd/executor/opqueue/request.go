@@ -19,7 +19,7 @@ func (q *Queue) submit(now time.Time, op Op) {
 	q.calls++
 	q.emit(Accepted{CallID: q.calls})
 	if op.Task == "stop" {
-		q.drop(now, r, func(o *operation) bool { return o.op.Recurring() || o.op.isConnecting() })
+		q.drop(now, r, func(o *operation) bool { return o.op.Recurring() || o.op.isConnecting() || o.isAbandoned() })
 	} else if op.EndsRecurring() {
 		q.withdraw(now, r, func(o *operation) bool { return o.op.Recurring() })
 	}
@@ -30,6 +30,9 @@ func (q *Queue) submit(now time.Time, op Op) {
 	r.queue = append(r.queue, &operation{op: op, callID: q.calls, asked: now,
 		notBefore: now.Add(time.Duration(op.StartDelayMs) * time.Millisecond)})
 }
+
+// isAbandoned reports whether a refresh has discarded a probe or notification. The DC no longer allows time for it.
+func (o *operation) isAbandoned() bool { return o.deleted && !o.op.EndsRecurring() }
 
 // merge turns an existing recurring operation into the requested one. It also makes the operation run now, so that the new
 // request gets a result.
