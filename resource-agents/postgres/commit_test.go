@@ -128,28 +128,22 @@ func TestSettled_OnlyWhenCommitsWait(t *testing.T) {
 // The others receive from the next primary before they are told to follow it, so that its first commits need not wait for that. They stay locked
 // for the old one, and do not stream from a server that is still a primary.
 func TestLock_ReceivesFromTheNextPrimary(t *testing.T) {
-	p := newPair(t)
-	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
-		if err := x.serve(ctx, "", ""); err != nil {
-			return err
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.powerOff(nodeA)
+	wantSource := func(want string) {
+		t.Helper()
+		c.notifyPromotion("pre", nodeB)
+		if got := readConninfoValue(c.ask(nodeC, "show primary_conninfo"), "host"); got != want {
+			t.Errorf("it receives from %q, want %q", got, want)
 		}
-		for next, want := range map[string]string{"standby 4 2 1 - - 0": "n2", "primary 0 2 1 - - 0": ""} {
-			x.stack = notes{"properties": `<nvpair name="replication-holdfast-test" value="4 n3 - 2 2 n1,n2,n3 ` +
-				x.dir().system() + `"/>`, "n2 replication-holdfast-test": next}
-			if err := x.election().lockNow(ctx, "n2"); err != nil {
-				return err
-			}
-			f, err := x.facts(ctx)
-			if err != nil || f.source != want {
-				t.Errorf("%s: it receives from %q, %v", next, f.source, err)
-			}
-			all, err := x.peers().members(ctx)
-			if m := x.supervisor().self(ctx, f, all); err != nil || m.Locked != 4 || m.Source != "" {
-				t.Errorf("%s: it is no longer locked: %+v, %v", next, m, err)
-			}
+		c.must(nodeC, "monitor")
+		if m := c.member(nodeC); m.Locked != c.record().Generation || m.Source != "" {
+			t.Errorf("it is no longer locked: %+v", m)
 		}
-		return nil
-	})
+	}
+	wantSource(nodeB)
+	c.ask(nodeB, "select pg_promote()")
+	wantSource("")
 }
 
 // The primary was lost while somebody loaded many rows. Nobody took over: the replica had been 20 MB behind for a moment, and did not count any more.
@@ -198,7 +192,7 @@ func TestLead_KeepsTheLogForThoseWhoAreAway(t *testing.T) {
 		x.stack = notes{}
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n2", Term: 1, Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}}
 		if err := x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1},
-			{Node: "n2", Dead: true}, {Node: "n3", Term: 1}}); err != nil {
+			{Node: "n2", Dead: true}, {Node: "n3", Term: 1}}, "n3"); err != nil {
 			return err
 		}
 		if got, err := x.sql(ctx, "select string_agg(slot_name, ' ' order by slot_name) from pg_replication_slots"); got != "holdfast_n2 holdfast_n3" {

@@ -167,6 +167,9 @@ func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.He
 	if h.Fallback, err = x.pg().updateConninfo(ctx, f); h.Fallback != "" {
 		h.Notes = append(h.Notes, "reaches "+f.source+" through "+h.Fallback+", because a cluster link is down")
 	}
+	if why := x.programs().explainMissingService(); why != "" {
+		h.Notes = append(h.Notes, "reconnects without checking the primary's WAL: "+why)
+	}
 	before := x.reports[x.node]
 	switch {
 	case f.streaming:

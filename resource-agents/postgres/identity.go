@@ -31,16 +31,25 @@ const (
 
 func (x programs) serviceFile() string { return x.call.StateFile(".pg_service.conf") }
 
-// writeServiceFile defines the service. The file replaces the user's own service file, so it contains that too.
+// readUserServices returns the user's own service file, and in it the settings of the service that conninfo names.
+// isComplete is false if that service is defined elsewhere.
+func (x programs) readUserServices() (file, settings string, isComplete bool) {
+	raw, _ := x.dir().readUserFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"),
+		x.home()+"/.pg_service.conf"))
+	name := readConninfoValue(x.call.Text("conninfo"), "service")
+	settings, isFound := findService(string(raw), name)
+	return string(raw), settings, isFound || name == ""
+}
+
+// writeServiceFile defines the service. It replaces the user's own service and service file, so it contains those too.
 // Only the check itself ends reconnectBlocked, unless the check is disabled.
 func (x programs) writeServiceFile(state reconnectState) error {
-	own, _ := x.dir().readUserFile(cmp.Or(lookupEnv(x.distributionEnv(), "PGSERVICEFILE"),
-		x.home()+"/.pg_service.conf"))
+	own, settings, _ := x.readUserServices()
 	old, _ := os.ReadFile(x.serviceFile())
 	if state != reconnectUnchecked {
 		state = cmp.Or(readReconnectState(bytes.NewReader(old)), state)
 	}
-	text := serviceHeader + string(state) + "\n" + string(own)
+	text := serviceHeader + string(state) + "\n" + settings + own
 	if text == string(old) { // a second read could see a newer result of the check, and undo it
 		return nil
 	}
@@ -52,6 +61,17 @@ func (x programs) hasServiceFile() bool {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", x.process().postmaster()))
 	return err == nil && bytes.Contains(raw, []byte("PGSERVICEFILE="+x.serviceFile()+"\x00")) &&
 		exists(x.serviceFile()) && x.mayEnter(filepath.Dir(x.serviceFile()))
+}
+
+// explainMissingService says why this replica cannot connect through the agent's service, "" if it can.
+func (x programs) explainMissingService() string {
+	if !x.hasServiceFile() {
+		return "the server does not use the agent's service file, as after a start by hand"
+	}
+	if _, _, isComplete := x.readUserServices(); !isComplete {
+		return "the service in conninfo is not in the service file of the user " + x.call.Text("user")
+	}
+	return ""
 }
 
 // mayEnter reports whether the server's user owns each directory of a path, or everybody may enter it.
@@ -72,7 +92,7 @@ func (x programs) primaryConninfo(node string) string {
 	if x.dir().major() >= 17 && !strings.Contains(text, "dbname=") { // for sync_replication_slots
 		text += " dbname=postgres"
 	}
-	if x.hasServiceFile() && !strings.Contains(text, "service=") {
+	if x.explainMissingService() == "" {
 		text += " service=" + serviceName
 	}
 	return text

@@ -20,6 +20,8 @@ type positionMarks struct {
 	Generation int               `json:"generation"`
 	Timeline   uint64            `json:"timeline"`
 	Positions  map[string]uint64 `json:"positions"` // by node
+	// Record is the newest record that the primary has flushed. Older agents and openGauss mark none.
+	Record walRecord `json:"record,omitzero"`
 }
 
 // noMarks is the text of marks that bind no member.
@@ -34,7 +36,9 @@ func (m *positionMarks) include(text string) {
 	if json.Unmarshal([]byte(text), &other) != nil || other.Generation != m.Generation {
 		return
 	}
-	m.Timeline = max(m.Timeline, other.Timeline)
+	if other.Timeline > m.Timeline || other.Timeline == m.Timeline && other.Record.end > m.Record.end {
+		m.Timeline, m.Record = other.Timeline, other.Record
+	}
 	for node, position := range other.Positions {
 		m.Positions[node] = max(m.Positions[node], position)
 	}
@@ -64,6 +68,9 @@ func (x watermarks) collectMarks(ctx context.Context) (marks positionMarks) {
 		}
 	}
 	marks.Positions[x.node] = own
+	if x.isPostgres() {
+		marks.Record = x.wal().listWAL().readRecordBefore(marks.Timeline, own)
+	}
 	return marks
 }
 
@@ -132,13 +139,13 @@ func (x peers) clearMarks(ctx context.Context, c configuration) error {
 	return err
 }
 
-// applyMarks raises the watermark to the position that the cluster has for this node.
+// applyMarks raises the watermark to the position that the cluster has for this node, and checks the marked record.
 func (x watermarks) applyMarks(ctx context.Context, c configuration) error {
 	marks := positionMarks{Positions: map[string]uint64{}}
 	err := x.readMarks(ctx, c, &marks)
 	mark := arbitration.Watermark{Generation: marks.Generation}
 	mark.Timeline, mark.Position = marks.Timeline, marks.Positions[x.node]
-	return errors.Join(err, x.raiseWatermark(mark))
+	return errors.Join(err, x.raiseWatermark(mark), x.checkMarkedRecord(c, marks))
 }
 
 // applyReplicaPositions raises the watermark of a restarted primary to what its replicas have received from it.

@@ -132,11 +132,11 @@ func (x election) lockNow(ctx context.Context, next string) error {
 	var f facts
 	var c configuration
 	var all []arbitration.Member
-	var hasConflict bool
+	var mayStream bool
 	err := together(
 		func() (err error) { f, err = x.engine.detach(ctx); return err },
 		func() error {
-			hasConflict = x.isPostgres() && next != x.node && x.wal().conflictsWithCandidate(ctx, next)
+			mayStream = x.isPostgres() && next != x.node && x.wal().mayStreamFromCandidate(ctx, next)
 			return nil
 		},
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
@@ -146,13 +146,13 @@ func (x election) lockNow(ctx context.Context, next string) error {
 	}
 	m, err := x.locked(ctx, f, c.record, all)
 	// Only a primary is certain to have the commits that a restored member lacks.
-	if err != nil || m.IsRestored() || hasConflict {
+	if err != nil || m.IsRestored() || !mayStream {
 		return err
 	}
 	if next == c.record.Primary { // its promotion may be in flight, and this lock would confirm its commits
 		return nil
 	}
-	if i := at(all, next); !x.engine.traits().relays || next == x.node || i < 0 || all[i].Primary || all[i].Dead {
+	if i := at(all, next); i < 0 || all[i].Primary || all[i].Dead {
 		return nil
 	}
 	return x.engine.receive(ctx, next)

@@ -50,7 +50,7 @@ func (x election) elect(ctx context.Context) error {
 	}
 	x.keep()
 	defer x.part()
-	var unreachable []string
+	var unreachable, sources []string
 	failedLocks := 0
 	arbiter := arbitration.New(patience)
 	why := "the cluster does not answer"
@@ -106,6 +106,8 @@ func (x election) elect(ctx context.Context) error {
 					if acted = true; err != nil {
 						x.call.Logf("%v", err)
 						unreachable = append(unreachable, o.From)
+					} else {
+						sources = append(sources, o.From)
 					}
 				case arbitration.Yield:
 					return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s", o.Why)
@@ -115,7 +117,7 @@ func (x election) elect(ctx context.Context) error {
 							return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 						}
 					}
-					return x.lead(ctx, c, in.Members)
+					return x.lead(ctx, c, in.Members, sources...)
 				}
 			}
 		}
@@ -195,12 +197,16 @@ func (x election) expected() []string {
 var errApart = errors.New("this node cannot fetch them")
 
 // lead records the next generation, and then takes writes. Before the first one is acknowledged, the rule for that is in force.
-func (x election) lead(ctx context.Context, c configuration, all []arbitration.Member) error {
+// sources are the members from which it has fetched WAL.
+func (x election) lead(ctx context.Context, c configuration, all []arbitration.Member, sources ...string) error {
 	m := all[at(all, x.node)]
 	old := c.record.Primary
-	if err := x.watermarks().checkCandidate(ctx, c.record, all); err != nil {
-		return errors.Join(ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err),
-			x.peers().publish(ctx, x.watermarks().readWatermark().Discount(m)))
+	if err := x.watermarks().checkCandidate(ctx, c, all, sources); err != nil {
+		failure := ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
+		if !errors.Is(err, errReverted) {
+			return failure
+		}
+		return errors.Join(failure, x.peers().publish(ctx, x.watermarks().readWatermark().Discount(m)))
 	}
 	next, undo, err := x.engine.prepare(c.record, m)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -169,9 +170,10 @@ func (c reconnectCheck) compare(ctx context.Context, wanted string) error {
 	if w.segmentStart(wanted) < w.floor(sample.start) { // it is replaying its own WAL, and does not connect yet
 		return nil
 	}
-	primary, err := identifyServer(ctx, c.query)
+	server := remoteServer{c.conninfo, c.runClient}
+	primary, err := server.identify(ctx)
 	for err != nil && time.Now().Before(c.retryUntil) && pause(ctx, restartPoll) == nil {
-		primary, err = identifyServer(ctx, c.query)
+		primary, err = server.identify(ctx)
 	}
 	if err != nil {
 		return err
@@ -179,10 +181,11 @@ func (c reconnectCheck) compare(ctx context.Context, wanted string) error {
 	return w.checkSource(ctx, fork{end.timeline, sample.end()}, primary)
 }
 
-// query connects with the settings and the environment of the WAL receiver, so it can log in whenever that can.
-func (c reconnectCheck) query(ctx context.Context, settings, statement string) (string, error) {
+// runClient uses the environment of the WAL receiver, so the program can log in whenever that can.
+func (c reconnectCheck) runClient(ctx context.Context, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	conninfo := c.conninfo + " target_session_attrs=any application_name=holdfast " + settings
-	return output(exec.CommandContext(ctx, c.psql, "-XAtqw", "-d", conninfo, "-c", statement))
+	cmd := exec.CommandContext(ctx, filepath.Dir(c.psql)+"/"+program, args...)
+	cmd.Env = append(os.Environ(), "LC_ALL=C")
+	return output(cmd)
 }

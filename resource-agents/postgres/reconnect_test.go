@@ -2,10 +2,15 @@ package postgres
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // breakStream terminates the WAL senders of nodeA, and waits for a new one without running any action.
@@ -32,6 +37,10 @@ func TestReconnect_NeedsNoAgentAndNoPrivilege(t *testing.T) {
 	c.params["replication_user"], c.params["conninfo"] = "streamer", `password='a\'b\\c'`
 	c.awaitAnswer(nodeA, "select usename from pg_stat_replication where state = 'streaming'", "streamer")
 	c.breakStream()
+	for _, writes := range []string{"select pg_switch_wal()", "insert into t values (2)"} {
+		c.ask(nodeA, writes)
+		c.breakStream()
+	}
 	if log := c.readLog(nodeB); strings.Contains(log, "cannot reconnect") {
 		t.Errorf("a check has failed:\n%s", log)
 	}
@@ -116,4 +125,44 @@ func TestReadPrimaryConninfo(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
+}
+
+// A comparison that failed counted as a match.
+func TestCompareWAL_FailsUnlessTheServerHasAnswered(t *testing.T) {
+	p := newServer(t, "5432", "", "--wal-segsize=1")
+	w, history := timelineFiles{&instance{data: p.own}}.listWAL(), []fork{{1, anyPosition}}
+	name := w.segmentName(1, w.readLastSample(history, anyPosition).start)
+	const terminated = "pg_receivewal: error: unexpected termination of replication stream: "
+	for failure, isMatch := range map[string]bool{
+		terminated + "FEHLER: das angeforderte WAL-Segment " + name + " wurde schon entfernt": true,
+		terminated + "server closed the connection unexpectedly":                              false,
+		`could not write 8192 bytes to WAL file "` + name + `": No space left on device`:      false,
+	} {
+		server := remoteServer{run: func(_ context.Context, _ string, args ...string) (string, error) {
+			if slices.Contains(args, "IDENTIFY_SYSTEM") {
+				return "7|1|1/0|", nil
+			}
+			return "", errors.New(failure)
+		}}
+		if err := w.compareWAL(t.Context(), history, history, server); (err == nil) != isMatch {
+			t.Errorf("%s: got %v", failure, err)
+		}
+	}
+	if left, _ := os.ReadDir(p.own + "/base/pgsql_tmp"); len(left) > 0 {
+		t.Errorf("temporary files are left: %v", left)
+	}
+}
+
+func TestReconnect_IsReportedAsUncheckedAfterAStartByHand(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	isReported := func() bool {
+		h := c.health(nodeB)
+		return h.Stream == arbitration.Streaming && strings.Contains(fmt.Sprint(h.Notes), "without checking")
+	}
+	if c.must(nodeB, "monitor"); isReported() {
+		t.Errorf("after a start by the agent: %q", c.health(nodeB).Notes)
+	}
+	c.stop(c.data(nodeB))
+	c.startOnAddress(nodeB)
+	c.await("it streams, with a note", isReported)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -90,16 +89,6 @@ func selectFallbacks(members []api.Member, links []api.LinkStatus) map[string]st
 		}
 	}
 	return fallbacks
-}
-
-// readConninfoValue returns the last value of a key, which is the one that libpq uses.
-func readConninfoValue(conninfo, key string) string {
-	for _, word := range slices.Backward(strings.Fields(conninfo)) {
-		if value, ok := strings.CutPrefix(word, key+"="); ok {
-			return value
-		}
-	}
-	return ""
 }
 
 // updateConninfo reconnects a replica to its source after a change of the route or a parameter, or a restart by hand.

@@ -66,11 +66,16 @@ func (x programs) remote(ctx context.Context, node, more string, statements ...s
 	for _, s := range statements {
 		args = append(args, "-c", s)
 	}
+	return x.runClient(ctx, node, "psql", args...)
+}
+
+// runClient runs a program that connects to the server of a node. It does not wait for a primary whose node has left.
+func (x programs) runClient(ctx context.Context, node, program string, args ...string) (string, error) {
 	if !x.reports[node].Primary {
-		return x.run(ctx, "psql", args...)
+		return x.run(ctx, program, args...)
 	}
 	return x.peers().runWhileMember(ctx, node, func(ctx context.Context) (string, error) {
-		return x.run(ctx, "psql", args...)
+		return x.run(ctx, program, args...)
 	})
 }
 
@@ -81,8 +86,10 @@ func (x programs) conninfo(node string) string {
 	if address := x.routes.findFallback(node); address != "" { // the name still counts for TLS and the password file
 		host += " hostaddr=" + address
 	}
+	// The agent chooses the server, and the check before a reconnect needs this key.
+	extra := removeConninfoKey(x.call.Text("conninfo"), "target_session_attrs")
 	return strings.TrimSpace(fmt.Sprintf("host=%s port=%s user=%s application_name=%s connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=3 %s",
-		host, x.call.Text("port"), x.call.Text("replication_user"), x.node, x.call.Text("conninfo")))
+		host, x.call.Text("port"), x.call.Text("replication_user"), x.node, extra))
 }
 
 // longestName is how many bytes a name may have in PostgreSQL.

@@ -3,6 +3,7 @@ package postgres
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -111,8 +112,10 @@ func (x postgreSQL) apart(ctx context.Context, f facts, term uint64, primary str
 	}
 	w := x.wal().listWAL()
 	if isChecked := f.streaming && f.source == primary; !isChecked {
-		if err := w.checkSource(ctx, fork{term, f.replayed}, source); err != nil {
+		if err := w.checkSource(ctx, fork{term, f.replayed}, source); errors.Is(err, errWALMismatch) {
 			return false, x.resyncer().adviseReinit(fmt.Errorf("%w; %w", err, errRetained))
+		} else if err != nil {
+			return false, err
 		}
 	}
 	if source.timeline <= 1 {

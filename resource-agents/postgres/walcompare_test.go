@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // The writes of a reverted primary. With the second, its position passes that of the replicas.
@@ -85,6 +87,18 @@ func (c *testCluster) wantFailoverWithRow() {
 	c.expect(nodeA, "select count(*) from t where n = 1", "0")
 }
 
+// wantStepDown expects the monitor of nodeA to fail, and the server to be ineligible after its recovery.
+func (c *testCluster) wantStepDown() {
+	c.t.Helper()
+	if err := c.try(nodeA, "monitor"); isWorking(err) {
+		c.t.Fatalf("it stays the primary with %v: %v", c.record(), err)
+	}
+	for _, action := range []string{"demote", "stop", "start"} {
+		c.must(nodeA, action)
+	}
+	c.wantNoPromotion(nodeA)
+}
+
 // The replicas reconnected, overwrote their WAL, and confirmed commits with their old positions.
 func TestResumedPrimary_LosesNoCommit(t *testing.T) {
 	for name, writes := range map[string]string{"behind": noWrites, "ahead": manyWrites} {
@@ -93,16 +107,41 @@ func TestResumedPrimary_LosesNoCommit(t *testing.T) {
 			c.commitAfterSnapshot()
 			c.resumeSnapshot(writes)
 			c.awaitRefusal()
-			if err := c.try(nodeA, "monitor"); isWorking(err) {
-				t.Fatalf("it stays the primary with %v: %v", c.record(), err)
-			}
-			for _, action := range []string{"demote", "stop", "start"} {
-				c.must(nodeA, action)
-			}
-			c.wantNoPromotion(nodeA)
+			c.wantStepDown()
 			c.wantFailoverWithRow()
 		})
 	}
+}
+
+// The comparison was skipped without the privilege to read files, and each of the two settings disabled it.
+func TestResumedPrimary_LosesNoCommitWithAnyLogin(t *testing.T) {
+	c := newMachines(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
+	c.ask(c.startByHand(c.data(nodeA), ""), "create table t (n int); create role streamer login replication "+
+		"password 'secret'")
+	c.stop(c.data(nodeA))
+	c.run("sed", "-i", "1i host all,replication streamer 127.0.0.0/8 md5", c.data(nodeA)+"/pg_hba.conf")
+	c.run("sh", "-ec", "printf '[own]\\npassword=secret\\n[next]\\npassword=wrong\\n' >"+c.other+".conf; "+
+		"echo PGSERVICEFILE="+c.other+".conf >"+c.other+".env")
+	c.params["replication_user"], c.params["environment_file"] = "streamer", c.other+".env"
+	c.params["conninfo"] = "service = 'own' target_session_attrs=read-write"
+	c.form()
+	c.commitAfterSnapshot()
+	c.resumeSnapshot(manyWrites)
+	c.awaitRefusal()
+	c.wantStepDown()
+	c.wantFailoverWithRow()
+}
+
+// No replica could tell that it had streamed its WAL, so the primary continued without them and without the row.
+func TestResumedPrimary_IsNoticedAfterAllReplicasHaveRestarted(t *testing.T) {
+	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
+	c.commitAfterSnapshot()
+	c.must(nodeA, "monitor")
+	c.powerOff(nodeB)
+	c.resumeSnapshot(manyWrites)
+	c.powerOn(nodeB)
+	c.wantStepDown()
+	c.wantFailoverWithRow()
 }
 
 // The reverted server has the highest position, and is back before any monitor has noticed the revert.
@@ -187,5 +226,83 @@ func TestWrittenReplica_IsNotPromoted(t *testing.T) {
 			c.awaitAnswer(nodeC, "table t", "1")
 			c.await("its data is kept", func() bool { return c.health(nodeB).Retained })
 		})
+	}
+}
+
+// rejectLogins makes a node refuse the other servers from its next start on.
+func (c *testCluster) rejectLogins(node string) {
+	c.t.Helper()
+	c.run("sed", "-i", "1i host all,replication all 127.0.0.0/8 reject", c.data(node)+"/pg_hba.conf")
+}
+
+// A replica from before the fork has no conflict with that WAL. It fetched it, and then passed for having streamed it.
+func TestWrittenReplica_PassesItsWALToNoCandidate(t *testing.T) {
+	const nodeD, nodeE = "127.0.0.4", "127.0.0.5"
+	c := newCluster(t, "archive_mode=off\n", nodeA, nodeB, nodeC, nodeD, nodeE)
+	c.awaitAnswer(nodeB, "select count(*) from t", "0")
+	c.powerOff(nodeC)
+	c.writeOnReplica()()
+	c.powerOff(nodeA)
+	c.powerOff(nodeE)
+	c.powerOn(nodeC)
+	c.notifyPromotion("pre", nodeB)
+	c.expect(nodeC, "show primary_conninfo", "")
+	c.wantNoPromotion(nodeC)
+}
+
+// Neither replica could tell that it had streamed its WAL, so the one with the highest position was promoted.
+func TestWrittenReplica_IsNotPromotedAfterAllReplicasHaveRestarted(t *testing.T) {
+	c := newCluster(t, "archive_mode=off\n", nodeA, nodeB, nodeC)
+	c.writeOnReplica()()
+	c.powerOff(nodeC)
+	c.powerOff(nodeA)
+	c.powerOn(nodeC)
+	c.wantNoPromotion(nodeB)
+
+	c.powerOff(nodeC)
+	c.rejectLogins(nodeC)
+	c.powerOn(nodeC)
+	c.wantNoPromotion(nodeB) // a comparison that fails proves nothing
+
+	c.must(nodeB, "stop")
+	c.powerOn(nodeA)
+	c.promote(nodeA)
+	c.expect(nodeA, "table t", "1")
+}
+
+// The primary's last monitor vouches for the WAL of a restarted replica, so it needs no comparison.
+func TestRestartedReplica_IsPromotedAlthoughItCannotReachTheOther(t *testing.T) {
+	c := newCluster(t, "archive_mode=off\n", nodeA, nodeB, nodeC)
+	c.ask(nodeA, "insert into t values (1)")
+	c.must(nodeA, "monitor")
+	c.powerOff(nodeC)
+	c.ask(nodeA, "insert into t values (2)")
+	c.rejectLogins(nodeC)
+	c.powerOff(nodeA)
+	c.powerOff(nodeB)
+	c.powerOn(nodeB)
+	c.powerOn(nodeC)
+	c.promote(nodeB)
+	c.expect(nodeB, "select count(*) from t", "2")
+}
+
+func TestCheckMatches(t *testing.T) {
+	rule := arbitration.Rule{Copies: 3, Members: []string{"n1", "n2", "n3", "n4", "n5"}}
+	for name, c := range map[string]struct {
+		results []comparison
+		want    string
+	}{
+		"nothing to compare": {},
+		"enough matches":     {results: []comparison{{"n3", nil}, {"n4", errWALMismatch}, {"n5", nil}}},
+		"too few matches": {[]comparison{{"n3", nil}, {"n4", errWALMismatch}, {"n5", context.DeadlineExceeded}},
+			"it may lack the commits of n4: WAL mismatch on one timeline; n5: context deadline exceeded"},
+	} {
+		got := ""
+		if err := checkMatches(rule, []string{"n2"}, c.results); err != nil {
+			got = err.Error()
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }

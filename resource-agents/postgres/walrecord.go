@@ -73,18 +73,16 @@ func (w walDirectory) searchSegment(name string, limit uint64) walSample {
 		return walSample{}
 	}
 	defer f.Close()
-	first, buffer := w.segmentStart(name), make([]byte, sampleSize)
+	first, buffer := w.segmentStart(name), make([]byte, shortPageHeader)
 	// The sample extends past the position, because a conflicting record may end there.
 	readAround := func(position uint64) walSample {
 		start := position - min(position-first, sampleSize/2)
-		start -= start % walPageSize
-		n, _ := f.ReadAt(buffer, int64(start-first)) // a short read only has fewer records
-		s := w.parseSample(start, buffer[:n])
+		s := w.readSample(name, start, start-start%walPageSize+sampleSize)
 		s.records = slices.DeleteFunc(s.records, func(r walRecord) bool { return r.start >= limit })
 		return s
 	}
 	pages := sort.Search(int(w.segmentSize/walPageSize), func(page int) bool {
-		_, err := f.ReadAt(buffer[:shortPageHeader], int64(page)*walPageSize)
+		_, err := f.ReadAt(buffer, int64(page)*walPageSize)
 		return err != nil || pageAddress(buffer) != first+uint64(page)*walPageSize
 	})
 	for end := min(limit, first+uint64(pages)*walPageSize); end > first; end -= min(end-first, sampleSize/2) {
@@ -93,6 +91,20 @@ func (w walDirectory) searchSegment(name string, limit uint64) walSample {
 		}
 	}
 	return walSample{}
+}
+
+// readSample returns the records of a segment that are complete between the page of one position and another position.
+func (w walDirectory) readSample(name string, from, to uint64) walSample {
+	first := w.segmentStart(name)
+	start := max(first, from-from%walPageSize)
+	f, err := os.Open(filepath.Join(w.path, name))
+	if err != nil {
+		return walSample{}
+	}
+	defer f.Close()
+	buffer := make([]byte, min(to-min(to, start), sampleSize))
+	n, _ := f.ReadAt(buffer, int64(start-first)) // a short read only has fewer records
+	return w.parseSample(start, buffer[:n])
 }
 
 // pageAddress returns xlp_pageaddr. It differs from the page's position in the unused part of a file.

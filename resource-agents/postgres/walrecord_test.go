@@ -48,6 +48,10 @@ func TestSample_HasTheRecordsOfPgWaldump(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Fatalf("got records at %X, want %X", got, want)
 	}
+	last := sample.records[len(sample.records)-1]
+	if r := w.readRecordBefore(1, last.end); r != last || !w.hasRecord(1, r) || w.readRecordBefore(1, last.end-8) == r {
+		t.Errorf("got %v as the last complete record, want %v", r, last)
+	}
 
 	segment, err := os.ReadFile(w.path + "/" + w.segmentName(1, sample.start))
 	if err != nil {
