@@ -96,7 +96,7 @@ func (r *rig) pickTarget(e event) *lab.Node {
 func (r *rig) injectEvent(c cell, target *lab.Node) {
 	for _, gate := range r.gates {
 		r.background.Go(func() {
-			r.idle(slowOperation)
+			r.idle(cmp.Or(c.state.hold, slowOperation))
 			os.Remove(gate) // the cell waits for that below
 		})
 	}

@@ -21,6 +21,8 @@ type state struct {
 	down func(nodes int) int
 	// dwell is how long the state outlasts the event; 0 means defaultDwell.
 	dwell time.Duration
+	// hold is how long a held operation continues after the event has begun; 0 means slowOperation.
+	hold time.Duration
 	// volume puts the daemons' state on a file system of its own.
 	volume bool
 	// database states need PostgreSQL.
@@ -35,6 +37,8 @@ const (
 	longDwell = 25 * time.Second
 	// slowOperation is how long a slow agent continues after the event has begun.
 	slowOperation = 8 * time.Second
+	// longOperation outlasts the default timeout of an operation plus cluster-delay.
+	longOperation = 100 * time.Second
 	churnInterval = 400 * time.Millisecond
 )
 
@@ -59,6 +63,7 @@ var states = []state{
 	{name: "slow-promote", enter: holdArrival("promote")},
 	{name: "slow-stop", enter: holdStop},
 	{name: "slow-probe", enter: holdProbe},
+	{name: "long-start", enter: extendTimeout("start", holdArrival("start")), hold: longOperation},
 	{name: "vm-copying", enter: holdMigration("copy", pickSource), vm: true},
 	{name: "vm-sent", enter: holdMigration("migrate_to", pickSource), vm: true},
 	{name: "vm-arriving", enter: holdMigration("migrate_from", pickTarget), vm: true},
@@ -229,6 +234,17 @@ func holdArrival(op string) func(*rig) {
 		r.moveServices(r.dc)
 		r.holdOperation(op, func() { r.preferNode(r.owner) })
 		r.preferNode(r.dc)
+	}
+}
+
+// extendTimeout gives one operation a much longer timeout than all others, and then enters a state.
+func extendTimeout(op string, enter func(*rig)) func(*rig) {
+	return func(r *rig) {
+		r.mustRun(r.dc, `crm_attribute -t op_defaults -n timeout -v 20s && cibadmin -C -o op_defaults -X '
+<meta_attributes id="long" score="1"><rule id="long-rule" score="INFINITY"><op_expression id="long-op" name="`+op+`"/>
+</rule><nvpair id="long-timeout" name="timeout" value="10min"/></meta_attributes>'`)
+		r.awaitIdle()
+		enter(r)
 	}
 }
 
