@@ -17,7 +17,10 @@ import (
 func (x postgreSQL) replaceDeadStream(ctx context.Context, f facts) error {
 	senders := x.reports[f.source].Senders
 	i := slices.IndexFunc(senders, func(s arbitration.Sender) bool { return s.Node == x.node && s.Stalled })
-	if i < 0 || !x.replayer().isReplayed(f) || x.prober().dialServer(ctx, x.routes.findHost(f.source)) != nil ||
+	if i < 0 || !f.streaming || !x.replayer().isReplayed(f) {
+		return nil
+	}
+	if x.prober().dialServer(ctx, x.routes.findHost(f.source)) != nil ||
 		!x.isSlotAt(ctx, f.source, senders[i].Flushed) {
 		return nil
 	}

@@ -175,7 +175,6 @@ func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.He
 	case f.streaming:
 		h.Stream = arbitration.Streaming
 		x.restorer().closeArchive()
-		err = errors.Join(err, x.pg().replaceDeadStream(ctx, f))
 	case exists(x.restorer().restoreScript()):
 		h.Stream = arbitration.FromArchive
 		if f.replayed == before.Replayed && before.Stream == h.Stream && f.replayState() == "" {

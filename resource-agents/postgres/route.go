@@ -91,8 +91,8 @@ func selectFallbacks(members []api.Member, links []api.LinkStatus) map[string]st
 	return fallbacks
 }
 
-// updateConninfo reconnects a replica to its source after a change of the route or a parameter, or a restart by hand.
-// It returns the fallback address that is then in use.
+// updateConninfo reconnects a replica to its source after a change of the route or a parameter, a restart by hand, or
+// a stall. It returns the fallback address that is then in use.
 //
 // A connection is given up only for a route that works. Its WAL sender keeps the replica in the synchronous quorum,
 // and so eligible to replace a primary that has lost its network.
@@ -100,7 +100,7 @@ func (x postgreSQL) updateConninfo(ctx context.Context, f facts) (fallback strin
 	conninfo := x.programs().primaryConninfo(f.source)
 	old, next := readConninfoValue(f.conninfo, "hostaddr"), readConninfoValue(conninfo, "hostaddr")
 	if conninfo == f.conninfo {
-		return old, nil
+		return old, x.replaceDeadStream(ctx, f)
 	}
 	if next != old {
 		host := cmp.Or(next, f.source)
