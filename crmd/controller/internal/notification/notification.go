@@ -54,7 +54,15 @@ type Machine struct {
 	members    *join.Machine
 	superseded *transition.Engine
 	inherited  map[string][]api.Order // by node
-	out        effect.List
+	// delegated are inherited notifications that the last plan contains, until it has sent them.
+	delegated []delegation
+	out       effect.List
+}
+
+type delegation struct {
+	node   string
+	pre    api.Order
+	action int // the planned post-notification
 }
 
 // New returns a machine that owes nothing.
@@ -66,9 +74,10 @@ func New(c *cluster.State, members *join.Machine) *Machine {
 func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Reset:
-		m.superseded = nil
+		m.superseded, m.delegated = nil, nil
 		clear(m.inherited)
 	case Joined: // this DC's own transitions follow up its own notifications
+		m.delegated = slices.DeleteFunc(m.delegated, func(d delegation) bool { return d.node == in.Node })
 		m.inherited[in.Node] = slices.DeleteFunc(slices.Clone(in.Open), func(o api.Order) bool {
 			key, err := lrm.ParseKey(o.Key)
 			return err != nil || key.UUID == m.c.UUID
@@ -78,9 +87,11 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.superseded.Yield()
 		m.advanceSuperseded(now, transition.Wake{})
 	case Done:
+		m.endDelegation(in.Action)
 		m.advanceSuperseded(now, transition.Done(in))
 	case Planned:
 		m.keepFenceNotices()
+		m.reclaimDelegated()
 		if m.superseded = nil; !in.AwaitsProbes {
 			m.sendInherited(in.Graph)
 		}
@@ -115,6 +126,27 @@ func (m *Machine) keepFenceNotices() {
 	}
 }
 
+func (m *Machine) endDelegation(action int) {
+	m.delegated = slices.DeleteFunc(m.delegated, func(d delegation) bool { return d.action == action })
+}
+
+// reclaimDelegated takes over the notifications that the last plan has not sent. The next one may lack them.
+func (m *Machine) reclaimDelegated() {
+	if m.superseded != nil {
+		for _, a := range m.superseded.Pending() {
+			m.endDelegation(a.ID)
+		}
+	}
+	for _, d := range m.delegated {
+		if !slices.ContainsFunc(m.inherited[d.node], func(o api.Order) bool {
+			return o.Rsc == d.pre.Rsc && o.Meta["notify_operation"] == d.pre.Meta["notify_operation"]
+		}) {
+			m.inherited[d.node] = append(m.inherited[d.node], d.pre)
+		}
+	}
+	m.delegated = nil
+}
+
 // isDown reports whether a node was fenced or has shut down, and has not joined since.
 func (m *Machine) isDown(node string) bool {
 	return m.c.StatusOf(node).State().Expected == livestatus.Down
@@ -134,9 +166,19 @@ func (m *Machine) sendInherited(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		id = max(id, s.Action.ID)
 	}
-	for _, node := range slices.Sorted(maps.Keys(m.inherited)) {
-		for _, o := range m.inherited[node] {
-			if isPlanned(g, node, o) || !m.wasPerformed(o) || !m.members.Member(node).IsReady() {
+	owed := m.inherited
+	m.inherited = make(map[string][]api.Order)
+	for _, node := range slices.Sorted(maps.Keys(owed)) {
+		for _, o := range owed[node] {
+			if a := findPlanned(g, node, o); a != nil {
+				m.delegated = append(m.delegated, delegation{node, o, a.ID})
+				continue
+			}
+			isPerformed, isPending := m.checkOperation(o)
+			if isPending {
+				m.inherited[node] = append(m.inherited[node], o)
+			}
+			if !isPerformed || !m.members.Member(node).IsReady() {
 				continue
 			}
 			id++
@@ -149,20 +191,23 @@ func (m *Machine) sendInherited(g *graph.Graph) {
 					", a notification that an earlier transition did not send"})
 		}
 	}
-	clear(m.inherited)
 }
 
-func isPlanned(g *graph.Graph, node string, pre api.Order) bool {
-	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool {
+// findPlanned returns the post-notification of a plan that follows up a pre-notification, or nil.
+func findPlanned(g *graph.Graph, node string, pre api.Order) *graph.Action {
+	for _, s := range g.Synapses {
 		a := s.Action
-		return a.Task == graph.TaskNotify && a.Node == node && a.Resource != nil && a.Resource.ID == pre.Rsc &&
-			a.Meta("notify_type") == "post" && a.Meta("notify_operation") == pre.Meta["notify_operation"]
-	})
+		if a.Task == graph.TaskNotify && a.Node == node && a.Resource != nil && a.Resource.ID == pre.Rsc &&
+			a.Meta("notify_type") == "post" && a.Meta("notify_operation") == pre.Meta["notify_operation"] {
+			return a
+		}
+	}
+	return nil
 }
 
-// wasPerformed reports whether the announced operation is the last thing that has happened to its instances, or a probe
-// has found them as it leaves them. A fence counts as a stop.
-func (m *Machine) wasPerformed(pre api.Order) bool {
+// checkOperation reports whether the announced operation is the last thing that has happened to its instances, or a
+// probe has found them as it leaves them. A fence counts as a stop. isPending is set if only results are missing.
+func (m *Machine) checkOperation(pre api.Order) (isPerformed, isPending bool) {
 	task := pre.Meta["notify_operation"]
 	names := strings.Fields(pre.Meta["notify_"+task+"_resource"])
 	nodes := strings.Fields(pre.Meta["notify_"+task+"_uname"])
@@ -175,10 +220,12 @@ func (m *Machine) wasPerformed(pre api.Order) bool {
 		if task == "stop" && last == nil && m.isDown(node) {
 			continue
 		}
-		if last == nil ||
+		if last != nil && last.Task == task && last.Status == lrm.Pending {
+			isPending = true
+		} else if last == nil ||
 			!(last.Task == task && last.RC == lrm.RCOK || last.Task == "monitor" && last.RC == outcomes[task].probe) {
-			return false
+			return false, false
 		}
 	}
-	return len(nodes) > 0
+	return len(nodes) > 0 && !isPending, isPending
 }

@@ -31,6 +31,41 @@ func TestInherited_IsSentOnlyAfterItsOperation(t *testing.T) {
 	}
 }
 
+// The new DC dropped the notification with its first plan, if that contained it or the operation had not ended.
+func TestInherited_OutlastsThePlansThatDoNotSendIt(t *testing.T) {
+	post := &graph.Graph{Synapses: []*graph.Synapse{{Action: &graph.Action{ID: 7, Kind: graph.Resource,
+		Task: graph.TaskNotify, Node: "n3", Resource: &graph.Primitive{ID: "db"}, Attrs: []cibxml.Attr{
+			{Name: "CRM_meta_notify_type", Value: "post"}, {Name: "CRM_meta_notify_operation", Value: "promote"}}}}}}
+	for name, tc := range map[string]struct {
+		first      *graph.Graph
+		done, want int
+	}{
+		"not planned":          {&graph.Graph{}, 0, 1},
+		"planned and not sent": {post, 0, 1},
+		"planned and sent":     {post, 7, 0},
+	} {
+		c := fixture.NewLed()
+		setPromotion := func(status lrm.Status) {
+			op := lrm.Op{ID: "db_last_0", Task: "promote", Status: status}
+			c.EditStatus("n2").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id",
+				"db").Append(op.XML())))
+		}
+		m := notification.New(c.State, c.Members)
+		countSent := func(g *graph.Graph) int {
+			return len(effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: g})))
+		}
+		m.Step(fixture.Now, notification.Joined{Node: "n3", Open: []api.Order{{Key: "1:1:0:earlier", Rsc: "db",
+			Task: "notify", Meta: map[string]string{"notify_operation": "promote", "notify_promote_uname": "n2"}}}})
+		setPromotion(lrm.Pending)
+		before := countSent(tc.first)
+		setPromotion(lrm.Done)
+		m.Step(fixture.Now, notification.Done{Action: tc.done, OK: true})
+		if got, again := countSent(&graph.Graph{}), countSent(&graph.Graph{}); got != tc.want || before+again != 0 {
+			t.Errorf("%s: sent %d, %d and %d, want 0, %d and 0", name, before, got, again, tc.want)
+		}
+	}
+}
+
 func TestSuperseded_StillAnnouncesTheStopByAFence(t *testing.T) {
 	notify := func(id int, when string) *graph.Action {
 		return &graph.Action{ID: id, Kind: graph.Resource, Task: graph.TaskNotify, Node: "n2",
