@@ -165,4 +165,11 @@ func TestReconnect_IsReportedAsUncheckedAfterAStartByHand(t *testing.T) {
 	c.stop(c.data(nodeB))
 	c.startOnAddress(nodeB)
 	c.await("it streams, with a note", isReported)
+
+	c.restart(nodeB)
+	c.awaitAnswer(nodeB, "select current_setting('primary_conninfo') ~ 'service="+serviceName+"' "+
+		"from pg_stat_wal_receiver where status = 'streaming'", "t")
+	if c.must(nodeB, "monitor"); isReported() {
+		t.Errorf("after hcs database restart: %q", c.health(nodeB).Notes)
+	}
 }
