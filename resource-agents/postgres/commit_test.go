@@ -192,7 +192,7 @@ func TestLead_KeepsTheLogForThoseWhoAreAway(t *testing.T) {
 		x.stack = notes{}
 		c := configuration{record: arbitration.Record{Generation: 4, Primary: "n2", Term: 1, Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}}
 		if err := x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1},
-			{Node: "n2", Dead: true}, {Node: "n3", Term: 1}}, "n3"); err != nil {
+			{Node: "n2", Dead: true}, {Node: "n3", Dead: true}}); err != nil {
 			return err
 		}
 		if got, err := x.sql(ctx, "select string_agg(slot_name, ' ' order by slot_name) from pg_replication_slots"); got != "holdfast_n2 holdfast_n3" {

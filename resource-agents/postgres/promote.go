@@ -50,7 +50,7 @@ func (x election) elect(ctx context.Context) error {
 	}
 	x.keep()
 	defer x.part()
-	var unreachable, sources []string
+	var unreachable []string
 	failedLocks := 0
 	arbiter := arbitration.New(patience)
 	why := "the cluster does not answer"
@@ -99,15 +99,13 @@ func (x election) elect(ctx context.Context) error {
 						}
 					}
 				case arbitration.Fetch:
-					err = x.engine.fetch(ctx, in.Members[at(in.Members, o.From)])
+					err = x.fetchWAL(ctx, c.record, in.Members, o.From)
 					if errors.Is(err, errApart) {
 						return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 					}
 					if acted = true; err != nil {
 						x.call.Logf("%v", err)
 						unreachable = append(unreachable, o.From)
-					} else {
-						sources = append(sources, o.From)
 					}
 				case arbitration.Yield:
 					return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s", o.Why)
@@ -117,7 +115,7 @@ func (x election) elect(ctx context.Context) error {
 							return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 						}
 					}
-					return x.lead(ctx, c, in.Members, sources...)
+					return x.lead(ctx, c, in.Members)
 				}
 			}
 		}
@@ -133,6 +131,14 @@ func (x election) elect(ctx context.Context) error {
 			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s", why)
 		}
 	}
+}
+
+// fetchWAL gets the WAL that a member has beyond that of this candidate.
+func (x election) fetchWAL(ctx context.Context, r arbitration.Record, all []arbitration.Member, node string) error {
+	if err := x.watermarks().checkFetchSource(ctx, r, all, node); err != nil {
+		return fmt.Errorf("cannot fetch WAL from %s: %w", node, err)
+	}
+	return x.engine.fetch(ctx, all[at(all, node)])
 }
 
 // remaining is how much time this action has. After that it can only say why something has not worked.
@@ -197,11 +203,10 @@ func (x election) expected() []string {
 var errApart = errors.New("this node cannot fetch them")
 
 // lead records the next generation, and then takes writes. Before the first one is acknowledged, the rule for that is in force.
-// sources are the members from which it has fetched WAL.
-func (x election) lead(ctx context.Context, c configuration, all []arbitration.Member, sources ...string) error {
+func (x election) lead(ctx context.Context, c configuration, all []arbitration.Member) error {
 	m := all[at(all, x.node)]
 	old := c.record.Primary
-	if err := x.watermarks().checkCandidate(ctx, c, all, sources); err != nil {
+	if err := x.watermarks().checkCandidate(ctx, c, all); err != nil {
 		failure := ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 		if !errors.Is(err, errReverted) {
 			return failure

@@ -22,9 +22,15 @@ var (
 	errReverted = errors.New("it was reverted or started by hand")
 )
 
-// streamedSQL is true on a replica whose newest WAL has arrived by streaming since its start. It cannot have written
-// that itself.
+// streamedSQL is true on a replica whose newest WAL has arrived by streaming since its start. A primary has written
+// that, because no replica streams from another one that has not been checked.
 const streamedSQL = "select pg_is_in_recovery() and pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn()"
+
+// hasStreamed is false if the server does not answer.
+func (s remoteServer) hasStreamed(ctx context.Context) bool {
+	streamed, err := s.query(ctx, sqlConnection, streamedSQL)
+	return err == nil && streamed == "t"
+}
 
 // history returns the timelines of this node's WAL up to an end.
 func (w walDirectory) history(end fork) []fork { return append(w.forks(end.timeline), end) }
@@ -64,6 +70,30 @@ func (w walDirectory) checkSource(ctx context.Context, end fork, source remoteWA
 	return w.compareWAL(ctx, w.history(end), source.history(), source.remoteServer)
 }
 
+// compareRemotes is compareWAL for two other servers. It reads only the pages before the end of the shorter WAL, so it
+// fails if those have no record, as after a segment switch.
+func (w walDirectory) compareRemotes(ctx context.Context, a, b remoteWAL) error {
+	if a.timeline != b.timeline || a.historyFile != b.historyFile {
+		return nil
+	}
+	last := min(a.position, b.position) - 1
+	start := last - min(last%w.segmentSize, sampleSize/2)
+	start -= start % walPageSize
+	var ofA, ofB walSample
+	err := together(
+		func() (err error) { ofA, err = w.readRemoteSample(ctx, a.remoteServer, a.timeline, start); return err },
+		func() (err error) { ofB, err = w.readRemoteSample(ctx, b.remoteServer, b.timeline, start); return err })
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot compare the WAL: %w", err)
+	case ofA.conflictsWith(ofB):
+		return errWALMismatch
+	case ofA.end() == 0 || ofB.end() == 0:
+		return fmt.Errorf("cannot compare the WAL: no record after %s", formatLSN(start))
+	}
+	return nil
+}
+
 // mayStreamFromCandidate reports whether a candidate has streamed its own WAL, and agrees with this node's timeline. It
 // does not identify the server first, because a failover waits for it.
 func (x timelineFiles) mayStreamFromCandidate(ctx context.Context, node string) bool {
@@ -71,21 +101,48 @@ func (x timelineFiles) mayStreamFromCandidate(ctx context.Context, node string) 
 	defer cancel()
 	w, candidate := x.listWAL(), x.programs().remoteServer(node)
 	history := w.history(fork{x.newestTerm(false), anyPosition})
-	var streamed string
+	var hasStreamed bool
 	err := together(
 		func() error { return w.compareWAL(ctx, history, history, candidate) },
-		func() (err error) { streamed, err = candidate.query(ctx, sqlConnection, streamedSQL); return err })
-	return err == nil && streamed == "t"
+		func() error { hasStreamed = candidate.hasStreamed(ctx); return nil })
+	return err == nil && hasStreamed
+}
+
+// checkFetchSource applies the rule of checkCandidate to a member that is ahead of the candidate. A check after the
+// fetch would be too late: the locked replicas stream from the candidate, and overwrite their own WAL.
+func (x watermarks) checkFetchSource(ctx context.Context, r arbitration.Record, all []arbitration.Member, node string,
+) error {
+	if x.isOpenGauss() || r.Generation == 0 {
+		return nil
+	}
+	if err := x.prober().dialServer(ctx, x.routes.findHost(node)); err != nil {
+		return err
+	}
+	if x.programs().remoteServer(node).hasStreamed(ctx) {
+		return nil
+	}
+	source, err := x.wal().identifyNode(ctx, node)
+	if err != nil {
+		return err
+	}
+	w := x.wal().listWAL()
+	rest := slices.DeleteFunc(slices.Clone(all), func(m arbitration.Member) bool { return m.Node == node })
+	results := x.compareWithMembers(ctx, r, rest, func(ctx context.Context, member remoteWAL) error {
+		return w.compareRemotes(ctx, source, member)
+	})
+	if err := findWitness(results); err != nil {
+		return err
+	}
+	return checkMatches(r.Rule, []string{x.node, node}, results) // the fetch compares the candidate's own WAL
 }
 
 // checkCandidate precedes a promotion. Unless all of the candidate's WAL is known to come from the primary, only those
-// members count for the quorum whose WAL matches. It has compared that with the sources from which it has fetched.
-func (x watermarks) checkCandidate(ctx context.Context, c configuration, all []arbitration.Member, sources []string,
-) error {
+// members count for the quorum whose WAL matches.
+func (x watermarks) checkCandidate(ctx context.Context, c configuration, all []arbitration.Member) error {
 	if x.isOpenGauss() {
 		return nil
 	}
-	if pg, ok := x.postgres(); ok && sources == nil {
+	if pg, ok := x.postgres(); ok {
 		if streamed, _ := pg.sql(ctx, streamedSQL); streamed == "t" {
 			return nil
 		}
@@ -97,21 +154,20 @@ func (x watermarks) checkCandidate(ctx context.Context, c configuration, all []a
 	if err := x.checkMarkedRecord(c, marks); err != nil {
 		return err
 	}
-	results := x.compareWithMembers(ctx, c.record, slices.DeleteFunc(slices.Clone(all),
-		func(m arbitration.Member) bool { return slices.Contains(sources, m.Node) }))
+	results := x.compareWithMembers(ctx, c.record, all, x.compareOwnWAL)
 	if err := x.checkWitnesses(c.record, results); err != nil {
 		return err
 	}
-	if c.record.Generation == 0 || c.record.Primary == x.node || sources == nil && x.isVouchedFor(marks) {
+	if c.record.Generation == 0 || c.record.Primary == x.node || x.isVouchedFor(marks) {
 		return nil
 	}
-	return checkMatches(c.record.Rule, append([]string{x.node}, sources...), results)
+	return checkMatches(c.record.Rule, []string{x.node}, results)
 }
 
-// comparison is the result of comparing this server's WAL with that of a member.
+// comparison is the result of comparing a server's WAL with that of a member.
 type comparison struct {
 	node string
-	// err is errReverted if the member has streamed WAL that this server lacks, and errWALMismatch if either may be
+	// err is errReverted if the member has streamed WAL that the server lacks, and errWALMismatch if either may be
 	// right.
 	err error
 }
@@ -138,21 +194,32 @@ func (x watermarks) checkAgainstReplicas(ctx context.Context, r arbitration.Reco
 	if x.isOpenGauss() {
 		return nil
 	}
-	return x.checkWitnesses(r, x.compareWithMembers(ctx, r, replicas))
+	return x.checkWitnesses(r, x.compareWithMembers(ctx, r, replicas, x.compareOwnWAL))
 }
 
 // checkWitnesses marks the data as diverged if a comparison has shown that, and then returns errReverted.
 func (x watermarks) checkWitnesses(r arbitration.Record, results []comparison) error {
+	if err := findWitness(results); err != nil {
+		return errors.Join(err, x.writeWatermark(arbitration.NewDivergedWatermark(r)))
+	}
+	return nil
+}
+
+// findWitness returns errReverted, with the name of the first member that has shown it.
+func findWitness(results []comparison) error {
 	i := slices.IndexFunc(results, func(c comparison) bool { return errors.Is(c.err, errReverted) })
 	if i < 0 {
 		return nil
 	}
-	return errors.Join(fmt.Errorf("%w, and lacks WAL that %s has received", errReverted, results[i].node),
-		x.writeWatermark(arbitration.NewDivergedWatermark(r)))
+	return fmt.Errorf("%w, and lacks WAL that %s has received", errReverted, results[i].node)
 }
+
+// walComparer compares some WAL with that of a member. A member on another timeline has nothing to compare.
+type walComparer func(ctx context.Context, member remoteWAL) error
 
 // compareWithMembers has a result for each other member of the record that runs, and has data.
 func (x watermarks) compareWithMembers(ctx context.Context, r arbitration.Record, all []arbitration.Member,
+	compare walComparer,
 ) (results []comparison) {
 	for _, m := range all {
 		if m.Node != x.node && !m.Dead && m.Term != 0 && slices.Contains(r.Members, m.Node) {
@@ -163,32 +230,38 @@ func (x watermarks) compareWithMembers(ctx context.Context, r arbitration.Record
 	defer cancel()
 	var group sync.WaitGroup
 	for i := range results {
-		group.Go(func() { results[i].err = x.compareWithMember(ctx, results[i].node) })
+		group.Go(func() { results[i].err = x.compareWithMember(ctx, results[i].node, compare) })
 	}
 	group.Wait()
 	return results
 }
 
-// compareWithMember returns the error of a comparison. A member on another timeline has nothing to compare.
-func (x watermarks) compareWithMember(ctx context.Context, node string) error {
+// compareWithMember returns the error of a comparison.
+func (x watermarks) compareWithMember(ctx context.Context, node string, compare walComparer) error {
 	if err := x.prober().dialServer(ctx, x.routes.findHost(node)); err != nil {
 		return err
 	}
-	w := x.wal().listWAL()
-	replica, err := x.wal().identifyNode(ctx, node)
-	if err != nil || !w.sharesTimeline(x.wal().newestTerm(false), replica) {
+	member, err := x.wal().identifyNode(ctx, node)
+	if err != nil {
 		return err
+	}
+	if err = compare(ctx, member); errors.Is(err, errWALMismatch) && member.hasStreamed(ctx) {
+		return errReverted
+	}
+	return err
+}
+
+// compareOwnWAL is the walComparer of this node's server.
+func (x watermarks) compareOwnWAL(ctx context.Context, replica remoteWAL) error {
+	w := x.wal().listWAL()
+	if !w.sharesTimeline(x.wal().newestTerm(false), replica) {
+		return nil
 	}
 	// The insert position is read last, so no replica of a running primary is ahead of it. A standby has none,
 	// and may be behind.
 	inserted, _ := x.pg().sql(ctx, "select pg_current_wal_insert_lsn() where not pg_is_in_recovery()")
-	if err = errWALMismatch; inserted == "" || lsn(inserted) >= replica.position {
-		err = w.compareWAL(ctx, replica.history(), replica.history(), replica.remoteServer)
+	if inserted != "" && lsn(inserted) < replica.position {
+		return errWALMismatch
 	}
-	if errors.Is(err, errWALMismatch) {
-		if streamed, _ := replica.query(ctx, sqlConnection, streamedSQL); streamed == "t" {
-			return errReverted
-		}
-	}
-	return err
+	return w.compareWAL(ctx, replica.history(), replica.history(), replica.remoteServer)
 }

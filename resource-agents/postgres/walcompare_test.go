@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -15,6 +16,8 @@ const (
 	noWrites   = "select 1"
 	manyWrites = "set synchronous_commit = local; insert into t select -1 from generate_series(1, 500)"
 )
+
+const nodeD, nodeE = "127.0.0.4", "127.0.0.5"
 
 // commitAfterSnapshot takes a snapshot of nodeA, and commits one row on all nodes.
 func (c *testCluster) commitAfterSnapshot() {
@@ -237,7 +240,6 @@ func (c *testCluster) rejectLogins(node string) {
 
 // A replica from before the fork has no conflict with that WAL. It fetched it, and then passed for having streamed it.
 func TestWrittenReplica_PassesItsWALToNoCandidate(t *testing.T) {
-	const nodeD, nodeE = "127.0.0.4", "127.0.0.5"
 	c := newCluster(t, "archive_mode=off\n", nodeA, nodeB, nodeC, nodeD, nodeE)
 	c.awaitAnswer(nodeB, "select count(*) from t", "0")
 	c.powerOff(nodeC)
@@ -248,6 +250,37 @@ func TestWrittenReplica_PassesItsWALToNoCandidate(t *testing.T) {
 	c.notifyPromotion("pre", nodeB)
 	c.expect(nodeC, "show primary_conninfo", "")
 	c.wantNoPromotion(nodeC)
+}
+
+// The candidate fetched that WAL first, and passed it on to the locked replicas, which overwrote their row with it.
+func TestWrittenReplica_OverwritesNoReplicaThroughTheCandidate(t *testing.T) {
+	for name, isRestarted := range map[string]bool{"the others have streamed": false, "all have restarted": true} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, "archive_mode=off\n", nodeA, nodeB, nodeC, nodeD, nodeE)
+			c.awaitAnswer(nodeB, "select count(*) from t", "0")
+			c.awaitAnswer(nodeC, "select count(*) from t", "0")
+			c.must(nodeA, "monitor")
+			c.ask(nodeC, "alter system set primary_conninfo = ''")
+			c.ask(nodeC, "select pg_reload_conf()")
+			c.awaitUnmonitored("it has disconnected", func() bool {
+				return c.ask(nodeC, "select count(*) from pg_stat_wal_receiver") == "0"
+			})
+			c.writeOnReplica()()
+			c.powerOff(nodeA)
+			if isRestarted {
+				for _, node := range []string{nodeD, nodeE} {
+					c.powerOff(node)
+					c.powerOn(node)
+				}
+			}
+			maps.Copy(c.meta, map[string]string{"notify_type": "pre", "notify_operation": "stop",
+				"notify_promote_uname": nodeC})
+			c.must(nodeC, "notify") // creates the slots through which the others stream from it
+			c.promote(nodeC)
+			c.expect(nodeC, "table t", "1")
+			c.awaitAnswer(nodeD, "table t", "1")
+		})
+	}
 }
 
 // Neither replica could tell that it had streamed its WAL, so the one with the highest position was promoted.
