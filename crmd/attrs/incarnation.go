@@ -10,6 +10,9 @@ const (
 	DigestsSecure = "#digests-secure"
 )
 
+// Shutdown asks the DC to stop a node's resources, and then its daemons.
+const Shutdown = "shutdown"
+
 // IsUnfencing reports whether an entry is part of that record.
 func (e Entry) IsUnfencing() bool {
 	return e.Name == Unfenced || e.Name == DigestsAll || e.Name == DigestsSecure
@@ -18,8 +21,9 @@ func (e Entry) IsUnfencing() bool {
 func (a *Attrs) isOwnUnfencing(e Entry) bool { return e.Node == a.local && e.IsUnfencing() }
 
 // SetMembers names the incarnations to which the members' values belong from now on. That includes the present
-// values, which outlast a restart of corosyncd. The exception is this node's record of unfencing: only its peers can
-// tell whether it was fenced in between, and they send the record back if it was not.
+// values, which outlast a restart of corosyncd. One exception is this node's record of unfencing: only its peers can
+// tell whether it was fenced in between, and they send the record back if it was not. The other is a shutdown request,
+// which only its node can renew.
 func (a *Attrs) SetMembers(members []api.Member) {
 	old := a.incarnations
 	a.incarnations = make(map[string]api.Incarnation, len(members))
@@ -30,7 +34,7 @@ func (a *Attrs) SetMembers(members []api.Member) {
 		}
 		for name, at := range a.byName {
 			switch e := at.values[x.Name]; {
-			case e == nil || e.Incarnation == x.Incarnation:
+			case e == nil || e.Incarnation == x.Incarnation || name == Shutdown && e.Incarnation != 0:
 			case a.isOwnUnfencing(*e):
 				a.drop(name, x.Name)
 			default:

@@ -127,7 +127,7 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	tell[migration.Input](m, m.migrations, migration.Joined{Node: node, Answer: a})
 	tell[ophistory.Input](m, m.histories, ophistory.Joined{Node: node, Answer: a})
 	if !isRemote {
-		tell[attribute.Input](m, m.attributes, attribute.Received{Entries: in.Attributes})
+		tell[attribute.Input](m, m.attributes, attribute.Joined{Node: node, Entries: in.Attributes})
 		tell[attribute.Input](m, m.attributes, attribute.Set{Update: api.AttrUpdate{
 			Op: "update", Name: attrs.FeatureSet, Node: node, Value: a.FeatureSet, Dampen: -1}})
 		tell[remote.Input](m, m.remotes, remote.HostJoined{Node: node})

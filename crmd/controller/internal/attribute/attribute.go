@@ -32,6 +32,11 @@ type (
 	Set struct{ Update api.AttrUpdate }
 	// Received are entries from another node.
 	Received struct{ Entries []attrs.Entry }
+	// Joined are the entries with which a member has joined this DC.
+	Joined struct {
+		Node    string
+		Entries []attrs.Entry
+	}
 	// Writer says whether this node is the DC.
 	Writer struct{ Leads bool }
 	// ViewChanged follows a change of the cluster's view. Without a DC, nobody else deletes a lost node's attributes
@@ -63,6 +68,7 @@ func (Wake) input()          {}
 func (Request) input()       {}
 func (Set) input()           {}
 func (Received) input()      {}
+func (Joined) input()        {}
 func (Writer) input()        {}
 func (ViewChanged) input()   {}
 func (FencesLearned) input() {}
@@ -109,6 +115,7 @@ type Machine struct {
 	members      *join.Machine
 	inherited    map[string]inherited // by node
 	departures   map[string]departure // by node
+	own          api.Incarnation      // this node's last incarnation in a view of this crmd
 	out          effect.List
 }
 
@@ -135,8 +142,11 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Set:
 		m.set(now, in.Update)
 	case Received:
-		m.publish(m.Store.Merge(now, m.holdLateEntries(in.Entries)))
-		m.confirmRaceWinner(now, in.Entries)
+		m.merge(now, in.Entries)
+	case Joined:
+		m.merge(now, in.Entries)
+		m.endStaleShutdown(now, in.Node)
+		m.endStaleShutdown(now, m.c.Node) // the entries include those of the DC
 	case Writer:
 		if in.Leads {
 			m.dropStaleStatus()
@@ -148,6 +158,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case ViewChanged:
 		m.forgetDeparted(in)
 		m.trackIncarnations(now)
+		m.renewShutdown(now)
 		m.noteRestarts(in.Old)
 		m.endInherited(now)
 		m.greetNewMembers(in.Old)
@@ -187,6 +198,11 @@ func (m *Machine) set(now time.Time, u api.AttrUpdate) {
 	m.publish(changes)
 }
 
+func (m *Machine) merge(now time.Time, entries []attrs.Entry) {
+	m.publish(m.Store.Merge(now, m.holdLateEntries(entries)))
+	m.confirmRaceWinner(now, entries)
+}
+
 func (m *Machine) forgetDeparted(in ViewChanged) {
 	for _, d := range m.c.View.Departed {
 		if !in.Old.Has(d.ID) {
@@ -202,7 +218,7 @@ func (m *Machine) forgetDeparted(in ViewChanged) {
 func (m *Machine) noteRestarts(old api.View) {
 	for _, was := range old.Members {
 		if x := m.c.Member(was.Name); x != nil && x.Name != m.c.Node && x.Incarnation != was.Incarnation {
-			requested, _ := m.Store.Get("shutdown", x.Name)
+			requested, _ := m.Store.Get(attrs.Shutdown, x.Name)
 			m.inherited[x.Name] = inherited{was.Incarnation, m.Store.Of(x.Name),
 				requested != "" && requested != "0" && m.c.StatusOf(x.Name).State().Expected == livestatus.Down}
 			m.returnUnfencing(x.Name)

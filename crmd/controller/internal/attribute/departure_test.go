@@ -91,6 +91,30 @@ func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
 			n1.receive(n3.requestShutdown())
 			n1.admitN3(2)
 		}, true},
+		{"before a restart of corosyncd, and then of crmd", func(n1, _, n3 node) {
+			n1.receive(n3.requestShutdown())
+			n1.admitN3(2)
+			n3.admitN3(2)
+			n1.Step(fixture.Now, Joined{Node: "n3", Entries: n3.Store.Own()})
+		}, true},
+		{"before a reset within the token", func(n1, _, n3 node) {
+			n1.receive(n3.requestShutdown())
+			n1.admitN3(2)
+			n1.Step(fixture.Now, Joined{Node: "n3"})
+		}, false},
+		{"from an older version", func(n1, _, n3 node) {
+			n1.takeFirstView()
+			request := n3.requestShutdown()
+			request[0].Incarnation = 0
+			n1.Step(fixture.Now, Joined{Node: "n3", Entries: request})
+		}, true},
+		{"saved by the crmd before a restart of all daemons", func(n1, _, n3 node) {
+			restarted := newNode("n3")
+			restarted.receive(n3.requestShutdown())
+			restarted.admitN3(2)
+			n1.admitN3(2)
+			n1.Step(fixture.Now, Joined{Node: "n3", Entries: restarted.Store.Own()})
+		}, false},
 		{"before a shutdown and start that no view has shown", func(n1, _, n3 node) {
 			n1.receive(n3.requestShutdown())
 			n1.cluster.EditStatus("n3").Update(livestatus.State{Expected: livestatus.Down})
