@@ -109,13 +109,39 @@ func TestCleanup_LeavesNoFailureAfterARepairOrACorrection(t *testing.T) {
 		n.run("stop", "IPaddr2", "10.0.0.1")
 		n.refresh()
 		n.run("monitor", "IPaddr2", address)
-		if address != "corrected" {
-			clear(n.refuses)
-			n.run("stop", "IPaddr2", address)
-		}
+		clear(n.refuses)
+		n.run("stop", "IPaddr2", address)
 		failure := lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_failure_0"))
 		if failure.RC == lrm.RCError || n.kept["d1"].Unfinished != "" {
 			t.Errorf("%s: the failure is %+v, and the record %+v", address, failure, n.kept["d1"])
 		}
+	}
+}
+
+// The probe was trusted, so a process that the failed start had left behind ran beside the new instance.
+func TestCorrection_RepeatsTheFailedStopWithTheNewParameters(t *testing.T) {
+	n := newNode(t)
+	n.refuses["start"], n.refuses["stop"] = lrm.RCError, lrm.RCError
+	n.run("start", "IPaddr2", "wrong")
+	n.run("stop", "IPaddr2", "wrong")
+	lastOrigin := func() string { return lrm.ParseOp(n.w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0")).Origin }
+	isProbeTrusted := func(address string) bool {
+		n.refresh()
+		n.run("monitor", "IPaddr2", address)
+		return lastOrigin() != lrm.OriginInconclusive
+	}
+	for _, address := range []string{"still wrong", "corrected"} {
+		if isProbeTrusted(address) {
+			t.Fatalf("%s: the resource counts as stopped", address)
+		}
+		if got := n.run("stop", "IPaddr2", address); got != "stop IPaddr2 "+address {
+			t.Errorf("ran %q", got)
+		}
+		if lastOrigin() != lrm.OriginNeverRan {
+			t.Errorf("%s: the failed stop gets the node fenced", address)
+		}
+	}
+	if !isProbeTrusted("corrected") {
+		t.Error("a cleanup does not end the block")
 	}
 }

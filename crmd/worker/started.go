@@ -190,8 +190,9 @@ func (w *Worker) begin(o api.Order) (Submit, []Output) {
 		l, changed = &run{Started: startedWith(o), again: !w.neverRanHere(o.Rsc)}, true
 		w.runs[o.Rsc] = l
 	case l == nil:
-	case isProbe(o) && l.repeatsStop && l.NeverRan && !l.like(o): // the stop would get the wrong parameters again
-		return submit, l.clearUnfinished()
+	case isProbe(o) && l.repeatsStop && l.NeverRan && !l.over && !l.like(o): // the old parameters have failed the stop
+		l.Started, changed = startedWith(o), true
+		l.NeverRan, l.Unfinished, l.interrupted = true, "stop", true
 	case o.Task == "migrate_to" && !l.over:
 		l.SentTo, changed = o.Meta["migrate_target"], true
 		submit = Submit{Order: l.as(o), Secrets: l.Secrets}

@@ -92,3 +92,40 @@ func TestTypos_FenceNobody(t *testing.T) {
 	})
 	w.unfenced()
 }
+
+// leakyAgent starts a helper before it checks its parameter. Its monitor does not see the helper.
+const leakyAgent = `#!/bin/sh
+case $1 in
+start) echo started >>/run/helpers; [ "$OCF_RESKEY_mode" = right ] && touch /run/leaky ;;
+stop) [ "$OCF_RESKEY_mode" = right ] && rm -f /run/helpers /run/leaky ;;
+monitor) [ -e /run/leaky ] || exit 7 ;;
+*) exit 3 ;;
+esac
+`
+
+func TestTypos_CorrectionStopsWhatTheFailedStartHasLeft(t *testing.T) {
+	w := start(t, 2, 0)
+	for _, n := range w.Nodes() {
+		w.Must(n.WriteFile("/usr/lib/ocf/resource.d/lab/leaky", []byte(leakyAgent), 0o755))
+	}
+	n1 := w.Node("n1")
+	w.configure(`<primitive id="leaky" class="ocf" provider="lab" type="leaky"/>`)
+	for _, mode := range []string{"wrong", "right"} {
+		w.awaitOutput(n1, "crm_mon -1", "(blocked)")
+		w.Idle()
+		w.runShell(n1, "crm_resource -r leaky -p mode -v "+mode)
+	}
+	w.WaitRunning("leaky")
+	w.Idle()
+	helpers := ""
+	for _, n := range w.Nodes() {
+		helpers += w.runShell(n, "cat /run/helpers 2>/dev/null || true")
+	}
+	if strings.Count(helpers, "started") != 1 {
+		t.Errorf("the helpers are %q, want one", helpers)
+	}
+	if status := w.runShell(n1, "crm_mon -1"); strings.Contains(status, "Failed") {
+		t.Errorf("a failure is left:\n%s", status)
+	}
+	w.unfenced()
+}
