@@ -27,7 +27,7 @@ func (w *Worker) delete(o api.Order) []Output {
 			out = append(out, Forget{o.Rsc})
 		}
 	} else if l != nil {
-		out = append(out, l.acknowledgeFailure()...)
+		out = slices.Concat(out, l.endBlock(), l.acknowledgeFailure())
 	}
 	w.forget(o.Rsc)
 	w.deleted(o)
@@ -65,6 +65,7 @@ func clearFailure(w *Worker, o api.Order) (out []Output) {
 	failure := lrm.ParseOp(records.Find("lrm_rsc_op", o.Rsc+"_last_failure_0"))
 	last := lrm.ParseOp(records.Find("lrm_rsc_op", o.Rsc+"_last_0"))
 	if w.hist.ClearFailure(o.Rsc, o.Task, o.Interval) && failure.IntervalMs > 0 && failure.CallID > last.CallID {
+		out = w.runs[o.Rsc].endBlock()
 		for _, key := range slices.Sorted(maps.Keys(w.recurring[o.Rsc])) {
 			monitor := w.recurring[o.Rsc][key]
 			if _, isNew := w.running[monitor.Key]; !isNew {

@@ -107,6 +107,7 @@ func (w *Worker) Result(r Result) []Output {
 		w.untold(o.Rsc)
 	}
 	w.hist.Record(h)
+	out = append(out, w.runs[o.Rsc].trackBlock(r, h.Op.Failed())...)
 	event := &api.OpEvent{Key: o.Key, Rsc: o.Rsc, Op: h.Op, Recorded: !history.Unrecorded(o.Task), Output: r.Output, Hang: r.Hang, Fatal: r.Fatal}
 	if o.Task == "migrate_to" {
 		event.Params = o.Params

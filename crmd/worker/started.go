@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/api"
-	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/history"
 )
@@ -34,6 +33,8 @@ type Started struct {
 	// Promoted is set from the end of a promotion, even a failed one, until a demotion succeeds or a monitor
 	// shows another role.
 	Promoted bool `json:"promoted,omitempty"`
+	// Block is set until the failure is cleared, or an operation changes the resource's state.
+	Block *BlockingFailure `json:"block,omitempty"`
 }
 
 // Remember asks for this to be stored, so that it survives the end of this process, though not a reboot.
@@ -85,6 +86,9 @@ func (w *Worker) Recall(all []Started) {
 	for _, s := range all {
 		w.runs[s.Resource] = &run{Started: s, interrupted: s.Unfinished != "",
 			mayHaveStarted: s.Unfinished != "", unreported: s.Unfinished != ""}
+		if s.Block != nil {
+			w.restoreBlock(s)
+		}
 		if _, instance := s.Meta["clone_max"]; s.NeverRan {
 			w.refusals[s.Resource] = &refusal{due: true, single: !instance}
 		}
@@ -97,8 +101,7 @@ func (w *Worker) unseen() []string {
 	before := history.New(w.node)
 	for rsc, l := range w.runs {
 		if !w.hist.Answered(rsc) && !l.over && (!l.NeverRan || l.Unfinished != "") {
-			before.Record(w.result(Result{CallID: 1, Order: api.Order{Rsc: rsc, Class: l.Class, Provider: l.Provider, Type: l.Type,
-				Task: "start", Params: l.Params, Meta: l.Meta, FeatureSet: cib.FeatureSet}}))
+			before.Record(w.result(Result{CallID: 1, Order: l.startOrder()}))
 		}
 	}
 	var out []string

@@ -31,7 +31,7 @@ func (l *run) markUnfinished(o api.Order) bool {
 	if l == nil || l.over || !changesState(o) || lrm.IsConnectionAgent(o.Class, o.Provider, o.Type) {
 		return false
 	}
-	l.Unfinished = o.Task
+	l.Unfinished, l.Block = o.Task, nil
 	return true
 }
 
