@@ -1,6 +1,8 @@
 package worker
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
@@ -32,6 +34,7 @@ func NewResult(r opqueue.Result, describe func() (*metadata.Agent, error)) Resul
 			Meta: op.Meta, FeatureSet: cib.FeatureSet},
 		CallID: r.CallID, Status: r.Status, RC: r.RC, ExitReason: r.ExitReason, LastChange: r.LastRCChange,
 		ExecMs: r.ExecMs, QueueMs: r.QueueMs, Again: !r.First, Secrets: r.Secrets}
+	result.waitedForDisk = slices.ContainsFunc(r.Hang, func(p opqueue.HungProcess) bool { return p.State == "D" })
 	if r.RC != 0 || r.Status != 0 {
 		result.Output = r.Output
 	}

@@ -40,10 +40,18 @@ type retryTimer struct {
 // arm takes the result of a failed start. Any on-fail but the default is a decision against retries.
 func (t *retryTimer) arm(r Result) {
 	t.deadline = 0
-	isMarked := r.Status == lrm.Done && slices.Contains(strings.Split(r.Output, "\n"), retryMarker)
-	// The agent could not be run, or was killed by a signal, which says nothing about the resource.
-	isHostFault := r.Status == lrm.NotInstalled || r.Status == lrm.Error
-	t.isArmed = (isMarked || isHostFault) && strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
+	isMarked := slices.Contains(strings.Split(r.Output, "\n"), retryMarker)
+	t.isArmed = (isMarked || r.isHostFault()) &&
+		strings.EqualFold(cmp.Or(r.Order.Meta["on_fail"], "restart"), "restart")
+}
+
+// isHostFault reports whether a failure says nothing about the resource: the agent could not be run, was killed by a
+// signal, or has timed out on a hung disk or an overloaded host.
+func (r Result) isHostFault() bool {
+	if r.Status == lrm.Timeout {
+		return r.waitedForDisk || r.Hang != nil && r.Hang.Starved != ""
+	}
+	return r.Status == lrm.NotInstalled || r.Status == lrm.Error
 }
 
 // poll reports whether the timer has expired.

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/crmd/executor/opqueue"
 )
 
 // Something that a resource needs may appear on a node later: an interface, a mount, a disk.
@@ -106,15 +108,20 @@ func TestTryAgain_CountsWhatCameDuringTheAttempt(t *testing.T) {
 
 func TestTryAgain_RetryableStartsWithBackoff(t *testing.T) {
 	const marked = "ocf-retryable\nocf-exit-reason:port in use\n"
+	backoff := []int64{11, 32, 73, 154, 315, 616, 917}
 	for name, c := range map[string]struct {
 		first, later, onFail string
 		arrival              int64
 		status               lrm.Status
+		state, starved       string // of the agent and of the host, at a timeout
 		want                 []int64
 	}{
-		"marked":              {first: marked, later: marked, want: []int64{11, 32, 73, 154, 315, 616, 917}},
-		"execution error":     {status: lrm.Error, want: []int64{11, 32, 73, 154, 315, 616, 917}},
-		"timeout":             {first: marked, status: lrm.Timeout},
+		"marked":              {first: marked, later: marked, want: backoff},
+		"execution error":     {status: lrm.Error, want: backoff},
+		"timeout":             {status: lrm.Timeout, state: "S"},
+		"marked timeout":      {first: marked, later: marked, status: lrm.Timeout, want: backoff},
+		"hung disk":           {status: lrm.Timeout, state: "D", want: backoff},
+		"overloaded host":     {status: lrm.Timeout, state: "R", starved: "load 9.0 per core", want: backoff},
 		"unmarked":            {first: "ocf-exit-reason:ocf-retryable\n"},
 		"another cause later": {first: marked, want: []int64{11}},
 		"on-fail=standby":     {first: marked, later: marked, onFail: "standby"},
@@ -126,7 +133,10 @@ func TestTryAgain_RetryableStartsWithBackoff(t *testing.T) {
 			start := op(len(retries)+1, "start", 0)
 			start.Meta = map[string]string{"on_fail": c.onFail}
 			give(t, w, start)
-			w.Result(Result{Order: start, CallID: len(retries) + 1, Status: c.status, RC: lrm.RCError, Output: output})
+			r := NewResult(opqueue.Result{First: true, Outcome: opqueue.Outcome{Status: c.status, RC: lrm.RCError,
+				Output: output, Hang: []opqueue.HungProcess{{State: c.state}}}}, nil)
+			r.Order, r.CallID, r.Hang = start, len(retries)+1, &api.Hang{Starved: c.starved}
+			w.Result(r)
 			if c.status != lrm.Done { // without an answer, only a stop shows that nothing runs
 				stop := op(100+len(retries), "stop", 0)
 				give(t, w, stop)

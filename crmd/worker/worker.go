@@ -62,7 +62,8 @@ type Result struct {
 	// Secrets are the values that were used for parameters that are kept out of the CIB.
 	Secrets map[string]string
 
-	inconclusive bool // a probe that distrustProbe has turned into a failure
+	inconclusive  bool // a probe that distrustProbe has turned into a failure
+	waitedForDisk bool // a process of the agent was in uninterruptible sleep at the timeout
 }
 
 // maxUnsent bounds the updates that are kept while the DC does not take them. If there are more, the node asks to be

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"errors"
 	"regexp"
 	"slices"
@@ -15,9 +16,9 @@ import (
 var hostErrors = []syscall.Errno{syscall.EACCES, syscall.EPERM, syscall.EROFS, syscall.ENOSPC, syscall.EDQUOT,
 	syscall.ENOMEM, syscall.EAGAIN, syscall.ENFILE}
 
-// classifyFailure keeps a host's lack of a permission, a resource or a program from banning its node until a cleanup.
-// Such a start is marked for a retry, unless the node has no database and may never be meant to have one. Any other
-// action fails with a soft error, whose recovery leads to that start.
+// classifyFailure keeps a host's stall, or its lack of a permission, a resource or a program, from banning its node
+// until a cleanup. Such a start is marked for a retry, unless the node has no database and may never be meant to have
+// one. Any other action fails with a soft error, whose recovery leads to that start.
 func (x lifecycle) classifyFailure(err error) error {
 	if x.isOpenGauss() { // openGauss also answers "not installed" for servers that a start would damage
 		return err
@@ -27,7 +28,9 @@ func (x lifecycle) classifyFailure(err error) error {
 	isMissing := errors.As(err, &result) && result.Code == ocf.ErrInstalled
 	switch x.call.Action {
 	case "start":
-		if (isMissing || errors.As(err, &errno) && slices.Contains(hostErrors, errno)) && !x.dir().empty() {
+		isHostFault := isMissing || errors.As(err, &errno) && slices.Contains(hostErrors, errno) ||
+			errors.Is(err, context.DeadlineExceeded) // a long recovery continues in the background instead
+		if isHostFault && !x.dir().empty() {
 			return ocf.MarkRetryable(err)
 		}
 	case "promote", "demote", "monitor":

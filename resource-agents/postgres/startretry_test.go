@@ -43,6 +43,19 @@ func TestStart_IsRetryableUnlessTheDataIsDamaged(t *testing.T) {
 	check("no socket, with the logging collector", true)
 }
 
+// A replica whose disk had hung during its start stayed down until a cleanup.
+func TestStart_IsRetryableAfterItsTimeout(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	err := c.call(nodeA, "start", func(ctx context.Context, x *instance) error {
+		ctx, cancel := context.WithTimeout(ctx, 0)
+		defer cancel()
+		return x.lifecycle().classifyFailure(start(ctx, x))
+	})
+	if !isRetryable(t, err) {
+		t.Error("the start is not retried")
+	}
+}
+
 func TestStart_WithoutProgramsIsRetryableOnlyWithADatabase(t *testing.T) {
 	data := t.TempDir()
 	for _, want := range []bool{false, true} {
