@@ -33,6 +33,8 @@ type Order struct {
 	// Params are the resource's parameters, Meta the CRM_meta_* ones without that prefix.
 	Params map[string]string `json:"params,omitempty"`
 	Meta   map[string]string `json:"meta,omitempty"`
+	// OpParams are those of Params that are configured for this operation only.
+	OpParams map[string]string `json:"op_params,omitempty" older:"omit"`
 	// Ends are the timeouts, in ms, of the tasks that end what the operation starts or looks after.
 	Ends map[string]int64 `json:"ends,omitempty" older:"omit"`
 	// Waited is for how many ms the throttle held the operation back; it is part of the recorded queue time.

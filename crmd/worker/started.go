@@ -166,9 +166,15 @@ func (s *Started) within(meta map[string]string) map[string]string {
 
 // as changes an order so that it uses the agent, parameters and environment with which the resource was started. An agent may
 // refuse to stop an address because it has become a clone since, or may take another instance for the one it is asked about.
+// The operation's own parameters, such as trace_ra, still apply.
 func (s *Started) as(o api.Order) api.Order {
 	configured := o.Ends[o.Task] != 0 && s.sameAgent(o)
 	o.Class, o.Provider, o.Type, o.Params = s.Class, s.Provider, s.Type, s.Params
+	if len(o.OpParams) > 0 {
+		o.Params = make(map[string]string)
+		maps.Copy(o.Params, s.Params)
+		maps.Copy(o.Params, o.OpParams)
+	}
 	meta := s.within(o.Meta)
 	// What is configured is not for a resource that was deleted, or that had another agent. The longer of the two timeouts is
 	// used then.

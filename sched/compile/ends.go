@@ -39,3 +39,15 @@ func (t *Transition) ends(a *action.Action) map[string]int64 {
 	}
 	return out
 }
+
+// collectOpParams returns nil for an operation without instance attributes.
+func collectOpParams(a *action.Action) map[string]string {
+	if len(a.Extra) == 0 {
+		return nil
+	}
+	params := make(map[string]string, len(a.Extra))
+	for _, p := range a.Extra {
+		params[p.Name] = p.Value
+	}
+	return params
+}

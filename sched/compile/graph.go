@@ -22,7 +22,7 @@ func (t *Transition) Graph(id int) *graph.Graph {
 	for i, a := range t.Steps {
 		s := b.synapse(i, a)
 		s.Action.Attrs = slices.Clone(s.Action.Attrs)
-		s.Action.Ends = t.ends(a)
+		s.Action.Ends, s.Action.OpParams = t.ends(a), collectOpParams(a)
 		g.Synapses = append(g.Synapses, s)
 	}
 	return g

@@ -79,6 +79,8 @@ type Action struct {
 	// Ends are the timeouts, in ms, of the operations that end the resource which the action starts or monitors. They are
 	// not in the XML.
 	Ends map[string]int64
+	// OpParams are the operation's own instance attributes. In the XML they are only a part of Attrs.
+	OpParams map[string]string
 }
 
 // Primitive is the resource that a resource action works on.

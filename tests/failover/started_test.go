@@ -113,3 +113,27 @@ func TestRefused_BlocksOrIsTriedAgainAndFencesNobody(t *testing.T) {
 	})
 	w.unfenced()
 }
+
+// "crm resource trace" sets a parameter for one operation of a running resource.
+func TestStarted_StopGetsItsOwnParameters(t *testing.T) {
+	const agent = `#!/bin/sh
+case $1 in
+start) touch /run/traced ;;
+stop) echo "$OCF_RESKEY_mode,$OCF_RESKEY_trace_ra" >/run/stopped-with; rm -f /run/traced ;;
+monitor) [ -e /run/traced ] || exit 7 ;;
+*) exit 3 ;;
+esac
+`
+	w := start(t, 2, 0)
+	for _, n := range w.Nodes() {
+		w.Must(n.WriteFile("/usr/lib/ocf/resource.d/lab/traced", []byte(agent), 0o755))
+	}
+	const primitive = `<primitive id="r" class="ocf" provider="lab" type="traced">
+<instance_attributes id="r-p"><nvpair id="r-mode" name="mode" value="%s"/></instance_attributes>
+<operations><op id="r-stop" name="stop" interval="0">%s</op></operations></primitive>`
+	w.configure(fmt.Sprintf(primitive, "old", ""))
+	owner := w.WaitRunning("r")
+	w.configure(fmt.Sprintf(primitive, "new",
+		`<instance_attributes id="r-stop-p"><nvpair id="r-trace" name="trace_ra" value="1"/></instance_attributes>`))
+	w.awaitOutput(owner, "cat /run/stopped-with", "old,1")
+}

@@ -87,7 +87,7 @@ func NewLaunch(c *cluster.State, a *graph.Action, waited time.Duration) Launch {
 func NewOrder(c *cluster.State, a *graph.Action, waited time.Duration) api.Order {
 	o := api.Order{Kind: api.OrderOp, Key: c.TransitionKey(a).String(), Rsc: a.Resource.ID, Class: a.Resource.Class,
 		Provider: a.Resource.Provider, Type: a.Resource.Type, Task: a.Task, FeatureSet: c.FeatureSet, Ends: a.Ends,
-		ShutdownLock: a.ShutdownLock, Waited: waited.Milliseconds(),
+		ShutdownLock: a.ShutdownLock, Waited: waited.Milliseconds(), OpParams: a.OpParams,
 		Params: make(map[string]string), Meta: make(map[string]string)}
 	for _, at := range slices.Concat(a.Attrs, a.Params) {
 		if meta, ok := strings.CutPrefix(at.Name, "CRM_meta_"); ok {
