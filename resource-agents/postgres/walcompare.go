@@ -118,11 +118,12 @@ func (x watermarks) checkFetchSource(ctx context.Context, r arbitration.Record, 
 	if err := x.prober().dialServer(ctx, x.routes.findHost(node)); err != nil {
 		return err
 	}
-	if x.programs().remoteServer(node).hasStreamed(ctx) {
-		return nil
-	}
-	source, err := x.wal().identifyNode(ctx, node)
-	if err != nil {
+	var source remoteWAL
+	var hasStreamed bool
+	err := together( // a server that hangs costs one timeout
+		func() (err error) { source, err = x.wal().identifyNode(ctx, node); return err },
+		func() error { hasStreamed = x.programs().remoteServer(node).hasStreamed(ctx); return nil })
+	if err != nil || hasStreamed {
 		return err
 	}
 	w := x.wal().listWAL()
