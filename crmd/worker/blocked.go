@@ -45,23 +45,27 @@ func (l *run) endBlock() []Output {
 }
 
 // endBlocks precedes the node's departure, with which its failures end.
-func (w *Worker) endBlocks() (out []Output) {
-	for _, rsc := range slices.Sorted(maps.Keys(w.runs)) {
-		out = append(out, w.runs[rsc].endBlock()...)
+func endBlocks(runs map[string]*run) (out []Output) {
+	for _, rsc := range slices.Sorted(maps.Keys(runs)) {
+		out = append(out, runs[rsc].endBlock()...)
 	}
 	return out
 }
 
-// restoreBlock writes the history of a resource that an earlier session has left blocked. No call ID of this session
-// is lower than the failure's.
-func (w *Worker) restoreBlock(s Started) {
+// listBlockResults returns the history of a resource that an earlier session has left blocked, nil for any other. No
+// call ID of this session is lower than the failure's.
+func (s *Started) listBlockResults() []Result {
+	if s.Block == nil {
+		return nil
+	}
 	f, activation := s.Block, s.startOrder()
 	if s.Promoted {
 		activation.Task = "promote"
 	}
-	w.hist.Record(w.result(Result{Order: activation, LastChange: f.Time - 1}))
-	w.hist.Record(w.result(Result{Order: f.Monitor, CallID: 1, Status: f.Status, RC: f.RC, ExitReason: f.ExitReason,
-		LastChange: f.Time}))
+	return []Result{
+		{Order: activation, LastChange: f.Time - 1},
+		{Order: f.Monitor, CallID: 1, Status: f.Status, RC: f.RC, ExitReason: f.ExitReason, LastChange: f.Time},
+	}
 }
 
 // startOrder stands for the start in a history that has lost it.

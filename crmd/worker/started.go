@@ -86,8 +86,8 @@ func (w *Worker) Recall(all []Started) {
 	for _, s := range all {
 		w.runs[s.Resource] = &run{Started: s, interrupted: s.Unfinished != "",
 			mayHaveStarted: s.Unfinished != "", unreported: s.Unfinished != ""}
-		if s.Block != nil {
-			w.restoreBlock(s)
+		for _, r := range s.listBlockResults() {
+			w.hist.Record(w.result(r))
 		}
 		if _, instance := s.Meta["clone_max"]; s.NeverRan {
 			w.refusals[s.Resource] = &refusal{due: true, single: !instance}

@@ -231,7 +231,7 @@ func (w *Worker) order(o api.Order) []Output {
 		return nil
 	case api.OrderShutdown:
 		w.leaving = true
-		return append(w.endBlocks(), Leave{})
+		return append(endBlocks(w.runs), Leave{})
 	default:
 		// This version does not know the order of a newer DC. It must not look as if it had been carried out.
 		w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc, Op: lrm.Op{Key: lrm.OpKey(o.Rsc, o.Task, o.Interval), Task: o.Task,
