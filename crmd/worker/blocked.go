@@ -3,6 +3,7 @@ package worker
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
@@ -27,7 +28,7 @@ func (l *run) trackBlock(r Result, hasFailed bool) []Output {
 	o := r.Order
 	switch {
 	case l == nil || l.over || o.Interval == 0:
-	case hasFailed && o.Meta["on_fail"] == "block":
+	case hasFailed && strings.EqualFold(o.Meta["on_fail"], "block"):
 		l.Block = &BlockingFailure{o, r.Status, r.RC, r.ExitReason, r.LastChange}
 		return []Output{Remember{l.Started}}
 	case l.Block != nil && l.Block.Monitor.Interval == o.Interval:

@@ -22,9 +22,10 @@ func TestBlock_OutlastsARestartUntilItEnds(t *testing.T) {
 		isBlocked bool
 	}{
 		"nothing":          {"block", func(*node) {}, true},
+		"upper case":       {"Block", func(*node) {}, true},
 		"another policy":   {"restart", func(*node) {}, false},
 		"a cleanup":        {"block", order(api.OrderDelete), false},
-		"its expiry":       {"block", order(api.OrderClearFail), false},
+		"a cleared record": {"block", order(api.OrderClearFail), false},
 		"a clean shutdown": {"block", order(api.OrderShutdown), false},
 		"a restart by the cluster": {"block", func(n *node) {
 			n.run("stop", "Dummy", "")

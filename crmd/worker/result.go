@@ -110,8 +110,9 @@ func (w *Worker) Result(r Result) []Output {
 	out = append(out, w.runs[o.Rsc].trackBlock(r, h.Op.Failed())...)
 	event := &api.OpEvent{Key: o.Key, Rsc: o.Rsc, Op: h.Op, Recorded: !history.Unrecorded(o.Task), Output: r.Output, Hang: r.Hang, Fatal: r.Fatal}
 	if o.Task == "migrate_to" {
-		if event.Params = o.Params; w.runs[o.Rsc] != nil {
-			event.Params = w.runs[o.Rsc].Params // without those of this operation
+		event.Params = o.Params
+		if l := w.runs[o.Rsc]; l != nil {
+			event.Params = l.Params // the target must not get the OpParams of migrate_to
 		}
 	}
 	w.report(o.Rsc, event)
