@@ -89,6 +89,8 @@ func (c *testCluster) dir(node string) string  { return filepath.Dir(c.own) + "/
 func (c *testCluster) data(node string) string { return c.dir(node) + "/data" }
 func (c *testCluster) conf(node string) string { return c.dir(node) + "/postgresql.conf" }
 
+func (c *testCluster) readMajorVersion() int { return (&instance{data: c.data(nodeA)}).dir().major() }
+
 func (c *testCluster) configure(node, line string) {
 	c.t.Helper()
 	if err := appendFile(c.conf(node), line+"\n"); err != nil {
@@ -288,7 +290,7 @@ func (c *testCluster) awaitAnswer(node, statement, want string) {
 	c.await(statement+" on "+node+" is "+want, func() bool {
 		var got string
 		_ = c.call(node, "sql", func(ctx context.Context, x *instance) (err error) {
-			got, err = x.engine.sql(ctx, statement)
+			got, err = x.engine.sql(ctx, "set search_path = public", statement)
 			return err
 		})
 		return got == want

@@ -88,7 +88,7 @@ func TestPromotion_NoCommitIsAcknowledgedAlone(t *testing.T) {
 		acknowledged := make(chan error, 1)
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		go func() { _, err := x.sql(ctx, "create table alone ()"); acknowledged <- err }()
+		go func() { _, err := x.sql(ctx, "create table public.alone ()"); acknowledged <- err }()
 		for {
 			select {
 			case err := <-acknowledged:

@@ -37,11 +37,11 @@ func (x postgreSQL) terminateSenders(ctx context.Context, nodes []string) {
 // formatTerminateSender returns the statement that frees a node's slot. It repeats the signal, because a sender with a
 // full socket blocks on its error message.
 func formatTerminateSender(node string) string {
-	return `do $$ declare sender int := active_pid from pg_replication_slots where slot_name = ` + quote(slot(node)) + `;
- begin for i in 1..100 loop
-  perform pg_terminate_backend(sender) from pg_replication_slots where active_pid = sender;
-  exit when not found; perform pg_sleep(0.02);
- end loop; end $$`
+	return `with recursive attempts(pid, n) as (
+ select active_pid, 0 from pg_replication_slots where active and slot_name = ` + quote(slot(node)) + `
+ union all select pid, n + 1 from attempts
+ where case when n < 100 and pg_terminate_backend(pid) then pg_sleep(0.02) is not null end
+ ) select count(*) from attempts`
 }
 
 // heeded reports whether commits wait since the rule was changed. Where there was none, they do so only when the checkpointer has seen the new one, and

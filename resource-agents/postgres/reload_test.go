@@ -68,7 +68,7 @@ func TestServe_ReplaysPastALeftoverRecoveryTarget(t *testing.T) {
 				if _, err := x.sql(ctx, "select pg_promote()"); err != nil {
 					return err
 				}
-				if rows, err := x.sql(ctx, "select count(*) from later"); rows != "100" {
+				if rows, err := x.sql(ctx, "select count(*) from public.later"); rows != "100" {
 					t.Errorf("%s of 100 rows are left (%v)", rows, err)
 				}
 				return nil

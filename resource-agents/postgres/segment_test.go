@@ -32,7 +32,7 @@ func TestServe_HasWhatItHadBeforeTheNewTimeline(t *testing.T) {
 			return err
 		}
 		for {
-			out, err := x.sql(ctx, "select count(*) from noted")
+			out, err := x.sql(ctx, "select count(*) from public.noted")
 			f, err2 := x.facts(ctx)
 			switch {
 			case out == "1" && x.wal().newestTerm(false) == 1:

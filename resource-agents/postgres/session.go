@@ -69,10 +69,14 @@ func (x postgreSQL) session(ctx context.Context) (conn *pgconn.PgConn, release f
 	}, nil
 }
 
-// connect opens a connection to the server of this node. It loads no session libraries, since one may be missing.
+// connect opens a connection to the server of this node. It runs no session library or login trigger, since one may be
+// broken.
 func (x postgreSQL) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	settings := x.programs().clientSettings()
 	settings["session_preload_libraries"], settings["local_preload_libraries"] = "", ""
+	if x.dir().major() >= 17 {
+		settings["event_triggers"] = "off"
+	}
 	return x.connectWith(ctx, settings)
 }
 

@@ -47,10 +47,11 @@ func (x postgreSQL) psql(ctx context.Context, statements []string) (string, erro
 	return out, err
 }
 
-// clientSettings take back, for the agent's connections, what administrators set for their clients: nothing is cut short, and nothing is
-// serializable, which a replica refuses.
+// clientSettings override, for the agent's connections, what administrators set for their clients. A replica refuses
+// serializable transactions, and another schema could shadow a function that the agent calls as a superuser.
 func (x programs) clientSettings() map[string]string {
-	settings := map[string]string{"statement_timeout": "0", "lock_timeout": "0", "default_transaction_isolation": "read committed"}
+	settings := map[string]string{"statement_timeout": "0", "lock_timeout": "0", "role": "none",
+		"search_path": "pg_catalog", "default_transaction_isolation": "read committed"}
 	if x.dir().major() >= 14 {
 		settings["idle_session_timeout"] = "0"
 	}

@@ -51,3 +51,22 @@ func TestSession_IsNotEndedWhileTheAgentWaits(t *testing.T) {
 		return err
 	})
 }
+
+// The contents of the database are replicated, so each of these failed the promotion on every server.
+func TestFailover_NeedsNothingFromTheDatabase(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	options := "-c role=none" // for the test's own sessions
+	if c.readMajorVersion() >= 17 {
+		options += " -c event_triggers=off"
+		c.ask(nodeA, `create function refuse() returns event_trigger language internal as 'unique_key_recheck';
+ create event trigger refuse on login execute function refuse()`)
+	}
+	t.Setenv("PGOPTIONS", options)
+	c.ask(nodeA, `drop extension plpgsql; create role app; alter role postgres set role app;
+ create function public.pg_promote(bool) returns bool language sql as 'select false';
+ alter database postgres set search_path = public, pg_catalog; insert into t values (1)`)
+	c.awaitAnswer(nodeB, "select count(*) from public.t", "1")
+	c.powerOff(nodeA)
+	c.promote(nodeB)
+	c.expect(nodeB, "insert into t values (2) returning n", "2")
+}

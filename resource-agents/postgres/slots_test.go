@@ -1,9 +1,6 @@
 package postgres
 
-import (
-	"context"
-	"testing"
-)
+import "testing"
 
 // The slots of other programs were missing on the new primary, and filled the disk of the former one.
 func TestSlots_FollowThePrimary(t *testing.T) {
@@ -29,9 +26,7 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	c.ask(nodeB, "select pg_drop_replication_slot('backup')")
 	c.awaitAnswer(nodeA, names, "cascade")
 
-	var major int
-	_ = c.call(nodeA, "major", func(_ context.Context, x *instance) error { major = x.dir().major(); return nil })
-	if major < 17 {
+	if c.readMajorVersion() < 17 {
 		return // PostgreSQL has no failover slots
 	}
 	// A new logical slot would inherit the old xmin until the next feedback, and could not be synchronized.

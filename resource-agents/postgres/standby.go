@@ -159,11 +159,14 @@ func (x postgreSQL) stalled(ctx context.Context, f facts) error {
 
 func (x postgreSQL) promote(ctx context.Context, _ uint64) (facts, error) {
 	x.part() // on a new connection the server heeds the rule
-	// pg_promote itself would look only ten times a second. It may have much to replay.
-	out, err := x.sql(ctx, "select pg_promote(false)", fmt.Sprintf("do $$ begin for i in 1..%d loop exit when not pg_is_in_recovery(); perform pg_sleep(0.01); end loop; end $$",
-		max(0, x.remaining(ctx))/(10*time.Millisecond)), factsSQL)
+	x.keep()
+	defer x.part()
+	_, err := x.sql(ctx, "select pg_promote(false)") // its own wait polls only ten times a second
+	for state := ""; err == nil && state != "f" && x.time(ctx); {
+		state, err = x.sql(ctx, "select pg_is_in_recovery() from pg_sleep(0.01)")
+	}
 	if err != nil {
 		return facts{}, err
 	}
-	return parseFacts(out[strings.LastIndex(out, "\n")+1:])
+	return x.facts(ctx)
 }
