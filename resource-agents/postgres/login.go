@@ -1,33 +1,31 @@
 package postgres
 
 import (
-	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // errPsqlRefused wraps a failure of psql while the server accepts connections.
 var errPsqlRefused = errors.New("PostgreSQL has refused psql")
 
+// errLoginBlocked replaces the timeout of a login that has waited for a lock, as behind a VACUUM FULL.
+var errLoginBlocked = errors.New("a system catalog is locked")
+
 // classifyRefusal returns why a working server has refused the agent. It is "" for an error that shows no working
-// server: silence, a shutdown, exhausted resources, or damaged files.
+// server: silence, a shutdown, an exhausted host, or damaged files.
 func classifyRefusal(err error) arbitration.Login {
 	var refused *pgconn.PgError
 	switch {
-	case errors.Is(err, errPsqlRefused):
+	case errors.Is(err, errPsqlRefused), errors.Is(err, errLoginBlocked):
 		return arbitration.LoginRefused
 	case !errors.As(err, &refused):
 		return ""
-	case refused.Code == tooManyClients:
+	case refused.Code == tooManyClients, refused.Code == outOfMemory && refused.File == "lock.c": // the lock table
 		return arbitration.LoginFull
 	case refused.File == "dfmgr.c": // a library for sessions cannot be loaded
 		return arbitration.LoginRefused
@@ -45,36 +43,4 @@ func describeRefusal(err error) string {
 		return refused.Message
 	}
 	return connectionCause(err)
-}
-
-// ownBackends holds the pids of this action's connections.
-var ownBackends sync.Map
-
-// clientTitle matches the process title of a backend that serves a client. The group is set for a TCP connection.
-var clientTitle = regexp.MustCompile(` (?:(\S+\(\d+\))|\[local\])( |$)`)
-
-// evictClients terminates some client sessions without a login: those over TCP first, and of those the newest. Their
-// open transactions are rolled back, and a commit that waits for a replica is not acknowledged.
-func (x process) evictClients(count int) {
-	var remote, local []proc.Process
-	for _, p := range childrenOf(x.postmaster()) {
-		title := strings.Join(proc.Cmdline(p.PID), " ")
-		_, isOwn := ownBackends.Load(p.PID)
-		switch match := clientTitle.FindStringSubmatch(title); {
-		case match == nil || isOwn || strings.Contains(title, "walsender "):
-		case match[1] != "":
-			remote = append(remote, p)
-		default:
-			local = append(local, p)
-		}
-	}
-	for _, list := range [][]proc.Process{remote, local} {
-		slices.SortFunc(list, func(a, b proc.Process) int { return cmp.Compare(b.Start, a.Start) })
-	}
-	victims := append(remote, local...)
-	victims = victims[:min(count, len(victims))]
-	x.call.Logf("terminating %d client sessions: no connection is free for the agent", len(victims))
-	for _, p := range victims {
-		_ = syscall.Kill(p.PID, syscall.SIGTERM)
-	}
 }

@@ -3,7 +3,10 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"io"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -12,11 +15,12 @@ import (
 
 func TestClassifyRefusal(t *testing.T) {
 	for want, errs := range map[arbitration.Login][]error{
-		arbitration.LoginFull: {&pgconn.PgError{Code: tooManyClients}},
+		arbitration.LoginFull: {&pgconn.PgError{Code: tooManyClients},
+			&pgconn.PgError{Code: outOfMemory, File: "lock.c"}},
 		arbitration.LoginRefused: {errPsqlRefused, &pgconn.PgError{Code: "28000"}, &pgconn.PgError{Code: "3D000"},
 			&pgconn.PgError{Code: "58P01", File: "dfmgr.c"}},
 		"": {nil, context.DeadlineExceeded, &pgconn.PgError{Code: notNow}, &pgconn.PgError{Code: "XX001"},
-			&pgconn.PgError{Code: "58P01", File: "relmapper.c"}},
+			&pgconn.PgError{Code: "58P01", File: "relmapper.c"}, &pgconn.PgError{Code: outOfMemory, File: "mcxt.c"}},
 	} {
 		for _, err := range errs {
 			if got := classifyRefusal(err); got != want {
@@ -65,4 +69,73 @@ func TestRefusedLogins_StopNoServer(t *testing.T) {
 	c.powerOff(nodeA)
 	c.promote(nodeB)
 	c.awaitAnswer(nodeB, "select count(*), pg_is_in_recovery() from t", "1|f")
+}
+
+// openSession connects as a client, until the end of the test.
+func (c *testCluster) openSession(node string) *pgconn.PgConn {
+	c.t.Helper()
+	conn, err := pgconn.Connect(c.t.Context(), fmt.Sprintf("host=%s port=%s user=postgres", node, c.port))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() { hangUp(conn) })
+	return conn
+}
+
+func TestLocksOfAClient_StopNoServer(t *testing.T) {
+	c := newCluster(t, "max_connections=8\n", nodeA)
+	for statement, alarm := range map[string]string{
+		"begin; lock pg_authid":  "a system catalog is locked",
+		"begin; lock pg_rewrite": "lock timeout",
+		"select pg_advisory_lock(n) from generate_series(1, 100000) n": "out of shared memory",
+	} {
+		client := c.openSession(nodeA)
+		if _, err := query(t.Context(), client, statement); err != nil && refusal(err) != outOfMemory {
+			t.Fatal(err)
+		}
+		wantText(t, statement, c.must(nodeA, "monitor"), alarm)
+		for end := time.Now().Add(30 * time.Second); c.process(nodeA).hasTitle(" waiting"); {
+			if time.Sleep(10 * time.Millisecond); time.Now().After(end) {
+				t.Fatalf("%s: the agent's session still waits", statement)
+			}
+		}
+		hangUp(client)
+		c.await("the agent logs in again", func() bool { return c.health(nodeA).Login == "" })
+	}
+}
+
+func (c *testCluster) process(node string) process { return process{&instance{data: c.data(node)}} }
+
+func (x process) hasTitle(text string) bool {
+	for _, p := range childrenOf(x.postmaster()) {
+		if strings.Contains(readTitle(p.PID), text) {
+			return true
+		}
+	}
+	return false
+}
+
+// flakyServer fails its first query.
+type flakyServer struct {
+	engine
+	failure error
+}
+
+func (s *flakyServer) facts(context.Context) (f facts, err error) {
+	err, s.failure = s.failure, nil
+	return f, err
+}
+
+// A job that terminates sessions hit that of a monitor, and the primary was restarted.
+func TestMonitor_RetriesAnInterruptedQuery(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	for _, failure := range []error{&pgconn.PgError{Code: "57P01"}, &pgconn.PgError{Code: "57014"}, io.EOF} {
+		if err := c.call(nodeA, "monitor", func(ctx context.Context, x *instance) error {
+			x.engine = &flakyServer{x.engine, failure}
+			_, err := x.supervisor().awake(ctx)
+			return err
+		}); err != nil {
+			t.Error(err)
+		}
+	}
 }

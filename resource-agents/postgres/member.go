@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -41,14 +39,19 @@ type facts struct {
 	waitEvent string // of the process that replays WAL
 }
 
-// awake waits for the facts of a server that recovers from the crash of one of its processes. Most often that is done at once. One that does not answer is
-// asked a second time, since a disk may be busy for a moment.
+// retryWindow is how long a monitor repeats a query that fails at once.
+const retryWindow = time.Second
+
+// awake returns the server's facts. One failed query does not show a failed server: a disk may be busy, or the session
+// may have been terminated. A recovery from the crash of a backend gets half of the timeout.
 func (x supervisor) awake(ctx context.Context) (facts, error) {
-	end := time.Now().Add(x.call.Timeout() / 2)
-	for first := true; ; first = false {
+	for since, isFirst := time.Now(), true; ; isFirst = false {
 		f, err := x.engine.facts(ctx)
-		again := refusal(err) == notNow || first && pgconn.Timeout(err)
-		if !again || time.Now().After(end) || pause(ctx, 100*time.Millisecond) != nil {
+		if err == nil || classifyRefusal(err) != "" || time.Since(since) > x.call.Timeout()/2 {
+			return f, err
+		}
+		mayPass := refusal(err) == notNow || time.Since(since) < retryWindow && x.process().postmaster() != 0
+		if !isFirst && !mayPass || pause(ctx, 100*time.Millisecond) != nil {
 			return f, err
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // keeper has the connection that an action goes on to use. On a busy machine a new one takes the server longer than what it is asked.
@@ -74,6 +76,7 @@ func (x postgreSQL) session(ctx context.Context) (conn *pgconn.PgConn, release f
 func (x postgreSQL) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	settings := x.programs().clientSettings()
 	settings["session_preload_libraries"], settings["local_preload_libraries"] = "", ""
+	settings["lock_timeout"] = "3s" // unlike a timeout of the monitor, that error shows a working server
 	if x.dir().major() >= 17 {
 		settings["event_triggers"] = "off"
 	}
@@ -95,7 +98,10 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 			ownBackends.Store(int(conn.PID()), true)
 			return conn, nil
 		}
-		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
+		if pgconn.Timeout(err) && x.process().terminateBlockedLogins() {
+			return nil, errLoginBlocked
+		}
+		if !x.mayEvict || classifyRefusal(err) != arbitration.LoginFull || victims > maxVictims {
 			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
 		}
 		x.process().evictClients(victims)
