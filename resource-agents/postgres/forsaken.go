@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -11,6 +12,10 @@ import (
 // forsaken reports whether the primary has not got a part of the log that this replica needs. It would wait for that for ever.
 func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool {
 	if f.receiver != 0 || f.position == 0 || !f.whole { // it asks for WAL only after it has replayed its own
+		return false
+	}
+	// The primary checks its own WAL when it misses a replica. Until then, this one may have the only complete data.
+	if slices.ContainsFunc(x.reports[primary].Senders, func(s arbitration.Sender) bool { return s.Node == x.node }) {
 		return false
 	}
 	source, err := x.wal().identifyNode(ctx, primary)

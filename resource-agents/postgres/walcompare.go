@@ -19,7 +19,7 @@ var (
 	// errWALMismatch means that two servers have different WAL of one timeline. Either may have acknowledged commits.
 	errWALMismatch = errors.New("WAL mismatch on one timeline")
 	// errReverted is the same finding where the other server is known to be right.
-	errReverted = errors.New("it was reverted or started by hand")
+	errReverted = errors.New("it was reverted, reset or started by hand")
 )
 
 // streamedSQL is true on a replica whose newest WAL has arrived by streaming since its start. A primary has written
@@ -41,9 +41,13 @@ func (w walDirectory) sharesTimeline(timeline uint64, other remoteWAL) bool {
 }
 
 // compareWAL returns errWALMismatch if the last WAL that two timeline histories share differs on another server. WAL
-// that either server has removed does not differ.
+// that either server has removed does not differ, unless pg_resetwal has removed this node's.
 func (w walDirectory) compareWAL(ctx context.Context, own, other []fork, server remoteServer) error {
-	sample := w.readLastSample(own, findDivergence(own, other))
+	sharedEnd := findDivergence(own, other)
+	if w.isResetAfter(sharedEnd) {
+		return errWALMismatch
+	}
+	sample := w.readLastSample(own, sharedEnd)
 	if sample.end() == 0 {
 		return nil
 	}

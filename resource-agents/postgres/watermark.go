@@ -131,6 +131,9 @@ func (x watermarks) reachesWatermark(r arbitration.Record, position uint64) bool
 		return position >= w.Position || w.Position%walPageSize == 0
 	}
 	wal, end := x.wal().listWAL(), arbitration.Horizon{Timeline: x.wal().newestTerm(false), Position: position}
+	if wal.isResetAfter(w.Position) {
+		return false
+	}
 	if end.Timeline > max(r.Term, w.Timeline) { // a timeline from outside the cluster counts only up to its fork
 		for _, f := range wal.forks(end.Timeline) {
 			if f.timeline <= max(r.Term, w.Timeline) {
@@ -209,6 +212,7 @@ func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member
 			m.Position = f.position // shown as replaying
 		}
 	case isJudged && !x.watermarks().reachesWatermark(r, f.position):
+		x.distrustResetWAL(r)
 		m = x.readWatermark().Discount(m)
 	}
 	return m
@@ -218,7 +222,7 @@ func (x watermarks) verified(r arbitration.Record, f facts, m arbitration.Member
 func (x watermarks) describeShortfall(m arbitration.Member) string {
 	cause := "its data is a backup, which may lack acknowledged commits"
 	if w := x.readWatermark(); w.Diverged {
-		cause = "it was reverted or started by hand, and may lack commits"
+		cause = "it was reverted, reset or started by hand, and may lack commits"
 	} else if !w.Unbounded {
 		cause = fmt.Sprintf("its WAL ends at %s, but had reached %s", formatLSN(m.Restored.Position),
 			formatLSN(w.Position))
