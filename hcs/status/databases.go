@@ -54,7 +54,7 @@ func fetchDatabases(ctx context.Context, s *session.Session, doc *cibxml.Element
 		}
 		d := summarizeDatabase(r.ID, members)
 		for _, v := range fetchAttribute(ctx, crm, arbitration.HealthAttribute(r.ID)) {
-			if h, _ := arbitration.ParseHealth(v.Value); v.Node == d.Primary && h.Login == "" { // or it is outdated
+			if h, _ := arbitration.ParseHealth(v.Value); v.Node == d.Primary {
 				d.Commits = h.Commits
 			}
 		}

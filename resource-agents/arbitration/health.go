@@ -43,7 +43,7 @@ type Health struct {
 	// Fallback is the source's address on another cluster link, while the replica cannot reach it by name.
 	Fallback string `json:"fallback,omitempty"`
 
-	// Login is set while the server refuses the agent. The rest of the report is then as old as the last login.
+	// Login is set while the server refuses the agent. All but Commits is then as old as the last login.
 	Login Login `json:"login,omitempty"`
 	// Disk is set while the server cannot write. If it hangs, the rest of the report is from before that.
 	Disk DiskFault `json:"disk,omitempty"`
@@ -55,6 +55,8 @@ type Health struct {
 
 	Senders []Sender `json:"senders,omitempty"`
 	Commits Commits  `json:"commits,omitempty"`
+	// StuckCommit is the LSN of a commit that has kept waiting during the monitor, for no reason that Senders show.
+	StuckCommit uint64 `json:"stuck_commit,omitempty"`
 	// Unsafe says why the primary may acknowledge commits that no replica has, whatever the record says.
 	Unsafe string `json:"unsafe,omitempty"`
 	// HoldsQuorum is set when the other nodes would have no quorum without the primary's.

@@ -119,19 +119,38 @@ func (s Snapshot) baseScore(node string) int {
 }
 
 // NeedsLogin reports whether commits depend on the agent of a node getting a connection to its server: a primary has
-// to remove a lost replica from the quorum, or a replica has to follow the primary.
+// to remove a lost or stalled replica from the quorum, or a replica has to follow the primary.
 func (s Snapshot) NeedsLogin(node string) bool {
-	m := s.Member(node)
+	m, h := s.Member(node), s.Health[node]
 	if !m.Primary {
 		return s.hasPrimary() && (m.Source != s.Record.Primary || m.Locked != 0)
 	}
-	left := 0
+	// Without a login, an uncertain commit may only be a slow one.
+	mayBeStalled := h.Commits == CommitsBlocked || h.Commits == CommitsUncertain && h.Login == ""
+	return mayBeStalled || s.CountRunning() < s.Record.Copies
+}
+
+// CountRunning counts the recorded members that run with data.
+func (s Snapshot) CountRunning() (n int) {
 	for _, name := range s.Record.Members {
-		if o := s.Member(name); !o.Dead && o.Term != 0 {
-			left++
+		if m := s.Member(name); !m.Dead && m.Term != 0 {
+			n++
 		}
 	}
-	return left < s.Record.Copies
+	return n
+}
+
+// LowerRule returns the recorded rule with no more copies than the running members can confirm, as far as minStandbys
+// allows. Every acknowledged commit satisfies it, so it can be recorded without a query of the primary.
+func (s Snapshot) LowerRule(minStandbys int) Rule {
+	switch copies := max(minStandbys+1, s.CountRunning()); {
+	case copies >= s.Record.Copies:
+		return s.Record.Rule
+	case copies == 1:
+		return Rule{1, []string{s.Record.Primary}}
+	default:
+		return Rule{copies, s.Record.Members}
+	}
 }
 
 // ServesReads reports whether a client on another node would get current data from a node's server.

@@ -64,3 +64,41 @@ func TestIsReplicaAtFault(t *testing.T) {
 		}
 	}
 }
+
+func TestLowerRule(t *testing.T) {
+	names := []string{"n1", "n2", "n3", "n4", "n5"}
+	for _, c := range []struct {
+		running, minStandbys int
+		want                 Rule
+	}{
+		{5, 0, Rule{3, names}}, {3, 0, Rule{3, names}}, {2, 0, Rule{2, names}}, {1, 0, Rule{1, names[:1]}},
+		{1, 1, Rule{2, names}}, {1, 3, Rule{3, names}},
+	} {
+		s := Snapshot{Record: Record{Primary: "n1", Rule: Rule{3, names}}}
+		for i, name := range names {
+			s.Members = append(s.Members, Member{Node: name, Term: 1, Dead: i >= c.running})
+		}
+		if got := s.LowerRule(c.minStandbys); !got.Equal(c.want) {
+			t.Errorf("%d running, min_standbys=%d: got %v, want %v", c.running, c.minStandbys, got, c.want)
+		}
+	}
+}
+
+func TestNeedsLogin_WhileCommitsHang(t *testing.T) {
+	for _, c := range []struct {
+		report Health
+		want   bool
+	}{
+		{Health{Login: LoginFull}, false},
+		{Health{Login: LoginFull, Commits: CommitsUncertain}, false},
+		{Health{Login: LoginFull, Commits: CommitsBlocked}, true},
+		{Health{Commits: CommitsUncertain}, true},
+	} {
+		s := Snapshot{Record: Record{Primary: "n1", Rule: Rule{2, []string{"n1", "n2"}}},
+			Members: []Member{{Node: "n1", Term: 1, Primary: true}, {Node: "n2", Term: 1}},
+			Health:  map[string]Health{"n1": c.report}}
+		if s.NeedsLogin("n1") != c.want {
+			t.Errorf("login %q, commits %q: want %v", c.report.Login, c.report.Commits, c.want)
+		}
+	}
+}

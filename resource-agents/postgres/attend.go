@@ -187,6 +187,12 @@ func (x supervisor) attendWithoutQueries(ctx context.Context, o observation, h a
 			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", out.Why)
 		}
 	}
+	if isPrimary && h.Disk != arbitration.DiskHung {
+		if err := x.quorum().lowerWithoutLogin(ctx, o.config, o.members); err != nil {
+			x.call.Logf("cannot lower the synchronous quorum: %v", err)
+		}
+		x.inspector().trackCommitsWithoutLogin(ctx, &h)
+	}
 	x.peers().publishHealth(ctx, h)
 	if !isPrimary {
 		if err := x.scores().rank(ctx, o.config, m, o.members); err != nil {
@@ -217,12 +223,17 @@ func (x supervisor) reportUnfollowed(ctx context.Context, c configuration, f fac
 func (x supervisor) attendPrimary(ctx context.Context, c configuration, f facts, all []arbitration.Member, worst disk,
 ) error {
 	var alarms []string
+	if err := x.quorum().maintainSlots(ctx, f, all); err != nil { // commits must not wait for its repair
+		alarms = append(alarms, err.Error())
+	}
 	c, ruleErr := x.quorum().keepRule(ctx, c, f, all)
 	switch {
 	case errors.Is(ruleErr, errReverted):
 		return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %v", ruleErr)
 	case errors.Is(ruleErr, errNotApplied):
 		alarms = append(alarms, ruleErr.Error())
+	case refusal(ruleErr) != "":
+		x.call.Logf("%v", errors.Join(ruleErr, x.quorum().lowerWithoutLogin(ctx, c, all)))
 	case ruleErr != nil:
 		x.call.Logf("%v", ruleErr)
 	}

@@ -2,12 +2,14 @@ package postgres
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
@@ -60,4 +62,27 @@ func (x process) terminateBlockedLogins() (found bool) {
 		}
 	}
 	return found
+}
+
+// findStuckCommit returns the LSN of the oldest commit up to a position, if that waits for replicas throughout
+// progressTimeout. Otherwise it returns 0.
+func (x process) findStuckCommit(ctx context.Context, upTo uint64) (oldest uint64) {
+	backend := 0
+	for _, pid := range proc.Children(x.postmaster()) {
+		if position := readAwaitedLSN(pid); position != 0 && position <= cmp.Or(oldest, upTo) {
+			backend, oldest = pid, position
+		}
+	}
+	for since := time.Now(); oldest != 0 && time.Since(since) < progressTimeout; {
+		if pause(ctx, time.Millisecond+time.Since(since)/2) != nil || readAwaitedLSN(backend) != oldest {
+			return 0
+		}
+	}
+	return oldest
+}
+
+// readAwaitedLSN returns the position whose confirmation a backend waits for, 0 if there is none.
+func readAwaitedLSN(pid int) uint64 {
+	_, position, _ := strings.Cut(readTitle(pid), " waiting for ")
+	return lsn(position)
 }

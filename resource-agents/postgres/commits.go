@@ -66,3 +66,48 @@ func judgeCommits(now time.Duration, r arbitration.Record, h arbitration.Health,
 	}
 	return arbitration.CommitsBlocked, []string{"commits hang: " + cause}
 }
+
+// judgeStuckCommit covers the waits that no flush position explains, given the primary's previous report.
+func judgeStuckCommit(stuck uint64, previous arbitration.Health, cause string) (arbitration.Commits, []string) {
+	switch stuck {
+	case 0:
+		return "", nil
+	case previous.StuckCommit:
+		return arbitration.CommitsBlocked, []string{"commits hang: " + cause}
+	}
+	return arbitration.CommitsUncertain, nil
+}
+
+// senderTimeout is the default of wal_sender_timeout, which administrators turn off for logical replication.
+const senderTimeout = time.Minute
+
+// trackCommits adds to a primary's report whether its commits wait. It goes by the rule that the server enforces, which
+// is not the recorded one if a reload has failed.
+func (x inspector) trackCommits(ctx context.Context, r arbitration.Record, h *arbitration.Health) {
+	if names, err := x.pg().sql(ctx, "show synchronous_standby_names"); err == nil {
+		r.Rule = parseNames(names, x.node)
+	}
+	now, previous := monotonic(), x.reports[x.node]
+	awaitProgress(ctx, r, h, x.engine.receivers)
+	commits, alarms := judgeCommits(now, r, *h, previous.Commits)
+	h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
+	if commits == "" {
+		h.StuckCommit = x.process().findStuckCommit(ctx, r.QuorumPosition(*h))
+		commits, alarms = judgeStuckCommit(h.StuckCommit, previous,
+			"they wait for a replica's replay (remote_apply), or for the checkpointer")
+		h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
+	}
+	for _, s := range h.Senders {
+		if s.Stalled && now-s.BehindSince > senderTimeout && slices.Contains(r.Members, s.Node) {
+			x.call.Logf("terminating the WAL sender of %s: it has confirmed nothing for %v", s.Node, senderTimeout)
+			x.pg().terminateSenders(ctx, []string{s.Node})
+		}
+	}
+}
+
+// trackCommitsWithoutLogin is trackCommits for a primary that refuses the agent.
+func (x inspector) trackCommitsWithoutLogin(ctx context.Context, h *arbitration.Health) {
+	h.StuckCommit = x.process().findStuckCommit(ctx, anyPosition)
+	commits, alarms := judgeStuckCommit(h.StuckCommit, x.reports[x.node], "too few replicas confirm them")
+	h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
+}

@@ -220,11 +220,8 @@ func (x inspector) reportPrimary(ctx context.Context, c configuration, h arbitra
 			h.Senders = append(h.Senders, s.Track(now, own, x.reports[x.node].Senders))
 		}
 	}
-	if enforced := c.record; err == nil {
-		enforced.Copies = max(enforced.Copies, x.call.Int("min_standbys")+1)
-		awaitProgress(ctx, enforced, &h, x.engine.receivers)
-		commits, alarms := judgeCommits(now, enforced, h, x.reports[x.node].Commits)
-		h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
+	if err == nil {
+		x.trackCommits(ctx, c.record, &h)
 	}
 	x.reports[x.node] = h
 	readiness := x.snapshot(c, all).Readiness()

@@ -90,6 +90,21 @@ func (x quorum) correctRecord(ctx context.Context, c configuration, f facts, all
 	return x.peers().record(ctx, c, next)
 }
 
+// maintainSlots gives each running member a replication slot, and drops those that have lost their purpose.
+func (x quorum) maintainSlots(ctx context.Context, f facts, all []arbitration.Member) error {
+	here, quorate, err := x.stack.members(ctx)
+	if err != nil || !quorate {
+		return nil
+	}
+	running := slices.DeleteFunc(others(all, x.node), func(name string) bool { return !slices.Contains(here, name) })
+	if f.slots {
+		if err := x.engine.prune(ctx, running); err != nil {
+			x.call.Logf("%v", err)
+		}
+	}
+	return x.engine.admit(ctx, running)
+}
+
 // keepRule adapts the rule for commits to the replicas that are there, and returns the configuration after that.
 func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []arbitration.Member,
 ) (configuration, error) {
@@ -101,14 +116,6 @@ func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []ar
 		return c, err
 	}
 	here = slices.DeleteFunc(here, func(name string) bool { i := at(all, name); return name == x.node || i < 0 || all[i].Dead })
-	if err := x.engine.admit(ctx, here); err != nil {
-		return c, err
-	}
-	if f.slots {
-		if err := x.engine.prune(ctx, here); err != nil {
-			return c, err
-		}
-	}
 	// Until its copy begins, a replica confirms commits that it will not have any more.
 	withData := slices.DeleteFunc(slices.Clone(here), func(name string) bool { return all[at(all, name)].Term == 0 })
 	present, err := x.awaitPresent(ctx, withData, c.record)
