@@ -130,10 +130,10 @@ func (x postgreSQL) serve(ctx context.Context, source, slot string, more ...stri
 	}
 	args := append(x.programs().serverArgs(), more...)
 	return x.config().launchWithSettings(ctx, func() error {
-		err := x.process().launch(ctx, args)
+		err := x.launch(ctx, args)
 		if err != nil && ctx.Err() == nil && x.process().postmaster() == 0 {
 			if floor := x.config().configuredFloor(ctx, args); floor != nil {
-				return x.process().launch(ctx, slices.Concat(args, floor))
+				return x.launch(ctx, slices.Concat(args, floor))
 			}
 		}
 		return err
@@ -148,10 +148,7 @@ func (x postgreSQL) startAsPrimary(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return x.config().launchWithSettings(ctx, func() error {
-		return x.process().launch(ctx,
-			x.programs().serverArgs())
-	})
+	return x.config().launchWithSettings(ctx, func() error { return x.launch(ctx, x.programs().serverArgs()) })
 }
 
 // replaying says how much the process that replays the log has read, and whether it waits for a disk or for a program such as

@@ -251,3 +251,9 @@ func TestStart_WhileTheDaemonsAreAway(t *testing.T) {
 		return x.election().lead(ctx, c, []arbitration.Member{{Node: "n1", Term: 1}, {Node: "n2", Dead: true}})
 	})
 }
+
+// A restore had left the setting behind. PostgreSQL exits if it cannot find the command, so no server was promoted.
+func TestPromotion_OutlastsAFailedRecoveryEndCommand(t *testing.T) {
+	c := newCluster(t, "recovery_end_command = 'echo ''100%%'' >../ended; /no/such/program'\n", nodeA)
+	wantText(t, "the command's output", c.run("cat", c.dir(nodeA)+"/ended"), "100%")
+}

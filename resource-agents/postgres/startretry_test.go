@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -107,4 +108,21 @@ func TestRunningServer_OutlivesItsUserAndPrograms(t *testing.T) {
 	if e, ok := err.(*ocf.Error); !ok || e.Code != ocf.ErrGeneric {
 		t.Errorf("a demotion without programs gives %#v, want a soft error", err)
 	}
+}
+
+// The server started on its other addresses, and stayed unreachable after the port was free.
+func TestStart_IsRetryableWhileThePortIsTaken(t *testing.T) {
+	c := newMachines(t, "", nodeB, nodeA)
+	c.configure(nodeA, "listen_addresses = '"+nodeA+", "+nodeB+"'")
+	other, err := net.Listen("tcp", net.JoinHostPort(nodeB, c.port))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	if !isRetryable(t, c.try(nodeA, "start")) {
+		t.Error("the start is not retried")
+	}
+	other.Close()
+	c.must(nodeA, "start")
+	c.expect(nodeB, "select 1", "1")
 }
