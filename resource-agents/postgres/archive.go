@@ -112,7 +112,7 @@ type archiver struct {
 func (x walArchive) readArchiver(ctx context.Context) (archiver, error) {
 	out, err := x.pg().sql(ctx, `select current_setting('archive_mode'), archived_count, failed_count,
  case when last_failed_time > coalesce(last_archived_time, '-infinity') then last_failed_wal end,
- slot_name is not null, restart_lsn, coalesce(current_setting('archive_library', true), '') <> '',
+ slot_name is not null, `+retainedSQL+`, coalesce(current_setting('archive_library', true), '') <> '',
  current_setting('archive_command')
  from pg_stat_archiver left join pg_replication_slots on slot_name = `+quote(archiveSlot))
 	c := strings.SplitN(out, "|", 8)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -45,12 +46,16 @@ type localSlot struct {
 	holdsMuch      bool // more WAL than max_wal_size
 }
 
+// retainedSQL is the position from which a slot holds WAL. One that idle_replication_slot_timeout has invalidated still
+// shows a restart_lsn.
+const retainedSQL = "case when wal_status <> 'lost' then restart_lsn end"
+
 func (x slotMirror) listSlots(ctx context.Context, position uint64) (list []localSlot, err error) {
 	failover := "false, false"
 	if x.dir().major() >= 17 {
 		failover = "failover, synced"
 	}
-	out, err := x.pg().sql(ctx, `select slot_name, slot_type, restart_lsn, active, `+failover+`,
+	out, err := x.pg().sql(ctx, `select slot_name, slot_type, `+retainedSQL+`, active, `+failover+`,
  `+quote(formatLSN(position))+`::pg_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size')),
  coalesce(xmin, catalog_xmin) is not null
  from pg_replication_slots where not temporary order by 1`)
@@ -92,7 +97,7 @@ func (x slotMirror) holdSlot(ctx context.Context, name string, present bool, res
 func (x slotMirror) trackSlots(ctx context.Context, f facts, h *arbitration.Health) error {
 	local, err := x.listSlots(ctx, f.position)
 	if primary := x.reports[f.source]; err == nil && !f.primary && primary.Primary {
-		err = x.mirrorSlots(ctx, local, primary.Slots)
+		err = x.mirrorSlots(ctx, local, primary.Slots, h)
 		local, _ = x.listSlots(ctx, f.position)
 	}
 	for _, s := range local {
@@ -104,17 +109,47 @@ func (x slotMirror) trackSlots(ctx context.Context, f facts, h *arbitration.Heal
 	return err
 }
 
-func (x slotMirror) mirrorSlots(ctx context.Context, local []localSlot, wanted []arbitration.Slot) error {
+func hasSlot(list []arbitration.Slot, name string) bool {
+	return slices.ContainsFunc(list, func(s arbitration.Slot) bool { return s.Name == name })
+}
+
+// countSpareSlots returns how many slots remain for other programs if this server is promoted.
+func (x slotMirror) countSpareSlots(ctx context.Context, isArchiving bool) (int, error) {
+	out, err := x.pg().sql(ctx, "show max_replication_slots")
+	limit, _ := strconv.Atoi(out)
+	if isArchiving {
+		limit--
+	}
+	return limit - (len(x.reports) - 1), err
+}
+
+// mirrorSlots leaves room for the members' slots: without those, no replica could follow this server.
+func (x slotMirror) mirrorSlots(ctx context.Context, local []localSlot, wanted []arbitration.Slot,
+	h *arbitration.Health,
+) error {
+	spare, err := x.countSpareSlots(ctx, h.Archive.Enabled)
+	if err != nil {
+		return err
+	}
 	raw, _ := os.ReadFile(x.slotsFile())
 	inherited := strings.Fields(string(raw))
 	wanted = slices.DeleteFunc(slices.Clone(wanted), func(s arbitration.Slot) bool {
 		return s.Logical || s.Restart == 0 || x.diskWatch().isCrowded()
 	})
+	for _, s := range local {
+		if s.synced || !slices.Contains(inherited, s.Name) && !hasSlot(wanted, s.Name) {
+			spare--
+		}
+	}
+	if lacking := len(wanted) - spare; lacking > 0 {
+		h.Alarms = append(h.Alarms, fmt.Sprintf("has too few slots for a failover: raise max_replication_slots by %d",
+			lacking))
+		wanted = wanted[:max(spare, 0)]
+	}
 	var errs []error
 	var names []string
 	for _, s := range local {
-		isWanted := slices.ContainsFunc(wanted, func(w arbitration.Slot) bool { return w.Name == s.Name })
-		if isWanted && !s.Logical || s.synced || !slices.Contains(inherited, s.Name) {
+		if hasSlot(wanted, s.Name) && !s.Logical || s.synced || !slices.Contains(inherited, s.Name) {
 			continue
 		}
 		if !s.active {

@@ -41,3 +41,35 @@ func TestSlots_FollowThePrimary(t *testing.T) {
 	c.powerOn(nodeB)
 	c.awaitAnswer(nodeB, "select synced from pg_replication_slots where slot_name = 'changes'", "t")
 }
+
+// Mirrors had taken a replica's last slots. After its promotion no replica could connect, and commits hung.
+func TestMirrors_LeaveSlotsForTheMembers(t *testing.T) {
+	c := newCluster(t, "max_replication_slots=4\n", nodeA, nodeB)
+	c.ask(nodeB, "select pg_create_physical_replication_slot('cascade', true)")
+	c.ask(nodeA, "select pg_create_physical_replication_slot('backup' || n, true) from generate_series(1, 2) n")
+	c.must(nodeA, "monitor")
+	wantText(t, "monitor", c.must(nodeB, "monitor"), "raise max_replication_slots by 1")
+	c.must(nodeA, "demote")
+	c.promote(nodeB)
+	c.expect(nodeB, "select string_agg(slot_name, ' ' order by slot_name) from pg_replication_slots",
+		archiveSlot+" backup1 cascade "+slot(nodeA))
+}
+
+// No connection ever uses these slots, so PostgreSQL invalidated them, and they held no WAL from then on.
+func TestIdleSlots_AreRecreated(t *testing.T) {
+	c := newCluster(t, "", nodeA)
+	if c.readMajorVersion() >= 18 {
+		c.alterSystem(nodeA, "idle_replication_slot_timeout", "1s")
+	} else {
+		c.alterSystem(nodeA, "max_slot_wal_keep_size", "0")
+	}
+	const status = "select wal_status from pg_replication_slots"
+	c.awaitAnswer(nodeA, status, "reserved")
+	c.awaitUnmonitored("the slot is invalidated", func() bool {
+		c.switchWAL(nodeA)
+		c.ask(nodeA, "checkpoint")
+		return c.ask(nodeA, status) == "lost"
+	})
+	c.must(nodeA, "monitor")
+	c.expect(nodeA, status, "reserved")
+}
