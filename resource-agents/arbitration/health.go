@@ -192,7 +192,7 @@ type Slot struct {
 // Config is the state of a server's configuration.
 type Config struct {
 	Error         string `json:"error,omitempty"`          // the server would not start with its files
-	ReloadBlocked bool   `json:"reload_blocked,omitempty"` // and it ignores every reload
+	ReloadBlocked bool   `json:"reload_blocked,omitempty"` // and no setting can be changed
 	// Digest identifies the cluster-wide settings that the agent has seen, and Rejected says why it did not apply them.
 	Digest         string   `json:"digest,omitempty"`
 	Rejected       string   `json:"rejected,omitempty"`

@@ -105,23 +105,34 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 
 // inspectCommits looks for settings under which commits do not wait for replicas.
 func (x inspector) inspectCommits(ctx context.Context, f facts, h *arbitration.Health) error {
+	const unreplicated = "(off|local|false|no|0)$"
 	out, err := x.pg().sql(ctx, `select current_setting('synchronous_commit') in ('off', 'local'),
- current_setting('default_transaction_read_only'),
+ current_setting('default_transaction_read_only'), current_setting('synchronous_commit') = 'remote_write',
+ (select translate(string_agg(subname, ', ' order by subname), '|', ' ') from pg_subscription
+  where subenabled and subsynccommit ~* '^`+unreplicated+`'),
  string_agg(datname, ', ' order by datname) filter (where setrole = 0),
  string_agg(distinct pg_get_userbyid(setrole), ', ') filter (where setrole <> 0)
  from pg_db_role_setting left join pg_database on oid = setdatabase
- where exists(select from unnest(setconfig) s where s ~* '^synchronous_commit=(off|local|false|no|0)$')`)
-	c := strings.SplitN(out, "|", 4)
-	if err != nil || len(c) != 4 {
+ where exists(select from unnest(setconfig) s where s ~* '^synchronous_commit=`+unreplicated+`')`)
+	c := strings.SplitN(out, "|", 6)
+	if err != nil || len(c) != 6 {
 		return fmt.Errorf("cannot read synchronous_commit: %q: %w", out, err)
 	}
+	subscriptions, databases, roles := c[3], c[4], c[5]
 	if c[0] == "t" {
 		h.Unsafe = "synchronous_commit is off or local on " + x.node
-	} else if c[2] != "" {
-		h.Unsafe = "synchronous_commit is off or local in the database " + c[2]
+	} else if databases != "" {
+		h.Unsafe = "synchronous_commit is off or local in the database " + databases
 	}
-	if c[3] != "" {
-		h.Notes = append(h.Notes, "a failover can lose commits of the role "+c[3]+", which sets synchronous_commit")
+	if roles != "" {
+		h.Notes = append(h.Notes, "a failover can lose commits of the role "+roles+", which sets synchronous_commit")
+	}
+	if subscriptions != "" {
+		h.Notes = append(h.Notes, "a failover can lose rows of the subscription "+subscriptions+
+			": set its synchronous_commit to on")
+	}
+	if c[2] == "t" {
+		h.Notes = append(h.Notes, "a power cut of several nodes can lose commits: synchronous_commit is remote_write")
 	}
 	if c[1] == "on" && !f.readOnly {
 		h.Notes = append(h.Notes, "default_transaction_read_only is on")

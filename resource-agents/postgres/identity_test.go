@@ -62,6 +62,15 @@ func TestMonitor_ReportsWhatEndangersCommits(t *testing.T) {
 	c.ask(nodeA, "alter database template1 set synchronous_commit = off")
 	wantText(t, "monitor", c.must(nodeA, "monitor"), "in the database template1")
 	c.ask(nodeA, "alter database template1 reset synchronous_commit")
+	c.ask(nodeA, "set client_min_messages = error; create subscription feed connection 'host=/nonexistent' "+
+		"publication p with (connect = false); alter subscription feed enable")
+	c.alterSystem(nodeA, "synchronous_commit", "remote_write")
+	c.must(nodeA, "monitor")
+	for _, risk := range []string{"the subscription feed", "is remote_write", "fsync is off"} {
+		wantText(t, "the notes", strings.Join(c.health(nodeA).Notes, "; "), risk)
+	}
+	c.ask(nodeA, "alter subscription feed disable")
+	c.alterSystem(nodeA, "synchronous_commit", "on")
 
 	c.configure(nodeB, "work_mme = 1")
 	wantText(t, "monitor", c.must(nodeB, "monitor"), "ignores every reload: correct "+c.conf(nodeB))

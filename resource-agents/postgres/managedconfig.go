@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/holdfast-ha/holdfast/internal/pgsettings"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -163,10 +165,13 @@ func (x managedConfig) trackConfig(ctx context.Context, canary string, h *arbitr
  (select string_agg(lower(name), ' ' order by name) from pg_settings where pending_restart
   and (source <> 'command line' or name in (`+strings.Join(floorNames, ",")+`))),
  (select string_agg(name, ' ' order by name) from (select distinct on (1) lower(name) as name, sourcefile from f
-  order by 1, seqno desc) winner where sourcefile not like '%/`+managedName+`')`)
+  order by 1, seqno desc) winner where sourcefile not like '%/`+managedName+`'), current_setting('fsync')`)
 	c := strings.Split(out, "|")
-	if err != nil || len(c) != 4 {
+	if err != nil || len(c) != 5 {
 		return fmt.Errorf("cannot read the state of the configuration: %q: %w", out, err)
+	}
+	if c[4] == "off" {
+		h.Notes = append(h.Notes, "a power cut or a fence can corrupt this server's data: fsync is off")
 	}
 	h.Config.PendingRestart = strings.Fields(c[2])
 	for _, name := range strings.Fields(c[3]) {
@@ -177,6 +182,12 @@ func (x managedConfig) trackConfig(ctx context.Context, canary string, h *arbitr
 	if c[0] == "t" && c[1] == "t" {
 		h.Config.Error, h.Config.ReloadBlocked = x.describeConfigErrors(ctx), true
 		h.Alarms = append(h.Alarms, "PostgreSQL ignores every reload: correct "+h.Config.Error)
+		return nil
+	}
+	auto := x.file("postgresql.auto.conf")
+	if err := unix.Access(auto, unix.W_OK); errors.Is(err, unix.EROFS) || errors.Is(err, unix.EPERM) { // immutable
+		h.Config.Error, h.Config.ReloadBlocked = fmt.Sprintf("cannot write %s: %v", auto, err), true
+		h.Alarms = append(h.Alarms, h.Config.Error)
 		return nil
 	}
 	if err = x.checkAuthentication(ctx); err == nil && c[0] == "t" { // a pending restart is such an error too
