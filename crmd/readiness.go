@@ -55,6 +55,7 @@ type readinessChecks struct {
 	client       func(node string) *ipc.Client
 	certificates func() []api.CertificateVitals
 	inspector    inspect.Inspector
+	attributes   func(ctx context.Context, name string) []api.AttrValue
 	// evaluating lets one evaluation run at a time, so that requests cannot take the processors from a recovery.
 	evaluating sync.Mutex
 	// latest is the DC's last report, nil on other nodes.
@@ -105,6 +106,7 @@ func (c *readinessChecks) check(ctx context.Context, s *snapshot, how depth,
 		return nil, 0, rights.ErrNoConfiguration
 	}
 	in := readiness.Input{Doc: s.doc, ReadOnly: s.status.ReadOnly, Canceled: canceled, Facts: c.gather(ctx, s, how)}
+	in.Attributes = func(name string) []api.AttrValue { return c.attributes(ctx, name) }
 	if how.active { // the agents have taken time, in which the cluster may have started what they have found
 		in.Doc = cmp.Or(c.snaps.doc(), s.doc)
 	}

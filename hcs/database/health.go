@@ -121,26 +121,14 @@ func (x *set) readiness() arbitration.Readiness {
 // canFailOver asks the arbitration which servers are safe to promote, and the scheduler whether it would promote one.
 func (x *set) canFailOver(s *session.Session) Failover {
 	nodes, why := x.readiness().Candidates()
-	switch left := x.countReplicas() - 1; {
+	switch outage := x.readiness().ForecastOutage([]string{x.primary()}, x.least); {
 	case why != "":
-	case left < x.least:
-		nodes, why = nil, fmt.Sprintf("a new primary would have %d of the %d replicas that min_standbys requires, "+
-			"so commits would wait", max(left, 0), x.least)
+	case outage != "":
+		nodes, why = nil, outage
 	case !x.schedulerWouldPromote(s):
 		nodes, why = nil, "the cluster would promote no other server; see: hcs explain "+x.clone()
 	}
 	return Failover{Possible: why == "", Candidates: nodes, Reason: why}
-}
-
-// countReplicas counts the replicas that confirm commits, or will when they have caught up.
-func (x *set) countReplicas() (n int) {
-	for _, m := range x.members {
-		kind := x.health[m.Node].Kind
-		if !m.Primary && !m.Dead && m.Term != 0 && kind != arbitration.Asynchronous && kind != arbitration.Delayed {
-			n++
-		}
-	}
-	return n
 }
 
 // schedulerWouldPromote covers maintenance mode, constraints and failure counts. It is true where nothing can be

@@ -34,6 +34,11 @@ func (c *checker) forecast(kind api.ScenarioKind, subject string, nodes ...strin
 	for _, l := range f.LostServices(c.model) {
 		s.Lost = append(s.Lost, api.ScenarioLoss(l))
 	}
+	for _, outage := range c.listDatabaseOutages(nodes...) {
+		if !slices.ContainsFunc(s.Lost, func(l api.ScenarioLoss) bool { return l.Resource == outage.Resource }) {
+			s.Lost = append(s.Lost, outage)
+		}
+	}
 	// Without quorum, nothing counts as lost that is stopped already.
 	policy := c.model.Options.NoQuorum
 	mayRun := s.Quorate || policy == model.QuorumIgnore || policy == model.QuorumFreeze
@@ -99,6 +104,9 @@ func (c *checker) checkNodeLosses() {
 		case c.lacksPrerequisite(s):
 			c.fail("no-target", node, summary+evidence[0], "install what is missing; hcs doctor lists it", evidence...)
 			c.alarm(api.Warning)
+		case c.isDatabaseOutage(s, node):
+			c.warn("database", node, summary+evidence[0], "hcs database status", evidence...)
+			c.alarm(api.Info)
 		default: // the administrator has restricted the placement, perhaps on purpose
 			c.warn("no-target", node, summary+"no other node may run "+list(names),
 				"hcs explain "+s.Lost[0].Resource+" shows what keeps it off the other nodes", evidence...)
@@ -184,6 +192,8 @@ func (c *checker) checkSiteLosses() {
 		} else if !quorum.Quorate {
 			why = "the other nodes would have no quorum (" + quorum.Reason + ")"
 			fix = "put a quorum device (hcs quorum device add) or a node at a third site"
+		} else if c.isDatabaseOutage(s, sites[site]...) {
+			why, fix = evidence[0], "hcs database status"
 		}
 		c.warn("site", site, "the loss of site "+site+" would not be recovered: "+why, fix,
 			append([]string{"its nodes are " + list(sites[site])}, evidence...)...)

@@ -25,6 +25,8 @@ type Input struct {
 	Budget api.FenceBudget
 	// ReadOnly says why the configuration cannot be changed.
 	ReadOnly string
+	// Attributes returns the values of a node attribute, even a private one. With nil, no database is judged.
+	Attributes func(name string) []api.AttrValue
 	// Canceled is asked before each run of the scheduler; nil never cancels.
 	Canceled func() bool
 }
@@ -37,6 +39,7 @@ type checker struct {
 	config     *effective.Config
 	coverage   devices.Coverage
 	online     []string
+	databases  []database
 	// services are the primitives that are no fence devices, one instance of each.
 	services []*model.Resource
 	// unmeasured are the resources whose start has no known duration.
@@ -57,6 +60,7 @@ func Evaluate(in Input) (api.Readiness, bool) {
 	})
 	c.judgeValidations()
 	c.config = effective.New(in.Doc, in.Now)
+	c.databases = c.readDatabases()
 	c.coverage = devices.Coverage{Config: devices.Read(f.Base.Input.Doc, in.Now), Excludes: f.Base.Excludes,
 		Facts: &in.Facts}
 	f.Use(&whatif.Live{Facts: &in.Facts, Route: c.routeFence})
