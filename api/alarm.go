@@ -25,6 +25,9 @@ type AlarmCode string
 // AlarmLinkDown is a link that carries no heartbeats at all.
 const AlarmLinkDown AlarmCode = "link-down"
 
+// AlarmAgentsDelayed is a shortage during which a node runs no monitors.
+const AlarmAgentsDelayed AlarmCode = "agents-delayed"
+
 // Evidence is one measured fact, with the limit that it passed where there is one.
 type Evidence struct {
 	Name  string `json:"name"`

@@ -24,6 +24,8 @@ type Vitals struct {
 	Timeouts []TimeoutProblem `json:"timeouts,omitempty"`
 	// Shortage is what crmd has lacked lately for running agents, "" for nothing.
 	Shortage string `json:"shortage,omitempty"`
+	// AgentsDelayed is set while agents wait for the end of that shortage.
+	AgentsDelayed bool `json:"agents_delayed,omitempty" older:"omit"`
 	// Crashes are the daemons that were restarted after a crash since the boot.
 	Crashes []DaemonCrashes `json:"crashes,omitempty" older:"omit"`
 	// Degraded are the resources whose monitor reports that they run in a degraded state.

@@ -147,7 +147,11 @@ func (e *exporter) page(ctx context.Context) string {
 	}
 	metrics.Own(&p, &f)
 	metrics.AddTickets(&p, s.doc, began)
-	ok := addCIBMetrics(&p, s.doc, verdict.Input{Daemons: &verdict.Daemons{CRM: &s.status}})
+	daemons := verdict.Daemons{CRM: &s.status}
+	for _, n := range f.Nodes {
+		daemons.Alarms = append(daemons.Alarms, n.Alarms...)
+	}
+	ok := addCIBMetrics(&p, s.doc, verdict.Input{Daemons: &daemons})
 	success := p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.")
 	took := p.Gauge("ha_cluster_scrape_duration_seconds", "Duration of a collector scrape.")
 	success.Set(ok, "collector", "pacemaker")

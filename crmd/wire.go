@@ -166,6 +166,7 @@ func (d *Daemon) open(file *config) (err error) {
 	v.Store = d.listStoreProblems
 	v.Heartbeat, v.Fencing, v.Processes = d.neighbours.Heartbeats, d.fencer.BrokenPaths, func() []vitals.Watch { return d.supervisor.Watches() }
 	v.Certificates, v.Shortage, v.Risks = d.certificates.vitals, d.exec.Shortage, d.readiness.risks
+	v.AgentsDelayed = d.exec.IsDelayingAgents
 	v.RunDir, v.Degraded = dirs.Run, func() []api.DegradedResource { return d.supervisor.Degraded() }
 	d.observer, err = observer.New(observer.Config{Node: d.node, Vitals: v, Settings: observed(file, dirs.State("crmd"), d.control.machine.ThrottleOf(d.node)),
 		Alarm: d.host.alarmed, Mode: d.host.loaded, Used: d.host.used, Log: d.log})

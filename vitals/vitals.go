@@ -33,6 +33,8 @@ type Config struct {
 	Fencing   func(context.Context) []api.FencePath
 	// Shortage is what crmd has lacked lately for running agents. It is asked every period and must not wait.
 	Shortage func() error
+	// AgentsDelayed reports whether agents are waiting for its end. It must not wait either.
+	AgentsDelayed func() bool
 	// RunDir is where the daemons record their crashes; with "" none are read.
 	RunDir string
 	// Degraded lists the resources that run in a degraded state. It is asked every period and must not wait.
@@ -249,6 +251,7 @@ func (s *Sampler) assemble(now time.Time) *api.Vitals {
 		v.Clock.Jump = (now.Round(0).Sub(s.last.Round(0)) - now.Sub(s.last)).Milliseconds()
 	}
 	s.last = now
+	v.AgentsDelayed = s.cfg.AgentsDelayed != nil && s.cfg.AgentsDelayed()
 	if v.Shortage = ""; s.cfg.Shortage != nil {
 		if err := s.cfg.Shortage(); err != nil {
 			v.Shortage = err.Error()

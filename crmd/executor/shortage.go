@@ -13,6 +13,9 @@ import (
 // Shortage returns what this host has lacked lately for running agents, nil if nothing.
 func (e *Executor) Shortage() error { return e.runner.Shortage() }
 
+// IsDelayingAgents reports whether an agent is waiting for the end of a shortage.
+func (e *Executor) IsDelayingAgents() bool { return e.runner.IsDelaying() }
+
 // runAgent does not take a passing shortage on the host for a failure of the resource: its stop would fail too.
 func (e *Executor) runAgent(ctx context.Context, op Op, c ocfexec.Command) (ocfexec.Exit, error) {
 	c.Shortage = &ocfexec.ShortagePolicy{MaxDelay: min(c.Timeout, ocfexec.MaxShortageDelay),

@@ -37,7 +37,7 @@ func JudgeHealth(f Facts, problems []Problem) Health {
 func (f Facts) Observe() verdict.Input {
 	in := f.Diagnosis.Observe()
 	if f.CRM != nil || f.Corosync != nil {
-		in.Daemons = &verdict.Daemons{CRM: f.CRM}
+		in.Daemons = &verdict.Daemons{CRM: f.CRM, Alarms: f.Alarms}
 	}
 	if f.Corosync != nil {
 		in.Daemons.View = &f.Corosync.View

@@ -41,6 +41,8 @@ type Runner struct {
 	oomReset bool
 	null     *os.File
 	shortage atomic.Pointer[shortage]
+	// delayed counts the commands in flight that a shortage has delayed.
+	delayed atomic.Int32
 	// isExhausted is set from a lack of resources until checkHeadroom succeeds, or a last attempt has run.
 	isExhausted   atomic.Bool
 	headroomCheck sync.Mutex

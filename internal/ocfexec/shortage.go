@@ -51,6 +51,9 @@ func (r *Runner) Shortage() error {
 	return nil
 }
 
+// IsDelaying reports whether a command is waiting for the end of a shortage.
+func (r *Runner) IsDelaying() bool { return r.delayed.Load() > 0 && r.isExhausted.Load() }
+
 // noteShortage records a shortage, and logs its beginning.
 func (r *Runner) noteShortage(consequence string, err error) {
 	if r.Shortage() == nil {
@@ -72,10 +75,15 @@ func isExhaustion(err error) bool {
 func (r *Runner) Exec(ctx context.Context, c Command) (Exit, error) {
 	policy := cmp.Or(c.Shortage, &ShortagePolicy{MaxDelay: c.Timeout})
 	deadline, isUrgent := time.Now().Add(policy.MaxDelay), policy.IsUrgent
-	for pause := 10 * time.Millisecond; time.Now().Before(deadline); pause = min(2*pause, time.Second) {
+	const firstPause = 10 * time.Millisecond
+	for pause := firstPause; time.Now().Before(deadline); pause = min(2*pause, time.Second) {
 		x, err := r.execWithHeadroom(ctx, c, isUrgent)
 		if !isExhaustion(err) {
 			return x, err
+		}
+		if pause == firstPause {
+			r.delayed.Add(1)
+			defer r.delayed.Add(-1)
 		}
 		isUrgent = false
 		r.isExhausted.Store(true)

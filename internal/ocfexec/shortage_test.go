@@ -40,9 +40,14 @@ func TestExec_WaitsForFileDescriptors(t *testing.T) {
 	if _, err := r.Exec(t.Context(), hasty); !errors.Is(err, ErrExhausted) || !errors.Is(r.Shortage(), syscall.EMFILE) {
 		t.Fatalf("error %v, shortage %v", err, r.Shortage())
 	}
-	time.AfterFunc(50*time.Millisecond, restore)
-	if x := run(t, r, sh("exit 7")); x.Code != 7 {
-		t.Errorf("exit status %d", x.Code)
+	go func() {
+		for !r.IsDelaying() && t.Context().Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		restore()
+	}()
+	if x := run(t, r, sh("exit 7")); x.Code != 7 || r.IsDelaying() {
+		t.Errorf("exit status %d; still delaying: %t", x.Code, r.IsDelaying())
 	}
 }
 

@@ -86,6 +86,12 @@ func (d *Daemons) findStaleness() string {
 	return ""
 }
 
+func (d *Daemons) isDelayingAgents(node string) bool {
+	return d != nil && slices.ContainsFunc(d.Alarms, func(a api.Alarm) bool {
+		return a.Code == api.AlarmAgentsDelayed && a.Node == node
+	})
+}
+
 func isSuspect(v *api.View, node string) bool {
 	return v != nil && slices.ContainsFunc(v.Suspects, func(s api.Suspect) bool { return s.Name == node })
 }

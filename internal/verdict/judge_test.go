@@ -50,6 +50,9 @@ func TestJudge(t *testing.T) {
 	suspect := func(node string) func(*Input) {
 		return crm(func(s *api.CRMStatus) { s.View.Suspects = []api.Suspect{{Name: node}} })
 	}
+	delayAgents := func(node string) func(*Input) {
+		return func(in *Input) { in.Daemons.Alarms = []api.Alarm{{Node: node, Code: api.AlarmAgentsDelayed}} }
+	}
 	hide := func(in *Input) { in.Hidden = true }
 	for name, c := range map[string]struct {
 		cluster string
@@ -65,6 +68,8 @@ func TestJudge(t *testing.T) {
 		"disabled, active":  {withMeta(running, "target-role=Stopped"), nil, "available lingering"},
 		"unmanaged":         {withMeta(running, "is-managed=false"), nil, "available running"},
 		"unmanaged, down":   {withMeta(nodes+web, "is-managed=false"), nil, "unavailable down web has is-managed"},
+		"no PIDs":           {running, delayAgents("n1"), "unknown unknown its node n1 lacks the resources"},
+		"no PIDs elsewhere": {running, delayAgents("n2"), "available running"},
 		"maintenance":       {maintenance + running, nil, "unknown unknown it is not monitored"},
 		"maintenance, down": {maintenance + nodes + web, nil, "unavailable down the whole cluster is in maintenance"},
 		"only a fence device is down": {nodes + "-- resources --\n<fence id=\"power\"/>\n", nil,

@@ -90,6 +90,8 @@ func (j *judge) judgeInstance(p *model.Resource, n *model.Node) finding {
 		return finding{Unknown, "it is not monitored during maintenance"}
 	case j.stale != "":
 		return finding{Unknown, j.stale}
+	case host.state == Running && j.Daemons.isDelayingAgents(n.Name):
+		return finding{Unknown, "its node " + n.Name + " lacks the resources to run monitors"}
 	}
 	return host
 }

@@ -45,6 +45,8 @@ type Daemons struct {
 	View *api.View
 	// DC is the status of the DC's crmd, if that is another node. Only it knows which nodes do not answer.
 	DC *api.CRMStatus
+	// Alarms are the active alarms of all nodes.
+	Alarms []api.Alarm
 }
 
 // State compares the configuration of a service with the observation.

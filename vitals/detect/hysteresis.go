@@ -88,7 +88,7 @@ func (m *Machine) raise(now time.Time, k key, set Setting, f Finding) {
 func (m *Machine) renew(now time.Time, s *state, set Setting, f Finding) {
 	a := s.alarm
 	worse := rank(set.severity(f.Level)) > rank(a.Severity)
-	due := now.UnixMilli()-a.Updated >= evidenceEvery.Milliseconds()
+	due := now.UnixMilli()-a.Updated >= evidenceEvery.Milliseconds() || f.Code != a.Code
 	if !worse && !due && !f.Event {
 		return
 	}

@@ -13,7 +13,11 @@ var agentShortage = Rule{
 		if l.now.Shortage == "" {
 			return nil
 		}
-		return []Finding{{Level: Warning, Summary: "agents run in a degraded mode: " + l.now.Shortage,
-			Evidence: []api.Evidence{fact("error", l.now.Shortage, "")}}}
+		f := Finding{Level: Warning, Summary: "agents run in a degraded mode: " + l.now.Shortage,
+			Evidence: []api.Evidence{fact("error", l.now.Shortage, "")}}
+		if l.now.AgentsDelayed {
+			f.Code = api.AlarmAgentsDelayed
+		}
+		return []Finding{f}
 	},
 }
