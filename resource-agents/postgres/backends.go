@@ -44,7 +44,7 @@ func (x process) evictClients(count int) {
 	}
 	victims := append(remote, local...)
 	victims = victims[:min(count, len(victims))]
-	x.call.Logf("terminating %d client sessions: they leave the agent no connection or lock", len(victims))
+	x.call.Logf("terminating %d client sessions: no connection is free for the agent", len(victims))
 	for _, p := range victims {
 		_ = syscall.Kill(p.PID, syscall.SIGTERM)
 	}

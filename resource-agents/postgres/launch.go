@@ -16,7 +16,10 @@ func (x postgreSQL) launch(ctx context.Context, args []string) error {
 	var addresses, endCommand string
 	if together(
 		func() (err error) { addresses, err = x.programs().fileSetting(ctx, "listen_addresses"); return err },
-		func() (err error) { endCommand, err = x.programs().fileSetting(ctx, "recovery_end_command"); return err },
+		func() (err error) {
+			endCommand, err = x.programs().fileSetting(ctx, "recovery_end_command")
+			return err
+		},
 	) != nil {
 		return x.process().launch(ctx, args) // the server's own error is more precise
 	}

@@ -17,7 +17,7 @@ var errPsqlRefused = errors.New("PostgreSQL has refused psql")
 var errLoginBlocked = errors.New("a system catalog is locked")
 
 // classifyRefusal returns why a working server has refused the agent. It is "" for an error that shows no working
-// server: silence, a shutdown, an exhausted host, or damaged files.
+// server: silence, a shutdown, exhausted resources, or damaged files.
 func classifyRefusal(err error) arbitration.Login {
 	var refused *pgconn.PgError
 	switch {
@@ -25,7 +25,7 @@ func classifyRefusal(err error) arbitration.Login {
 		return arbitration.LoginRefused
 	case !errors.As(err, &refused):
 		return ""
-	case refused.Code == tooManyClients, refused.Code == outOfMemory && refused.File == "lock.c": // the lock table
+	case refused.Code == tooManyClients:
 		return arbitration.LoginFull
 	case refused.File == "dfmgr.c": // a library for sessions cannot be loaded
 		return arbitration.LoginRefused

@@ -15,12 +15,11 @@ import (
 
 func TestClassifyRefusal(t *testing.T) {
 	for want, errs := range map[arbitration.Login][]error{
-		arbitration.LoginFull: {&pgconn.PgError{Code: tooManyClients},
-			&pgconn.PgError{Code: outOfMemory, File: "lock.c"}},
+		arbitration.LoginFull: {&pgconn.PgError{Code: tooManyClients}},
 		arbitration.LoginRefused: {errPsqlRefused, &pgconn.PgError{Code: "28000"}, &pgconn.PgError{Code: "3D000"},
 			&pgconn.PgError{Code: "58P01", File: "dfmgr.c"}},
 		"": {nil, context.DeadlineExceeded, &pgconn.PgError{Code: notNow}, &pgconn.PgError{Code: "XX001"},
-			&pgconn.PgError{Code: "58P01", File: "relmapper.c"}, &pgconn.PgError{Code: outOfMemory, File: "mcxt.c"}},
+			&pgconn.PgError{Code: "58P01", File: "relmapper.c"}, &pgconn.PgError{Code: "53200", File: "lock.c"}},
 	} {
 		for _, err := range errs {
 			if got := classifyRefusal(err); got != want {
@@ -87,10 +86,9 @@ func TestLocksOfAClient_StopNoServer(t *testing.T) {
 	for statement, alarm := range map[string]string{
 		"begin; lock pg_authid":  "a system catalog is locked",
 		"begin; lock pg_rewrite": "lock timeout",
-		"select pg_advisory_lock(n) from generate_series(1, 100000) n": "out of shared memory",
 	} {
 		client := c.openSession(nodeA)
-		if _, err := query(t.Context(), client, statement); err != nil && refusal(err) != outOfMemory {
+		if _, err := query(t.Context(), client, statement); err != nil {
 			t.Fatal(err)
 		}
 		wantText(t, statement, c.must(nodeA, "monitor"), alarm)

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-
-	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
 // keeper has the connection that an action goes on to use. On a busy machine a new one takes the server longer than what it is asked.
@@ -101,7 +99,7 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 		if pgconn.Timeout(err) && x.process().terminateBlockedLogins() {
 			return nil, errLoginBlocked
 		}
-		if !x.mayEvict || classifyRefusal(err) != arbitration.LoginFull || victims > maxVictims {
+		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
 			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
 		}
 		x.process().evictClients(victims)

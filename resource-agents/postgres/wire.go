@@ -23,7 +23,6 @@ var errPassword = errors.New("the server requires a password")
 // These are codes with which PostgreSQL refuses a connection.
 const (
 	invalidPassword = "28P01"
-	outOfMemory     = "53200"
 	tooManyClients  = "53300"
 	notNow          = "57P03" // it starts, or recovers from the crash of a process
 )
