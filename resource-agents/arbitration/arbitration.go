@@ -85,6 +85,8 @@ type Input struct {
 	Choice string
 	// Unreachable lists the members from which Choice has failed to fetch.
 	Unreachable []string
+	// Unlockable lists the replicas that report a fault which keeps them from being locked or promoted.
+	Unlockable []string
 	// Failures is ignored: failed promotions only change the order of the candidates (Snapshot.Score).
 	Failures int
 }
@@ -252,13 +254,15 @@ func (m *Machine) elect(now time.Time, in Input) (out []Output) {
 // enough says why the locked members are too few, "" if they are not.
 func enough(in Input, locked []string) string {
 	r := in.Record.Rule
-	if !r.Covers(locked) && !(slices.Contains(locked, in.Record.Primary) && intact(in)) && !in.isHandedOver(locked) {
+	hasPrimary := slices.Contains(locked, in.Record.Primary) && intact(in)
+	if !r.Covers(locked) && !hasPrimary && !in.isHandedOver(locked) {
 		return "too few members have stopped replicating to guarantee every acknowledged write: " + list(locked) +
 			" of " + list(r.Members)
 	}
 	certain := 0
 	for _, name := range r.Members {
-		if slices.Contains(locked, name) || harmless(in, name) {
+		// Once the last primary is locked itself, a replica that keeps streaming from it confirms nothing.
+		if slices.Contains(locked, name) || harmless(in, name) || hasPrimary && slices.Contains(in.Unlockable, name) {
 			certain++
 		}
 	}

@@ -105,6 +105,11 @@ func (w *world) arbitrate() {
 			in.Unreachable = append(in.Unreachable, s.name)
 		}
 	}
+	view := w.snapshot(in.Members)
+	for _, m := range in.Members {
+		view.Online = append(view.Online, m.Node)
+	}
+	in.Unlockable = view.ListUnlockable()
 	w.carryOut(w.arbiter.Step(w.now, in), in)
 }
 

@@ -209,6 +209,7 @@ func (w *world) checkLiveness() {
 	// No status can foresee a failing promotion, and min_standbys may demand more replicas than are left.
 	if !slices.ContainsFunc(candidates, func(node string) bool { return w.named(node).defect == "" }) ||
 		len(candidates) <= w.least {
+		w.checkRestart(primary)
 		return
 	}
 	w.promised++
@@ -223,4 +224,23 @@ func (w *world) checkLiveness() {
 	before := len(w.acked)
 	w.runCalm(failoverSeconds)
 	w.stuck = len(w.acked) == before
+}
+
+// checkRestart restarts a primary that nothing could replace. It has every write, so it has to get its role back.
+func (w *world) checkRestart(primary *server) {
+	w.say("%s restarts", primary.name)
+	w.crash(primary)
+	primary.up = true
+	w.runCalm(failoverSeconds)
+	w.stuck = !slices.ContainsFunc(w.servers, func(s *server) bool { return s.primary })
+}
+
+// lowerRule is the upkeep of a primary that refuses its agent. The reload is not confirmed, and may get lost.
+func (w *world) lowerRule(p *server) {
+	view, next := Snapshot{Record: w.record, Members: w.observe(p, w.record).Members}, w.record
+	next.Rule = view.LowerRule(w.least)
+	if p.rule.Copies > max(view.CountRunning(), w.least+1) && w.claim(p, view.Record, next) && w.rng.IntN(4) > 0 {
+		w.say("%s lowers its rule to %v", p.name, next.Rule)
+		p.rule = Rule{max(next.Copies, w.least+1), next.Members}
+	}
 }

@@ -51,6 +51,16 @@ func (s Snapshot) WithFenced() []Member {
 	return all
 }
 
+// ListUnlockable returns the value for Input.Unlockable.
+func (s Snapshot) ListUnlockable() (nodes []string) {
+	for _, m := range s.Members {
+		if slices.Contains(s.Online, m.Node) && !s.Health[m.Node].IsLockable() {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	return nodes
+}
+
 // IsBlocked reports whether every promotion would fail, because data that may be needed is absent or incomplete.
 func (s Snapshot) IsBlocked() bool {
 	if s.Record.Generation == 0 {

@@ -212,12 +212,20 @@ func (w *world) acknowledge(p *server) {
 func (w *world) upkeep(p *server) {
 	present := []string{p.name}
 	for _, s := range w.servers {
-		if s != p && s.source == p && streams(s, p) && w.verified(s).Term != 0 && s.isManaged() {
+		if s != p && s.source == p && streams(s, p) && w.verified(s).Term != 0 {
 			present = append(present, s.name)
 		}
 	}
+	lockable := slices.DeleteFunc(slices.Clone(present), func(name string) bool { return !w.named(name).isManaged() })
+	if len(lockable) > max(1, w.least) { // the last replica stays even if it cannot be locked
+		present = lockable
+	}
 	read := w.record
-	if read.Primary != p.name || !p.primary || !p.isManaged() {
+	if read.Primary != p.name || !p.primary {
+		return
+	}
+	if !p.isManaged() {
+		w.lowerRule(p)
 		return
 	}
 	w.trackQuorumPosition(p)

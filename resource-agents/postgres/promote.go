@@ -180,7 +180,8 @@ func (x election) seen(ctx context.Context) (c configuration, in arbitration.Inp
 	s := x.snapshot(c, withMember(all, x.watermarks().verified(c.record, f, self, all)))
 	s.Online = here
 	all = x.withFencedMembers(c, s.WithFenced())
-	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node}, nil
+	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node,
+		Unlockable: s.ListUnlockable()}, nil
 }
 
 // expected are the nodes of the set before anything is recorded of it. The first time all of them have to be there, since any may have the

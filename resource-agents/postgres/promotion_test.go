@@ -257,3 +257,16 @@ func TestPromotion_OutlastsAFailedRecoveryEndCommand(t *testing.T) {
 	c := newCluster(t, "recovery_end_command = 'echo ''100%%'' >../ended; /no/such/program'\n", nodeA)
 	wantText(t, "the command's output", c.run("cat", c.dir(nodeA)+"/ended"), "100%")
 }
+
+// The election waited for the lock of the only replica, so a typo in its configuration kept the primary from returning.
+func TestRestartedPrimary_NeedsNoLockOfABrokenReplica(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.ask(nodeA, "insert into t values (1)")
+	c.configure(nodeB, "wrok_mem=1")
+	wantText(t, "monitor", c.must(nodeB, "monitor"), "ignores every reload")
+	c.powerOff(nodeA)
+	c.powerOn(nodeA)
+	c.must(nodeA, "promote")
+	c.await("a commit is acknowledged", c.beginCommit())
+	c.awaitAnswer(nodeB, "select count(*) from t", "2")
+}
