@@ -46,11 +46,10 @@ func (w *world) carryOut(orders []Output, read Input) {
 	}
 }
 
-// relay has a replica that was just locked stream from the candidate, unless that is the recorded primary.
+// relay has a replica that was just locked stream from the candidate.
 func (w *world) relay(s *server, read Input) {
 	candidate := w.named(read.Choice)
-	if candidate != nil && candidate != s && !candidate.primary && read.Choice != read.Record.Primary &&
-		w.verified(s).Term != 0 {
+	if candidate != nil && candidate != s && read.Record.MayStreamFrom(candidate.report()) && w.verified(s).Term != 0 {
 		s.source, s.relays = candidate, true
 	}
 }

@@ -63,3 +63,10 @@ func (m *Machine) yieldToRival(now time.Time, in Input) []Output {
 	}
 	return nil
 }
+
+// MayStreamFrom reports whether a locked replica may stream from the candidate before its promotion. It may not if an
+// earlier promotion may still be in flight there: it would confirm the commits of a generation that has ended.
+func (r Record) MayStreamFrom(candidate Member) bool {
+	mayBePromoting := candidate.Node == r.Primary || candidate.Locked != 0 && over(candidate.Locked, r)
+	return !mayBePromoting && !candidate.Primary && !candidate.Dead
+}

@@ -41,3 +41,18 @@ func TestStep_WaitsForOtherMembersOnlyUntilTheDeadline(t *testing.T) {
 		}
 	}
 }
+
+// A candidate paused after it had recorded generation 2, and was chosen again in generation 3. A replica streamed from
+// it, and confirmed commits of generation 2, which the next election discarded.
+func TestMayStreamFrom_NoCandidateOfAnEarlierElection(t *testing.T) {
+	r := Record{Generation: 3, Primary: "n2"}
+	for candidate, want := range map[Member]bool{
+		{Node: "n1"}: true, {Node: "n1", Locked: 3}: true,
+		{Node: "n1", Locked: 1}: false, {Node: "n2", Locked: 3}: false,
+		{Node: "n1", Primary: true}: false, {Node: "n1", Dead: true}: false,
+	} {
+		if r.MayStreamFrom(candidate) != want {
+			t.Errorf("%+v: want %t", candidate, want)
+		}
+	}
+}

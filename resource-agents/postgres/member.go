@@ -152,10 +152,7 @@ func (x election) lockNow(ctx context.Context, next string) error {
 	if err != nil || m.IsRestored() || !mayStream {
 		return err
 	}
-	if next == c.record.Primary { // its promotion may be in flight, and this lock would confirm its commits
-		return nil
-	}
-	if i := at(all, next); i < 0 || all[i].Primary || all[i].Dead {
+	if i := at(all, next); i < 0 || !c.record.MayStreamFrom(all[i]) {
 		return nil
 	}
 	return x.engine.receive(ctx, next)
