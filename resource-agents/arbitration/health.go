@@ -55,7 +55,7 @@ type Health struct {
 
 	Senders []Sender `json:"senders,omitempty"`
 	Commits Commits  `json:"commits,omitempty"`
-	// StuckCommit is the LSN of a commit that has kept waiting during the monitor, for no reason that Senders show.
+	// StuckCommit is the LSN at which commits keep waiting, for a reason that no flush position shows.
 	StuckCommit uint64 `json:"stuck_commit,omitempty"`
 	// Unsafe says why the primary may acknowledge commits that no replica has, whatever the record says.
 	Unsafe string `json:"unsafe,omitempty"`

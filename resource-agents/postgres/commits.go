@@ -78,13 +78,31 @@ func judgeStuckCommit(stuck uint64, previous arbitration.Health, cause string) (
 	return arbitration.CommitsUncertain, nil
 }
 
+// findStuckReplay returns the position at which the quorum's replay has stayed behind its flushed WAL in two reports of
+// a primary, or 0.
+func findStuckReplay(r arbitration.Record, previous, h arbitration.Health) uint64 {
+	readReplayed := func(h arbitration.Health) uint64 {
+		h.Senders = slices.Clone(h.Senders)
+		for i, s := range h.Senders {
+			h.Senders[i].Flushed = s.Replayed
+		}
+		return r.QuorumPosition(h)
+	}
+	if position := readReplayed(h); position == readReplayed(previous) && position < r.QuorumPosition(previous) {
+		return position
+	}
+	return 0
+}
+
 // senderTimeout is the default of wal_sender_timeout, which administrators turn off for logical replication.
 const senderTimeout = time.Minute
 
 // trackCommits adds to a primary's report whether its commits wait. It goes by the rule that the server enforces, which
 // is not the recorded one if a reload has failed.
 func (x inspector) trackCommits(ctx context.Context, r arbitration.Record, h *arbitration.Health) {
-	if names, err := x.pg().sql(ctx, "show synchronous_standby_names"); err == nil {
+	out, err := x.pg().sql(ctx, "show synchronous_commit", "show synchronous_standby_names")
+	level, names, _ := strings.Cut(out, "\n")
+	if err == nil {
 		r.Rule = parseNames(names, x.node)
 	}
 	now, previous := monotonic(), x.reports[x.node]
@@ -92,7 +110,12 @@ func (x inspector) trackCommits(ctx context.Context, r arbitration.Record, h *ar
 	commits, alarms := judgeCommits(now, r, *h, previous.Commits)
 	h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
 	if commits == "" {
-		h.StuckCommit = x.process().findStuckCommit(ctx, r.QuorumPosition(*h))
+		if level == "remote_apply" { // its clients may cancel their commits between two monitors
+			h.StuckCommit = findStuckReplay(r, previous, *h)
+		}
+		if h.StuckCommit == 0 {
+			h.StuckCommit = x.process().findStuckCommit(ctx, r.QuorumPosition(*h))
+		}
 		commits, alarms = judgeStuckCommit(h.StuckCommit, previous,
 			"they wait for a replica's replay (remote_apply), or for the checkpointer")
 		h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)

@@ -110,3 +110,24 @@ func TestVolumes_AMissingTablespaceIsFound(t *testing.T) {
 		t.Errorf("a mounted tablespace: %v", err)
 	}
 }
+
+func TestFindStuckReplay(t *testing.T) {
+	r := arbitration.Record{Primary: "n1", Rule: arbitration.Rule{Copies: 2, Members: []string{"n1", "n2", "n3"}}}
+	report := func(flushed, replayedOnN2 uint64) arbitration.Health {
+		return arbitration.Health{Primary: true, Position: flushed, Senders: []arbitration.Sender{
+			{Node: "n2", Flushed: flushed, Replayed: replayedOnN2}, {Node: "n3", Flushed: flushed, Replayed: 1}}}
+	}
+	for name, c := range map[string]struct {
+		previous, now arbitration.Health
+		want          uint64
+	}{
+		"paused":                     {report(7, 5), report(9, 5), 5},
+		"slow":                       {report(7, 5), report(9, 6), 0},
+		"a write after an idle time": {report(5, 5), report(9, 5), 0},
+		"the first report":           {arbitration.Health{}, report(9, 5), 0},
+	} {
+		if got := findStuckReplay(r, c.previous, c.now); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}

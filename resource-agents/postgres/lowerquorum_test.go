@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"syscall"
 	"testing"
@@ -104,7 +105,7 @@ func TestHangingCommits_AreReportedWhateverTheCause(t *testing.T) {
 	c.ask(nodeB, "select pg_wal_replay_pause()")
 	isAcknowledged := c.beginCommit()
 	c.awaitBlockedCommits()
-	wantText(t, "monitor", c.must(nodeA, "monitor"), "remote_apply")
+	wantText(t, "the alarm", c.health(nodeA).Alarms[0], "remote_apply")
 	c.ask(nodeB, "select pg_wal_replay_resume()")
 	c.await("commits continue", func() bool { return isAcknowledged() && c.health(nodeA).Commits == "" })
 
@@ -131,5 +132,20 @@ func TestStalledSender_IsTerminatedWithoutWALSenderTimeout(t *testing.T) {
 	c.must(nodeA, "monitor")
 	c.awaitUnmonitored("the sender has ended", func() bool {
 		return c.ask(nodeA, "select count(*) from pg_stat_replication") == "0"
+	})
+}
+
+// Commits that waited for a stalled replica used up the connections, so the agent could not remove that replica.
+func TestStalledReplica_LeavesTheQuorumOfAFullPrimary(t *testing.T) {
+	const connections = 6
+	c := newCluster(t, fmt.Sprintf("max_connections=%d\n", connections), nodeA, nodeB)
+	c.run("sh", "-c", "kill -STOP "+c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
+	c.awaitUnmonitored("no session is left", func() bool { return !c.process(nodeA).hasTitle(" postgres postgres ") })
+	for range connections {
+		c.beginCommit()
+	}
+	c.awaitUnmonitored("the primary continues alone", func() bool {
+		c.must(nodeA, "monitor")
+		return c.record().Copies == 1
 	})
 }
