@@ -24,10 +24,12 @@ func (r Readiness) ForecastOutage(lost []string, minStandbys int) string {
 	subject, config := "a new primary", r.Health[r.Record.Primary].Config
 	if s.hasPrimary() {
 		subject = "the primary"
+	} else {
+		s.Members = slices.DeleteFunc(s.Members, func(m Member) bool { return !m.Dead && !r.Health[m.Node].IsLockable() })
 	}
 	switch {
 	case s.IsBlocked():
-		return "the remaining servers may lack acknowledged commits"
+		return "too few usable servers would remain to guarantee every acknowledged commit"
 	case replicas >= 0 && replicas < minStandbys:
 		return fmt.Sprintf("%s would have %d of the %d replicas that min_standbys requires, so commits would wait",
 			subject, replicas, minStandbys)
