@@ -52,3 +52,10 @@ func TestMember_Claim(t *testing.T) {
 		t.Errorf("%q: %+v", m.Text(), got)
 	}
 }
+
+func TestIsUnacknowledged_NotAfterARestoreByHand(t *testing.T) {
+	h := History{{Generation: 4, Term: 7, Node: "n1"}}
+	if h.IsUnacknowledged(Record{Generation: 4, Term: 8, Primary: "n1"}, "n2", 7) {
+		t.Error("the replica's WAL after the recovery target may be discarded")
+	}
+}

@@ -51,8 +51,11 @@ func (x supervisor) attend(ctx context.Context) error {
 	if f.primary && m.IsRestored() {
 		return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", dataAlarms[0])
 	}
-	if f.primary && c.record.Generation == 0 {
-		if c, err = x.adopt(ctx, c, m, all); err != nil {
+	if f.primary && c.record.Generation == 0 { // it was there before the cluster, or has another database
+		if err := x.peers().usurps(c, all); err != nil {
+			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %v", err)
+		}
+		if c, err = x.peers().record(ctx, c, c.record.After(m)); err != nil {
 			x.call.Logf("%v", err)
 			return healthy
 		}
@@ -264,13 +267,4 @@ func (x supervisor) tend(ctx context.Context, c configuration, f facts, m arbitr
 		return x.resyncer().resync(ctx, c, m, f.source, walRemoved)
 	}
 	return nil
-}
-
-// adopt records a primary that was there before the cluster.
-func (x supervisor) adopt(ctx context.Context, c configuration, m arbitration.Member,
-	all []arbitration.Member) (configuration, error) {
-	if err := x.peers().usurps(c, all); err != nil {
-		return c, err
-	}
-	return x.peers().record(ctx, c, c.record.After(m))
 }

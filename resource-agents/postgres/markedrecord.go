@@ -3,6 +3,8 @@ package postgres
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"os"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -38,14 +40,38 @@ func (w walDirectory) hasRecord(timeline uint64, r walRecord) bool {
 	return slices.Contains(w.readSample(w.segmentName(timeline, r.start), r.start, r.end).records, r)
 }
 
-// checkMarkedRecord marks the data as diverged if it has another record in the place of the marked one, and then
-// returns errReverted.
+// noBackup is the result of identifyBackup for data that was never started from a base backup.
+const noBackup = "none"
+
+// identifyBackup returns a checksum of the label of the last base backup from which the server was started. It is ""
+// if that is unknown.
+func (x dataDir) identifyBackup() string {
+	switch label, err := x.readUserFile(x.file("backup_label.old")); {
+	case os.IsNotExist(err):
+		return noBackup
+	case err != nil:
+		return ""
+	default:
+		return fmt.Sprintf("%08x", crc32.ChecksumIEEE(label))
+	}
+}
+
+// hasRunFromAnotherBackup recognizes a primary that was replaced with a base backup, and started by hand. A base backup
+// has no slots, so its next checkpoints remove the WAL that would show a conflict.
+func (x watermarks) hasRunFromAnotherBackup(r arbitration.Record, marks positionMarks) bool {
+	c, err := x.dir().control()
+	return err == nil && c.wasPrimary() && r.Primary == x.node && marks.Backup != "" && !x.restorer().isBackup() &&
+		!slices.Contains([]string{marks.Backup, noBackup, ""}, x.dir().identifyBackup())
+}
+
+// checkMarkedRecord marks the data as diverged if it has another record in the place of the marked one, or is a backup
+// that lacks it. It then returns errReverted.
 func (x watermarks) checkMarkedRecord(c configuration, marks positionMarks) error {
 	if marks.Record.end == 0 || c.other != "" || x.dir().empty() || x.wal().newestTerm(false) != marks.Timeline {
 		return nil
 	}
 	w, marked := x.wal().listWAL(), walSample{records: []walRecord{marks.Record}}
-	if w.hasRecord(marks.Timeline, marks.Record) ||
+	if w.hasRecord(marks.Timeline, marks.Record) || !x.hasRunFromAnotherBackup(c.record, marks) &&
 		!w.readLastSample(w.history(fork{marks.Timeline, anyPosition}), marks.Record.end).conflictsWith(marked) {
 		return nil
 	}

@@ -22,6 +22,8 @@ type positionMarks struct {
 	Positions  map[string]uint64 `json:"positions"` // by node
 	// Record is the newest record that the primary has flushed. Older agents and openGauss mark none.
 	Record walRecord `json:"record,omitzero"`
+	// Backup identifies the base backup from which the primary's data stems (identifyBackup). Older agents mark none.
+	Backup string `json:"backup,omitempty"`
 }
 
 // noMarks is the text of marks that bind no member.
@@ -37,7 +39,7 @@ func (m *positionMarks) include(text string) {
 		return
 	}
 	if other.Timeline > m.Timeline || other.Timeline == m.Timeline && other.Record.end > m.Record.end {
-		m.Timeline, m.Record = other.Timeline, other.Record
+		m.Timeline, m.Record, m.Backup = other.Timeline, other.Record, other.Backup
 	}
 	for node, position := range other.Positions {
 		m.Positions[node] = max(m.Positions[node], position)
@@ -70,6 +72,7 @@ func (x watermarks) collectMarks(ctx context.Context) (marks positionMarks) {
 	marks.Positions[x.node] = own
 	if x.isPostgres() {
 		marks.Record = x.wal().listWAL().readRecordBefore(marks.Timeline, own)
+		marks.Backup = x.dir().identifyBackup()
 	}
 	return marks
 }
@@ -109,7 +112,7 @@ func (x watermarks) collectShutdownMarks(ctx context.Context) positionMarks {
 	return x.collectMarks(ctx)
 }
 
-// storeShutdownMarks only logs a failure, like publishMarks.
+// storeShutdownMarks only logs a failure, like publishMarks. Data that fails the old marks must not replace them.
 func (x watermarks) storeShutdownMarks(ctx context.Context, marks positionMarks) {
 	if len(marks.Positions) == 0 {
 		return
@@ -117,7 +120,10 @@ func (x watermarks) storeShutdownMarks(ctx context.Context, marks positionMarks)
 	ctx, cancel := context.WithTimeout(ctx, marksTimeout)
 	defer cancel()
 	c, err := x.peers().configured(ctx)
-	if err == nil && c.record.Primary == x.node {
+	if err == nil {
+		err = x.applyMarks(ctx, c)
+	}
+	if err == nil && c.record.Primary == x.node && x.reachesWatermark(c.record, marks.Positions[x.node]) {
 		marks.Generation = c.record.Generation
 		err = x.peers().setShutdownMarks(ctx, c, marks.encode())
 	}

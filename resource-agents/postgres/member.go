@@ -221,6 +221,9 @@ func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Mem
 	cause resyncCause,
 ) error {
 	err := checkOverwrite(c, m, x.kind(x.node), cause)
+	if err == nil && cause != requested && x.watermarks().readWatermark().Diverged { // no WAL may be left to compare
+		err = fmt.Errorf("%v; %w", errReverted, errRetained)
+	}
 	if err == nil && cause == diverged {
 		err = x.watermarks().checkAcknowledged(ctx, c, primary)
 	}

@@ -117,7 +117,7 @@ func TestStranger_HasAnotherDatabase(t *testing.T) {
 		for other, refused := range map[string]bool{"": want, "standby 0 7 50 - - 0": want, "stopped 0 0 0 - - 0": want, "standby 0 0 0 - - 0": false} {
 			known["n2 replication-db"], known["n1 master-db"] = other, "1"
 			all, _ := x.peers().members(t.Context())
-			_, adopted := x.supervisor().adopt(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
+			adopted := x.peers().usurps(c, all)
 			err := x.scores().rank(t.Context(), c, arbitration.Member{Node: "n1", Term: 1}, all)
 			if (adopted != nil) != refused || err != nil || refused && known["n1 master-db"] != "-INFINITY" {
 				t.Errorf("database %s, n2 is %q: %v, %v, score %q", system, other, adopted, err, known["n1 master-db"])

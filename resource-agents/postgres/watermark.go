@@ -152,6 +152,9 @@ func (x watermarks) advanceWatermark(r arbitration.Record, position uint64, fina
 		!x.reachesWatermark(r, position) {
 		return
 	}
+	if x.readWatermark().Diverged && r.Generation > 0 && r.Primary != x.node { // that keeps its data from a resync
+		return
+	}
 	w := arbitration.Watermark{Generation: r.Generation, Horizon: x.locate(position), Final: final}
 	if err := x.writeWatermark(w); err != nil {
 		x.call.Logf("%v", err)
