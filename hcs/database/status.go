@@ -236,6 +236,8 @@ func (x *set) servers() (list []Server) {
 			s.State = "replaying WAL"
 		case m.IsRestored():
 			s.State = "restored, may lack commits"
+		case m.Term == 0 && x.health[m.Node].Login != "":
+			s.State = strings.Join(x.health[m.Node].Alarms, "; ") // its data is unknown until the agent can log in
 		case m.Term == 0:
 			s.State = "being resynced"
 		case m.Source == "":
