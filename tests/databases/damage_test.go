@@ -21,6 +21,7 @@ var damageFaults = []fault{
 	{name: "restored primary", prepare: copyDatabase, do: restorePrimary},
 	{name: "backup started by hand", prepare: copyDatabase, do: startBackupByHand},
 	{name: "replica started as a primary", do: startReplicaAsPrimary},
+	{name: "WAL reset", do: func(w *world, n *lab.Node) error { return restartByHand(w, n, `pg_resetwal -f "$1"`) }},
 	{name: "restored machine", prepare: snapshotMachine, do: restoreMachine},
 	{name: "missing tablespace", prepare: loseTablespace, do: cutPower, finish: func(w *world) {
 		w.sql(w.primary(), "drop tablespace space")

@@ -1,0 +1,109 @@
+package matrix
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
+	"github.com/holdfast-ha/holdfast/tests/lab/trial"
+)
+
+// These states and events are caused by the database's administrator, or by its clients.
+
+func (r *rig) mustQuery(n *lab.Node, statements ...string) {
+	for _, s := range statements {
+		_, err := postgres.Ask(r.ctx, n.Addr(0).String(), s)
+		r.must(err)
+	}
+}
+
+// customizeDatabase makes changes that are harmless while the cluster is healthy.
+func customizeDatabase(r *rig) {
+	for _, n := range r.nodes {
+		r.mustQuery(n, "alter system set synchronous_commit = remote_apply", "alter system set wal_sender_timeout = 0",
+			"alter system set recovery_end_command = '/no/such/program'", "select pg_reload_conf()")
+	}
+	r.mustQuery(r.owner, "drop extension plpgsql")
+}
+
+// exhaustSlots uses all replication slots of the primary, and gives each replica two of its own.
+func exhaustSlots(r *rig) {
+	const create = "select pg_create_physical_replication_slot('%s_' || i, true) from generate_series(%s) i"
+	for _, n := range trial.Others(r.nodes, r.owner) {
+		r.mustQuery(n, fmt.Sprintf(create, n.Name, "1, 2"))
+	}
+	r.mustQuery(r.owner, fmt.Sprintf(create, r.owner.Name, "(select count(*) from pg_replication_slots), 9"))
+	r.awaitDatabaseAlarm("max_replication_slots")
+}
+
+func (r *rig) awaitDatabaseAlarm(text string) {
+	r.await("the database's status says "+text, func() bool {
+		_, err := r.runScript(r.dc, fmt.Sprintf("hcs database status | grep %q", text), commandTimeout)
+		return err == nil
+	})
+}
+
+var (
+	rejectAgent  = misconfigureServer("pg_hba.conf", "local all all reject", "refuses the agent")
+	blockReloads = misconfigureServer("postgresql.conf", "wrok_mem = 1", "ignores every reload")
+)
+
+// misconfigureServer adds a line to one of a server's files, until the repair.
+func misconfigureServer(file, line, alarm string) action {
+	edit := func(command string) string {
+		return fmt.Sprintf("cd %s && sed -i '%s' %s && pkill -HUP -o -x postgres", postgres.Data, command, file)
+	}
+	return func(r *rig, n *lab.Node) {
+		r.mustRun(n, edit("1i "+line))
+		r.awaitDatabaseAlarm(alarm)
+		r.atRepair(func() {
+			for _, n := range r.listPowered() { // a base backup may have copied it
+				r.tryRun(n, edit("/^"+line+"/d"))
+			}
+		})
+	}
+}
+
+// runSession keeps a client's session open for a while, and repeats a statement in it. Errors are expected.
+func runSession(statement string, interval time.Duration) action {
+	return func(r *rig, n *lab.Node) {
+		conn, err := postgres.Connect(r.ctx, n.Addr(0).String())
+		if err != nil {
+			r.logf("cannot open a session: %v", err)
+			return
+		}
+		defer conn.Close(r.ctx)
+		for end := r.readClock() + 2*long; r.readClock() < end; r.sleep(interval) {
+			_, _ = postgres.Query(r.ctx, conn, statement)
+		}
+	}
+}
+
+var (
+	lockCatalog       = runSession("begin; lock pg_authid", long)
+	terminateSessions = runSession("select pg_terminate_backend(pid) from pg_stat_activity where client_port = -1",
+		50*time.Millisecond)
+)
+
+func pauseReplay(r *rig, n *lab.Node) {
+	runSession("select pg_wal_replay_pause()", long)(r, n)
+	_, _ = postgres.Ask(r.ctx, n.Addr(0).String(), "select pg_wal_replay_resume()") // a primary refuses both
+}
+
+// fillConnections takes every connection of a server, including those that become free.
+func fillConnections(r *rig, n *lab.Node) {
+	var conns []*pgconn.PgConn
+	for end := r.readClock() + 3*long; r.readClock() < end; {
+		if conn, err := postgres.Connect(r.ctx, n.Addr(0).String()); err == nil {
+			conns = append(conns, conn)
+		} else {
+			r.sleep(blip)
+		}
+	}
+	for _, conn := range conns {
+		conn.Close(r.ctx)
+	}
+}
