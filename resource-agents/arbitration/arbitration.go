@@ -325,8 +325,9 @@ func (m *Machine) choose(in Input, locked []Member) Output {
 			return Output{Do: Fetch, Node: in.Choice, From: x.Node, Why: x.Node + " has writes that it lacks"}
 		}
 	}
-	// WAL that only unreachable members have is unacknowledged if the others intersect every quorum.
-	if isBehind && !m.rules.isComplete(in, locked[i]) {
+	// WAL that only unreachable members have is unacknowledged if the others intersect every quorum. That does not
+	// hold for a term which was begun by hand.
+	if isBehind && (best.Term > in.Record.Term || !m.rules.isComplete(in, locked[i])) {
 		return Output{Do: Yield, Node: in.Choice, Why: "cannot fetch WAL that may be acknowledged from " + best.Node}
 	}
 	return Output{Do: Promote, Node: in.Choice}

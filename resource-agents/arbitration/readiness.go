@@ -79,6 +79,7 @@ func (r Readiness) Obstacle(node string) string {
 
 // WithoutForeignTerms corrects the members that were promoted by hand. Such a member has a term that the record never
 // began, and would outrank members with newer commits. It counts with what it had when it left the set's history.
+// If an election shows that this was every acknowledged commit, it keeps its term, and with that its own commits.
 func WithoutForeignTerms(r Record, all []Member, health map[string]Health) []Member {
 	corrected := slices.Clone(all)
 	for i, m := range all {
@@ -90,6 +91,12 @@ func WithoutForeignTerms(r Record, all []Member, health map[string]Health) []Mem
 			if fork.Timeline <= r.Term {
 				corrected[i].Term, corrected[i].Position = fork.Timeline, fork.Position
 			}
+		}
+	}
+	in := Input{Record: r, Members: slices.Clone(corrected)}
+	for i, m := range corrected {
+		if m != all[i] && in.IsComplete(m) {
+			corrected[i] = all[i]
 		}
 	}
 	return corrected

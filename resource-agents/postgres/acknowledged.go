@@ -30,6 +30,23 @@ func (x watermarks) noteAcknowledged(r arbitration.Record, f facts) {
 	if position%walPageSize == 0 || !r.IsDurable(end) { // a page can end in a record, which a promotion drops
 		return
 	}
+	x.storeAcknowledged(r, end)
+}
+
+// noteManualPromotion runs before a start. A server that was promoted by hand has acknowledged commits of its own if
+// the administrator has also replaced its synchronous_standby_names.
+func (x watermarks) noteManualPromotion(r arbitration.Record) {
+	c, err := x.dir().control()
+	timeline := x.wal().newestTerm(false)
+	names, forks := x.dir().readStandbyNames(), x.wal().listWAL().forks(timeline)
+	if err != nil || !c.wasPrimary() || r.Generation == 0 || timeline <= r.Term || len(forks) == 0 ||
+		names == unready || r.Copies > 1 && names == formatNames(r.Rule, x.node) {
+		return
+	}
+	x.storeAcknowledged(r, arbitration.Horizon{Timeline: timeline, Position: max(c.position, forks[len(forks)-1].at+1)})
+}
+
+func (x watermarks) storeAcknowledged(r arbitration.Record, end arbitration.Horizon) {
 	text := fmt.Sprintf(acknowledgedFormat, x.dir().system(), r.Generation, end.Timeline, end.Position)
 	if old, _ := os.ReadFile(x.acknowledgedFile()); string(old) == text {
 		return

@@ -47,6 +47,8 @@ func TestRefusedLogins_StopNoServer(t *testing.T) {
 	c.ask(nodeA, "select pg_reload_conf()")
 	c.await("the refusal is reported", func() bool { return c.health(nodeA).Login == arbitration.LoginRefused })
 	c.ask(nodeA, "insert into t values (1)")
+	c.run("sed", "-i", "1d", hba) // or it could not add the replica to its quorum again
+	c.ask(nodeA, "select pg_reload_conf()")
 
 	c.must(nodeB, "stop")
 	c.run("sed", "-i", "1i local all all reject", c.data(nodeB)+"/pg_hba.conf")
@@ -56,18 +58,23 @@ func TestRefusedLogins_StopNoServer(t *testing.T) {
 	c.ask(nodeB, "select pg_reload_conf()")
 	c.await("the replica counts again", func() bool { return c.score(nodeB) != 0 })
 
-	for {
-		conn, err := pgconn.Connect(t.Context(), fmt.Sprintf("host=%s port=%s user=postgres", nodeB, c.port))
-		if refusal(err) == tooManyClients {
-			break
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		defer hangUp(conn)
-	}
+	c.fillConnections(nodeB)
 	c.powerOff(nodeA)
 	c.promote(nodeB)
 	c.awaitAnswer(nodeB, "select count(*), pg_is_in_recovery() from t", "1|f")
+}
+
+func (c *testCluster) fillConnections(node string) {
+	c.t.Helper()
+	for {
+		conn, err := pgconn.Connect(c.t.Context(), fmt.Sprintf("host=%s port=%s user=postgres", node, c.port))
+		if refusal(err) == tooManyClients {
+			return
+		} else if err != nil {
+			c.t.Fatal(err)
+		}
+		c.t.Cleanup(func() { hangUp(conn) })
+	}
 }
 
 // openSession connects as a client, until the end of the test.
@@ -82,7 +89,7 @@ func (c *testCluster) openSession(node string) *pgconn.PgConn {
 }
 
 func TestLocksOfAClient_StopNoServer(t *testing.T) {
-	c := newCluster(t, "max_connections=8\n", nodeA)
+	c := newCluster(t, "", nodeA)
 	for statement, alarm := range map[string]string{
 		"begin; lock pg_authid":  "a system catalog is locked",
 		"begin; lock pg_rewrite": "lock timeout",

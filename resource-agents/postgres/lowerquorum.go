@@ -11,13 +11,12 @@ import (
 // edits the configuration file, and reloads by signal. That needs no confirmation, because the old and the new setting
 // both satisfy the record.
 func (x quorum) lowerWithoutLogin(ctx context.Context, c configuration, all []arbitration.Member) error {
-	const setting = "synchronous_standby_names"
 	// A server that was started by hand may have been reverted, which only queries reveal.
 	if !x.isPostgres() || c.record.Primary != x.node || !x.programs().hasServiceFile() {
 		return nil
 	}
 	s, least := x.snapshot(c, all), x.call.Int("min_standbys")
-	enforced := parseNames(lookupEnv(readAssignments(x.file("postgresql.auto.conf")), setting), x.node)
+	enforced := parseNames(x.dir().readStandbyNames(), x.node)
 	if !s.Member(x.node).Primary || enforced.Copies <= max(s.CountRunning(), least+1) {
 		return nil
 	}
@@ -32,7 +31,7 @@ func (x quorum) lowerWithoutLogin(ctx context.Context, c configuration, all []ar
 	}
 	x.call.Logf("each acknowledged commit is on %v", next.Rule)
 	next.Copies = max(next.Copies, least+1)
-	err = x.dir().preset(map[string]string{setting: formatNames(next.Rule, x.node)})
+	err = x.dir().preset(map[string]string{"synchronous_standby_names": formatNames(next.Rule, x.node)})
 	if pid := x.process().postmaster(); err == nil && pid != 0 {
 		err = syscall.Kill(pid, syscall.SIGHUP)
 	}

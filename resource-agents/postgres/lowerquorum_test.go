@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"syscall"
 	"testing"
@@ -137,15 +136,17 @@ func TestStalledSender_IsTerminatedWithoutWALSenderTimeout(t *testing.T) {
 
 // Commits that waited for a stalled replica used up the connections, so the agent could not remove that replica.
 func TestStalledReplica_LeavesTheQuorumOfAFullPrimary(t *testing.T) {
-	const connections = 6
-	c := newCluster(t, fmt.Sprintf("max_connections=%d\n", connections), nodeA, nodeB)
+	c := newCluster(t, "wal_sender_timeout=0\n", nodeA, nodeB)
 	c.run("sh", "-c", "kill -STOP "+c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
-	c.awaitUnmonitored("no session is left", func() bool { return !c.process(nodeA).hasTitle(" postgres postgres ") })
-	for range connections {
-		c.beginCommit()
-	}
-	c.awaitUnmonitored("the primary continues alone", func() bool {
+	isAcknowledged := c.beginCommit()
+	c.awaitUnmonitored("the agent finds no free connection", func() bool {
+		c.fillConnections(nodeA)
 		c.must(nodeA, "monitor")
-		return c.record().Copies == 1
+		return c.health(nodeA).Login == arbitration.LoginFull
+	})
+	c.awaitUnmonitored("the commit is acknowledged", func() bool {
+		c.fillConnections(nodeA)
+		c.must(nodeA, "monitor")
+		return isAcknowledged()
 	})
 }

@@ -50,6 +50,7 @@ func (x postgreSQL) start(ctx context.Context) error {
 		return err
 	}
 	if c.other == "" {
+		x.watermarks().noteManualPromotion(c.record)
 		if err := x.watermarks().prepareWatermark(c.record); err != nil {
 			return err
 		}

@@ -133,3 +133,8 @@ func (x postgreSQL) set(ctx context.Context, pairs ...string) error {
 func (x dataDir) preset(settings map[string]string) error {
 	return x.rewrite("postgresql.auto.conf", func(text string) string { return withSettings(text, settings) })
 }
+
+// readStandbyNames returns the synchronous_standby_names of that file.
+func (x dataDir) readStandbyNames() string {
+	return lookupEnv(readAssignments(x.file("postgresql.auto.conf")), "synchronous_standby_names")
+}

@@ -101,3 +101,45 @@ func TestBackupPromotedByHand_LosesNoCommit(t *testing.T) {
 	c.promote(nodeB)
 	c.expect(nodeB, "table t", "1")
 }
+
+// promoteByHand lets nodeB acknowledge a row alone, and then has the cluster recover it as after maintenance mode.
+func (c *testCluster) promoteByHand() {
+	c.t.Helper()
+	c.ask(nodeB, "select pg_promote()")
+	c.alterSystem(nodeB, "synchronous_standby_names", "")
+	c.ask(nodeB, "insert into t values (1)")
+	for _, action := range []string{"demote", "stop", "start"} {
+		c.must(nodeB, action)
+	}
+}
+
+// The former primary was promoted again, without any commit since the switchover.
+func TestSwitchoverByHand_KeepsItsCommits(t *testing.T) {
+	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
+	c.run("pg_ctl", "-D", c.data(nodeA), "-w", "-t", "120", "stop")
+	c.promoteByHand()
+	c.must(nodeA, "start")
+	c.promote(nodeA)
+	c.expect(nodeA, "table t", "1")
+	c.awaitMembers(nodeA, nodeB)
+}
+
+func TestFailoverByHand_OutranksUnacknowledgedWAL(t *testing.T) {
+	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
+	c.promoteByHand()
+	c.ask(nodeA, manyWrites)
+	c.powerOff(nodeA)
+	c.powerOn(nodeA)
+	c.wantNoPromotion(nodeA)
+	c.promote(nodeB)
+	c.awaitAnswer(nodeA, "table t", "1")
+}
+
+// Both servers have acknowledged commits. Those of the second one were rewound.
+func TestSecondPrimaryByHand_KeepsItsData(t *testing.T) {
+	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
+	c.promoteByHand()
+	c.must(nodeA, "monitor")
+	wantText(t, "monitor", c.must(nodeB, "monitor"), "hcs database reinit")
+	c.expect(nodeB, "table t", "1")
+}
