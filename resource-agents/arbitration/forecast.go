@@ -25,7 +25,8 @@ func (r Readiness) ForecastOutage(lost []string, minStandbys int) string {
 	if s.hasPrimary() {
 		subject = "the primary"
 	} else {
-		s.Members = slices.DeleteFunc(s.Members, func(m Member) bool { return !m.Dead && !r.Health[m.Node].IsLockable() })
+		isUnlockable := func(m Member) bool { return !m.Dead && !r.Health[m.Node].IsLockable() }
+		s.Members = slices.DeleteFunc(s.Members, isUnlockable)
 	}
 	switch {
 	case s.IsBlocked():

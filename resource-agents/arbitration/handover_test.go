@@ -65,7 +65,8 @@ func TestStep_AfterAPromotionByHand(t *testing.T) {
 		want   Verb
 	}{{50, 50, Yield}, {60, 40, Yield}, {60, 55, Promote}} {
 		in := set(Member{Node: "n1", Term: 7, Position: c.n1, Locked: 4},
-			Member{Node: "n2", Term: 8, Position: 90, Locked: 4}, Member{Node: "n3", Term: 7, Position: c.n3, Locked: 4})
+			Member{Node: "n2", Term: 8, Position: 90, Locked: 4},
+			Member{Node: "n3", Term: 7, Position: c.n3, Locked: 4})
 		in.Members, in.Choice, in.Unreachable = WithoutForeignTerms(in.Record, in.Members, health), "n1", []string{"n2"}
 		if out := New(0).Step(time.Unix(100, 0), in); len(out) != 1 || out[0].Do != c.want {
 			t.Errorf("n1 at %d and n3 at %d: got %v, want %s", c.n1, c.n3, out, c.want)

@@ -154,8 +154,8 @@ func TestSlots_OfNodesThatAreGone(t *testing.T) {
 			for _, do := range []func() error{
 				func() error { return x.admit(ctx, []string{"n2", "n3", "removed"}) },
 				func() error {
-					_, err := x.sql(ctx, "set search_path = public",
-						"create table if not exists noted (n int)", "insert into noted values (1)", "select pg_switch_wal()",
+					_, err := x.sql(ctx, "set search_path = public", "create table if not exists noted (n int)",
+						"insert into noted values (1)", "select pg_switch_wal()",
 						"insert into noted values (1)", "select pg_switch_wal()", "insert into noted values (1)", "select pg_switch_wal()")
 					return err
 				},

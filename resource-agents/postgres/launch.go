@@ -49,7 +49,8 @@ func checkPort(ctx context.Context, addresses, port string) error {
 		address := net.JoinHostPort(host, port)
 		listener, err := new(net.ListenConfig).Listen(ctx, network, address)
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return ocf.Errorf(ocf.ErrGeneric, "cannot listen on %s: another program uses the port; see ss -tlnp", address)
+			return ocf.Errorf(ocf.ErrGeneric, "cannot listen on %s: another program uses the port; see ss -tlnp",
+				address)
 		} else if err == nil {
 			listener.Close()
 		}

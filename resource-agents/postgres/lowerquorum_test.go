@@ -39,7 +39,7 @@ func (c *testCluster) rejectAgent() {
 
 func (c *testCluster) awaitBlockedCommits() {
 	c.t.Helper()
-	c.await("commits are reported to hang", func() bool { return c.health(nodeA).Commits == arbitration.CommitsBlocked })
+	c.await("the hang is reported", func() bool { return c.health(nodeA).Commits == arbitration.CommitsBlocked })
 }
 
 // Each of these faults was harmless until the last replica was lost. Commits then hung until it was repaired.
