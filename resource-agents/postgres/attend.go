@@ -52,6 +52,9 @@ func (x supervisor) attend(ctx context.Context) error {
 		return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", dataAlarms[0])
 	}
 	if f.primary && c.record.Generation == 0 { // it was there before the cluster, or has another database
+		if own := x.dir().system(); own == unknownSystem || own == c.system { // a read of pg_control has failed
+			return healthy
+		}
 		if err := x.peers().usurps(c, all); err != nil {
 			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %v", err)
 		}

@@ -180,11 +180,13 @@ func output(cmd *exec.Cmd) (string, error) {
 	return strings.TrimSpace(stdout.String()), nil
 }
 
+const unknownSystem = "none"
+
 // system identifies the database: all copies of it have the same number. It is the first one in the control file.
 func (x dataDir) system() string {
 	raw, err := os.ReadFile(x.file("global/pg_control"))
 	if err != nil || len(raw) < 8 {
-		return "none"
+		return unknownSystem
 	}
 	return strconv.FormatUint(binary.NativeEndian.Uint64(raw), 10)
 }
