@@ -63,7 +63,7 @@ func TestStep_AfterAPromotionByHand(t *testing.T) {
 	for _, c := range []struct {
 		n1, n3 uint64
 		want   Verb
-	}{{50, 50, Yield}, {60, 40, Yield}, {60, 55, Promote}} {
+	}{{50, 50, Yield}, {40, 40, Yield}, {60, 40, Promote}, {60, 55, Promote}} {
 		in := set(Member{Node: "n1", Term: 7, Position: c.n1, Locked: 4},
 			Member{Node: "n2", Term: 8, Position: 90, Locked: 4},
 			Member{Node: "n3", Term: 7, Position: c.n3, Locked: 4})

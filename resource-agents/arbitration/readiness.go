@@ -79,7 +79,8 @@ func (r Readiness) Obstacle(node string) string {
 
 // WithoutForeignTerms corrects the members that were promoted by hand. Such a member has a term that the record never
 // began, and would outrank members with newer commits. It counts with what it had when it left the set's history.
-// If an election shows that this was every acknowledged commit, it keeps its term, and with that its own commits.
+// If an election shows that no member has more, it keeps its term, and with that its own commits. The record alone does
+// not show that further WAL is unacknowledged: the administrator may have let the primary continue alone too.
 func WithoutForeignTerms(r Record, all []Member, health map[string]Health) []Member {
 	corrected := slices.Clone(all)
 	for i, m := range all {
@@ -95,7 +96,8 @@ func WithoutForeignTerms(r Record, all []Member, health map[string]Health) []Mem
 	}
 	in := Input{Record: r, Members: slices.Clone(corrected)}
 	for i, m := range corrected {
-		if m != all[i] && in.IsComplete(m) {
+		isAhead := func(o Member) bool { return Newest(o, m) < 0 }
+		if m != all[i] && in.IsComplete(m) && !slices.ContainsFunc(in.Members, isAhead) {
 			corrected[i] = all[i]
 		}
 	}

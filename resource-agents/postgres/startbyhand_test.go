@@ -124,22 +124,17 @@ func TestSwitchoverByHand_KeepsItsCommits(t *testing.T) {
 	c.awaitMembers(nodeA, nodeB)
 }
 
-func TestFailoverByHand_OutranksUnacknowledgedWAL(t *testing.T) {
-	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
-	c.promoteByHand()
-	c.ask(nodeA, manyWrites)
-	c.powerOff(nodeA)
-	c.powerOn(nodeA)
-	c.wantNoPromotion(nodeA)
-	c.promote(nodeB)
-	c.awaitAnswer(nodeA, "table t", "1")
-}
-
 // Both servers have acknowledged commits. Those of the second one were rewound.
 func TestSecondPrimaryByHand_KeepsItsData(t *testing.T) {
 	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
 	c.promoteByHand()
-	c.must(nodeA, "monitor")
-	wantText(t, "monitor", c.must(nodeB, "monitor"), "hcs database reinit")
+	c.alterSystem(nodeA, "synchronous_standby_names", "")
+	c.ask(nodeA, "insert into t values (2)")
+	wantText(t, "beside the running primary", c.must(nodeB, "monitor"), "hcs database reinit")
+	c.powerOff(nodeA)
+	c.powerOn(nodeA)
+	c.promote(nodeA)
+	wantText(t, "after an election", c.must(nodeB, "monitor"), "hcs database reinit")
+	c.expect(nodeA, "table t", "2")
 	c.expect(nodeB, "table t", "1")
 }
