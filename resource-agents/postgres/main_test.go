@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -21,11 +22,38 @@ func TestMain(m *testing.M) {
 		CheckPrimary(context.Background(), ocf.Process{Args: os.Args[2:], Env: os.LookupEnv, Stderr: os.Stderr})
 		os.Exit(1) // restore_command ignores the status, and the race detector sleeps before a status of 0
 	}
+	run := func() int {
+		defer removeTemplates()
+		return m.Run()
+	}
 	hasSysAdmin, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_SYS_ADMIN, 0, 0, 0)
 	if os.Getuid() == 0 && hasSysAdmin == 1 {
-		lab.Main(m.Run)
+		lab.Main(run)
 	}
-	m.Run()
+	run()
+}
+
+// templates are fresh data directories, by the options of initdb. A copy costs a fraction of another initdb.
+var templates = map[string]string{}
+
+func (p *pair) createDatabase(options []string) {
+	p.t.Helper()
+	key := fmt.Sprint(options)
+	if templates[key] == "" {
+		template := filepath.Dir(p.own) + ".template"
+		p.run("initdb", append(options, "-D", p.own, "-k", "-A", "trust", "-U", "postgres", "--no-sync")...)
+		if err := os.Rename(p.own, template); err != nil {
+			p.t.Fatal(err)
+		}
+		templates[key] = template
+	}
+	p.run("cp", "-a", templates[key], p.own)
+}
+
+func removeTemplates() {
+	for _, dir := range templates {
+		os.RemoveAll(dir)
+	}
 }
 
 // installAgent copies this program to a directory that the server's user may enter.

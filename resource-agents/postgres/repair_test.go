@@ -57,7 +57,7 @@ func newServer(t *testing.T, port, settings string, initdb ...string) *pair {
 	p := &pair{t: t, port: port, own: dir + "/a", other: dir + "/b", programs: found[len(found)-1],
 		credentials: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	t.Cleanup(p.showLogs)
-	p.run("initdb", append(initdb, "-D", p.own, "-k", "-A", "trust", "-U", "postgres", "--no-sync")...)
+	p.createDatabase(initdb)
 	p.run("mkdir", p.archive())
 	settings = fmt.Sprintf("archive_mode=on\narchive_command='test ! -e %[1]s/away -a ! -e %[1]s/%%f && cp %%p %[1]s/.%%f && "+
 		"mv %[1]s/.%%f %[1]s/%%f'\nrestore_command='cp %[1]s/%%f %%p 2>/dev/null'\n", p.archive()) + settings
