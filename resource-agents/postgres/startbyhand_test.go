@@ -50,14 +50,21 @@ func TestResetPrimary_WaitsForAnAbsentReplicaOrAForcedFailover(t *testing.T) {
 	c.awaitMembers(nodeA, nodeB)
 }
 
-// The WAL that conflicted was gone, so the backup stayed the primary, and replaced the replica that had the row.
-func TestBackupStartedByHand_LosesNoCommitAfterItHasRecycledItsWAL(t *testing.T) {
+// newRestoredCluster commits a row, and replaces the primary with an earlier base backup, which does not run yet.
+func newRestoredCluster(t *testing.T) *testCluster {
+	t.Helper()
 	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
 	c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync")
 	c.ask(nodeA, "insert into t values (1)")
 	c.must(nodeA, "monitor")
 	c.run("pg_ctl", "-D", c.data(nodeA), "-w", "-t", "120", "-m", "immediate", "stop")
 	c.putBack(nodeA, c.other)
+	return c
+}
+
+// The WAL that conflicted was gone, so the backup stayed the primary, and replaced the replica that had the row.
+func TestBackupStartedByHand_LosesNoCommitAfterItHasRecycledItsWAL(t *testing.T) {
+	c := newRestoredCluster(t)
 	c.startOnAddress(nodeA)
 	for range 4 {
 		c.ask(nodeA, "select pg_switch_wal()")
@@ -87,12 +94,7 @@ func TestNewDatabaseStartedByHand_DoesNotStayThePrimary(t *testing.T) {
 
 // The server was demoted, but stored its own position in the shutdown marks. Those vouched for it at its next start.
 func TestBackupPromotedByHand_LosesNoCommit(t *testing.T) {
-	c := newCluster(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
-	c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync")
-	c.ask(nodeA, "insert into t values (1)")
-	c.must(nodeA, "monitor")
-	c.run("pg_ctl", "-D", c.data(nodeA), "-w", "-t", "120", "-m", "immediate", "stop")
-	c.putBack(nodeA, c.other)
+	c := newRestoredCluster(t)
 	c.run("touch", c.data(nodeA)+"/standby.signal")
 	c.startOnAddress(nodeA)
 	c.ask(nodeA, "select pg_promote()")
