@@ -131,6 +131,10 @@ func (x inspector) trackCommits(ctx context.Context, r arbitration.Record, h *ar
 // trackCommitsWithoutLogin is trackCommits for a primary that refuses the agent.
 func (x inspector) trackCommitsWithoutLogin(ctx context.Context, h *arbitration.Health) {
 	h.StuckCommit = x.process().findStuckCommit(ctx, anyPosition)
+	// A client may have just cancelled its commit. Its retry hangs too.
+	if h.StuckCommit == 0 && x.call.Action == "monitor" && pause(ctx, progressTimeout) == nil {
+		h.StuckCommit = x.process().findStuckCommit(ctx, anyPosition)
+	}
 	commits, alarms := judgeStuckCommit(h.StuckCommit, x.reports[x.node], "too few replicas confirm them")
 	h.Commits, h.Alarms = commits, append(alarms, h.Alarms...)
 }
