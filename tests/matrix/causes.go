@@ -52,6 +52,7 @@ var causes = []struct{ prefix, names string }{
 	{"stop-units", "corosyncd-down crmd-unreachable"},
 	{"maintenance-stop", "asked node-left fence-required unclean-boot"},
 	{"unmanaged-stop", "asked node-left fence-required unclean-boot"},
+	{"database-hang", "agent process.hung"},
 	{"database", "agent"},
 	{"switchover", "asked"},
 	{"standby", "asked"},
