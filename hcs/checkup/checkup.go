@@ -78,6 +78,7 @@ func Find(f Facts) []Problem {
 			c.heldStops()
 		}
 		c.failures()
+		c.checkFailCounts()
 		c.settings()
 	}
 	c.checkUnknown()

@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/sched/model"
+	"github.com/holdfast-ha/holdfast/sched/score"
 )
 
 func (c *checker) failures() {
@@ -28,6 +30,41 @@ func (c *checker) failures() {
 		}
 		what += c.lasting(&f)
 		c.add(Bad, c.adviseOnFailure(&f), "%s", what)
+	}
+}
+
+// checkFailCounts reports the fail counts that keep a resource off a node, where no failed operation shows that. A
+// restart of crmd loses the operation, and keeps the count.
+func (c *checker) checkFailCounts() {
+	if c.Diagnosis == nil || c.Diagnosis.Plan == nil {
+		return
+	}
+	type place struct{ resource, node string }
+	m, reported := c.Diagnosis.Plan.Model, map[place]bool{}
+	for _, o := range m.Failures {
+		if o.Rsc != nil && o.Node != nil && lrm.RC(o.RC) == lrm.RC(o.RC).Effective() {
+			reported[place{o.Rsc.XMLID, o.Node.Name}] = true
+		}
+	}
+	for _, n := range m.Nodes {
+		if !n.HasFailures() || !m.State.Node(n).Online {
+			continue
+		}
+		for _, r := range m.All {
+			if r.Kind != model.Primitive || r.Orphan || reported[place{r.XMLID, n.Name}] {
+				continue
+			}
+			count, last := m.FailCount(m.State, r, n, nil)
+			if count == 0 || !score.ThresholdReached(m, m.State, r, n) {
+				continue
+			}
+			reported[place{r.XMLID, n.Name}] = true
+			f := state.Failure{Resource: r.XMLID, Banned: true}
+			if timeout := m.State.Rsc(r).FailureTimeout; timeout > 0 && last > 0 {
+				f.Expires = last + timeout
+			}
+			c.add(Bad, c.adviseOnFailure(&f), "%s has a fail count of %s on %s%s", r.XMLID, count, n.Name, c.lasting(&f))
+		}
 	}
 }
 

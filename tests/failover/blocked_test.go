@@ -35,3 +35,26 @@ func TestOnFailBlock_OutlastsARestartOfCrmd(t *testing.T) {
 	w.awaitOutput(owner, "crm_mon -1", "(blocked)") // it is monitored again
 	w.unfenced()
 }
+
+// The restart loses the failed operation, so the status did not show that the node was still ruled out.
+func TestFailCount_IsShownAfterARestartOfCrmd(t *testing.T) {
+	w := start(t, 2, 0)
+	for _, n := range w.Nodes() {
+		w.Must(n.WriteFile("/usr/lib/ocf/resource.d/lab/gated", []byte(gatedAgent), 0o755))
+	}
+	w.configure(`<primitive id="db" class="ocf" provider="lab" type="gated">` +
+		`<meta_attributes id="db-meta"><nvpair id="db-limit" name="migration-threshold" value="1"/></meta_attributes>` +
+		`<operations><op id="db-monitor" name="monitor" interval="1s"/></operations></primitive>`)
+	failed := w.WaitRunning("db")
+	w.Idle()
+	w.runShell(failed, "rm /run/gated")
+	w.awaitOutput(failed, "hcs status", "it may no longer run there")
+	w.Idle()
+	_, err := failed.Signal("crmd", syscall.SIGKILL)
+	w.Must(err)
+	w.both()
+	w.awaitOutput(failed, "hcs status", "db has a fail count of 1 on "+failed.Name)
+	w.runShell(failed, "hcs resource cleanup db")
+	w.awaitOutput(failed, "hcs status | grep -q 'fail count' || echo cleared", "cleared")
+	w.unfenced()
+}
