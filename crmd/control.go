@@ -75,6 +75,15 @@ func (c *control) setAttribute(ctx context.Context, u api.AttrUpdate) error {
 	return err
 }
 
+// queryAttribute returns the values of a transient attribute on all nodes, or none if ctx ends first.
+func (c *control) queryAttribute(ctx context.Context, name string) []api.AttrValue {
+	values, _ := loop.Ask(ctx, c.calls, func() []api.AttrValue {
+		values, _ := c.machine.Attrs(name, "")
+		return values
+	})
+	return values
+}
+
 // answer ends a client's request. Only the loop calls it.
 func (c *control) answer(a controller.Answer) {
 	if reply := c.tickets[a.Ticket]; reply != nil {

@@ -17,6 +17,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/metrics"
 	"github.com/holdfast-ha/holdfast/crmd/rights"
 	"github.com/holdfast-ha/holdfast/daemon/loop"
+	"github.com/holdfast-ha/holdfast/internal/dbstatus"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/exposition"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
@@ -147,11 +149,7 @@ func (e *exporter) page(ctx context.Context) string {
 	}
 	metrics.Own(&p, &f)
 	metrics.AddTickets(&p, s.doc, began)
-	daemons := verdict.Daemons{CRM: &s.status}
-	for _, n := range f.Nodes {
-		daemons.Alarms = append(daemons.Alarms, n.Alarms...)
-	}
-	ok := addCIBMetrics(&p, s.doc, verdict.Input{Daemons: &daemons})
+	ok := addCIBMetrics(&p, s.doc, e.observeServices(ctx, s, f.Nodes))
 	success := p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.")
 	took := p.Gauge("ha_cluster_scrape_duration_seconds", "Duration of a collector scrape.")
 	success.Set(ok, "collector", "pacemaker")
@@ -166,6 +164,21 @@ func (e *exporter) page(ctx context.Context) string {
 	}
 	scrape.Process(&p)
 	return p.Text() + more
+}
+
+// observeServices returns what the verdict needs besides the CIB.
+func (e *exporter) observeServices(ctx context.Context, s *snapshot, nodes []api.NodeAlarms) verdict.Input {
+	in := verdict.Input{Daemons: &verdict.Daemons{CRM: &s.status}}
+	for _, n := range nodes {
+		in.Daemons.Alarms = append(in.Daemons.Alarms, n.Alarms...)
+	}
+	if s.doc != nil {
+		ctx, cancel := context.WithTimeout(ctx, neighbourTimeout)
+		defer cancel()
+		dbstatus.AddToVerdict(&in, dbstatus.Read(effective.New(s.doc, time.Now()),
+			func(name string) []api.AttrValue { return e.control.queryAttribute(ctx, name) }))
+	}
+	return in
 }
 
 func (e *exporter) neighbour(ctx context.Context, daemon string) (string, error) {

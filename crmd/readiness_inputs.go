@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/executor"
 	"github.com/holdfast-ha/holdfast/crmd/internal/inspect"
 	"github.com/holdfast-ha/holdfast/crmd/internal/readiness"
-	"github.com/holdfast-ha/holdfast/daemon/loop"
 	"github.com/holdfast-ha/holdfast/internal/cibsecret"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/sched"
@@ -27,14 +26,7 @@ import (
 // wireReadiness connects the readiness check.
 func (d *Daemon) wireReadiness() {
 	d.readiness = readinessChecks{node: d.node, snaps: &d.snaps, file: &d.file, tasks: &d.tasks, client: d.peers.Client,
-		certificates: d.certificates.vitals,
-		attributes: func(ctx context.Context, name string) []api.AttrValue {
-			values, _ := loop.Ask(ctx, d.control.calls, func() []api.AttrValue { // it fails only if the check is over
-				values, _ := d.control.machine.Attrs(name, "")
-				return values
-			})
-			return values
-		},
+		certificates: d.certificates.vitals, attributes: d.control.queryAttribute,
 		inspector: inspect.Inspector{Node: d.node, SecretsDir: cmp.Or(d.cfg.Executor.SecretsDir, cibsecret.Dir),
 			Corosync: d.corosync, Fencer: ipc.NewClient(d.cfg.Dirs.Socket("fenced")),
 			FindAgent: func(ctx context.Context, n readiness.Need) string {

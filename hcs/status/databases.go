@@ -11,12 +11,11 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/clusterfile/agent"
 	"github.com/holdfast-ha/holdfast/hcs/render"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/dbstatus"
 	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
-	"github.com/holdfast-ha/holdfast/internal/verdict"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -38,51 +37,11 @@ type Database struct {
 }
 
 // fetchDatabases reads what the agents of the databases have published.
-func fetchDatabases(ctx context.Context, s *session.Session, doc *cibxml.Element) []Database {
+func fetchDatabases(ctx context.Context, s *session.Session, doc *cibxml.Element) []dbstatus.Database {
 	crm := s.CRM()
 	defer crm.Close()
-	var list []Database
-	for _, r := range effective.New(doc, s.Now()).Primitives() {
-		if r.Agent.Provider != agent.Server.Provider || r.Agent.Type != agent.Server.Type {
-			continue
-		}
-		var members []arbitration.Member
-		for _, v := range fetchAttribute(ctx, crm, arbitration.Property(r.ID)) {
-			if m, ok := arbitration.ParseMember(v.Node, v.Value); ok && !m.Dead {
-				members = append(members, m)
-			}
-		}
-		d := summarizeDatabase(r.ID, members)
-		for _, v := range fetchAttribute(ctx, crm, arbitration.HealthAttribute(r.ID)) {
-			if h, _ := arbitration.ParseHealth(v.Value); v.Node == d.Primary {
-				d.Commits = h.Commits
-			}
-		}
-		if limit, _ := strconv.Atoi(r.Param("disk_limit")); limit > 0 {
-			disks := fetchAttribute(ctx, crm, arbitration.DiskAttribute(r.ID))
-			d.ReadOnly = slices.ContainsFunc(disks, func(v api.AttrValue) bool {
-				used, _ := strconv.Atoi(v.Value)
-				return used >= limit
-			})
-		}
-		list = append(list, d)
-	}
-	return list
-}
-
-// addDatabases gives the verdict what only the databases' agents know.
-func addDatabases(in *verdict.Input, list []Database) {
-	in.Unconfirmed = map[string]verdict.State{}
-	for _, d := range list {
-		switch {
-		case d.ReadOnly:
-			in.ReadOnly = append(in.ReadOnly, d.Name)
-		case d.Commits == arbitration.CommitsBlocked:
-			in.Unconfirmed[d.Name] = verdict.Down
-		case d.Commits != "":
-			in.Unconfirmed[d.Name] = verdict.Unknown
-		}
-	}
+	return dbstatus.Read(effective.New(doc, s.Now()),
+		func(name string) []api.AttrValue { return fetchAttribute(ctx, crm, name) })
 }
 
 // fetchAttribute returns the values of a node attribute, none if it cannot be read.
@@ -93,18 +52,13 @@ func fetchAttribute(ctx context.Context, crm *ipc.Client, name string) (values [
 	return slices.DeleteFunc(values, func(v api.AttrValue) bool { return v.Name != name })
 }
 
-func summarizeDatabase(name string, members []arbitration.Member) Database {
-	d := Database{Name: name}
-	var primary arbitration.Member
-	for _, m := range members {
-		if m.Primary && m.Term >= primary.Term {
-			primary = m
-		}
-	}
-	d.Primary, d.Site = primary.Node, primary.Site
+func summarizeDatabase(db dbstatus.Database) Database {
+	primary := db.FindPrimary()
+	d := Database{Name: db.ID, Primary: primary.Node, Site: primary.Site, ReadOnly: db.IsReadOnly,
+		Commits: db.GetCommits()}
 	best := primary.Priority
-	for _, m := range members {
-		if m.Primary || m.Term == 0 {
+	for _, m := range db.Members {
+		if m.Primary || m.Dead || m.Term == 0 {
 			continue
 		}
 		d.Replicas++

@@ -3,6 +3,8 @@ package status
 import (
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/internal/dbstatus"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -13,11 +15,14 @@ func TestSummarizeDatabase(t *testing.T) {
 		{Node: "n3", Site: "west", Priority: 1, Term: 2, Position: 6000}, // its monitor ran later
 		{Node: "n4", Site: "west", Priority: 1},                          // it takes a base backup
 	}
+	summarize := func(members []arbitration.Member) Database {
+		return summarizeDatabase(dbstatus.Database{Resource: &effective.Resource{ID: "shop"}, Members: members})
+	}
 	want := Database{Name: "shop", Primary: "n2", Site: "west", PreferredSite: "east", Replicas: 2, Lag: 4000}
-	if got := summarizeDatabase("shop", members); got != want {
+	if got := summarize(members); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if got := summarizeDatabase("shop", members[:1]); got != (Database{Name: "shop", Replicas: 1}) {
+	if got := summarize(members[:1]); got != (Database{Name: "shop", Replicas: 1}) {
 		t.Errorf("without a primary: %+v", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/checkup"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/state"
+	"github.com/holdfast-ha/holdfast/internal/dbstatus"
 	"github.com/holdfast-ha/holdfast/internal/verdict"
 )
 
@@ -86,6 +87,7 @@ func observe(ctx context.Context, s *session.Session) (*Overview, error) {
 		}
 	}
 	var diagnosis *state.Diagnosis
+	var databases []dbstatus.Database
 	doc, partial, err := s.View(ctx)
 	switch {
 	case err == nil:
@@ -93,10 +95,13 @@ func observe(ctx context.Context, s *session.Session) (*Overview, error) {
 		o.Cluster = diagnosis.ReadCluster(doc, s.Now())
 		markBoothTickets(s, o.Cluster)
 		if o.CRM != nil {
-			o.Databases = fetchDatabases(ctx, s, doc)
+			databases = fetchDatabases(ctx, s, doc)
 		}
 	case s.CIBFile != "", session.Code(err) == api.CodePermission:
 		return nil, err
+	}
+	for _, db := range databases {
+		o.Databases = append(o.Databases, summarizeDatabase(db))
 	}
 	o.doc, o.docErr = doc, err
 	o.fill()
@@ -110,7 +115,7 @@ func observe(ctx context.Context, s *session.Session) (*Overview, error) {
 		o.facts.Throttled = fetchWaiters(ctx, s, diagnosis)
 	}
 	in.Hidden = s.HidesServices()
-	addDatabases(&in, o.Databases)
+	dbstatus.AddToVerdict(&in, databases)
 	o.Verdict = verdict.Judge(in)
 	return o, nil
 }

@@ -49,6 +49,7 @@ var pure = []string{
 	"hcs/supervisor/policy",
 	"internal/charset",
 	"internal/clusteropt",
+	"internal/dbstatus",
 	"internal/deadline",
 	"internal/effective",
 	"internal/exitcode",
@@ -111,7 +112,8 @@ var order = []string{
 }
 
 // placed are packages that have the position of another folder. They are below internal only to stay out of the Go API.
-var placed = map[string]string{"internal/effective": "sched", "internal/verdict": "sched"}
+var placed = map[string]string{"internal/effective": "sched", "internal/verdict": "sched",
+	"internal/dbstatus": "resource-agents"}
 
 // daemons know each other only as api structs. Their shells are put together by the daemon's own package, so that none
 // imports another one that is not below it.

@@ -135,6 +135,10 @@ func TestFullDisk_ReadOnlyUntilThereIsRoom(t *testing.T) {
 			return strings.Contains(out, "read-only") && strings.Contains(out, replica.Name), fmt.Errorf("%s", out)
 		})
 	}
+	w.settles("the metrics show the outage", func() (bool, error) {
+		out, err := primary.Exec(w.Ctx, "curl", "-s", "--unix-socket", "/run/holdfast/crmd.sock", "http://crmd/metrics")
+		return strings.Contains(out, `holdfast_availability{state="unavailable"} 1`), err
+	})
 	_, err = replica.Exec(w.Ctx, "rm", "/var/lib/postgresql/other")
 	w.Must(err)
 	w.settles("the database is writable", func() (bool, error) { _, err := write(); return err == nil, err })

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/dbstatus"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/sched/model"
 )
@@ -17,26 +18,18 @@ type database struct {
 }
 
 func (c *checker) readDatabases() (list []database) {
-	for _, p := range c.config.Primitives() {
-		if c.Attributes == nil || p.Agent.Provider != "holdfast" || p.Agent.Type != "postgres" {
-			continue
-		}
+	if c.Attributes == nil {
+		return nil
+	}
+	for _, p := range dbstatus.Read(c.config, c.Attributes) {
 		record, _, err := arbitration.ParseRecord(c.config.Options().Configured(arbitration.Property(p.ID)))
 		i := slices.IndexFunc(c.services, func(r *model.Resource) bool { return r.XMLID == p.ID })
 		if err != nil || i < 0 { // it has never had a primary, or has no instances
 			continue
 		}
 		db := database{clone: c.services[i].Outermost().ID}
-		db.Record, db.Fencing, db.Health = record, c.model.Options.Fencing, map[string]arbitration.Health{}
+		db.Record, db.Fencing, db.Members, db.Health = record, c.model.Options.Fencing, p.Members, p.Health
 		db.minStandbys, _ = strconv.Atoi(p.Param("min_standbys")) // the default is 0
-		for _, a := range c.Attributes(arbitration.Property(p.ID)) {
-			if m, ok := arbitration.ParseMember(a.Node, a.Value); ok {
-				db.Members = append(db.Members, m)
-			}
-		}
-		for _, a := range c.Attributes(arbitration.HealthAttribute(p.ID)) {
-			db.Health[a.Node], _ = arbitration.ParseHealth(a.Value)
-		}
 		list = append(list, db)
 	}
 	return list
