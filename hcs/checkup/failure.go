@@ -41,9 +41,9 @@ func (c *checker) checkFailCounts() {
 	}
 	type place struct{ resource, node string }
 	m, reported := c.Diagnosis.Plan.Model, map[place]bool{}
-	for _, o := range m.Failures {
-		if o.Rsc != nil && o.Node != nil && lrm.RC(o.RC) == lrm.RC(o.RC).Effective() {
-			reported[place{o.Rsc.XMLID, o.Node.Name}] = true
+	for _, f := range c.Cluster.Failures {
+		if !isDegraded(f) {
+			reported[place{f.Resource, f.Node}] = true
 		}
 	}
 	for _, n := range m.Nodes {
@@ -51,19 +51,20 @@ func (c *checker) checkFailCounts() {
 			continue
 		}
 		for _, r := range m.All {
-			if r.Kind != model.Primitive || r.Orphan || reported[place{r.XMLID, n.Name}] {
+			if r.Kind != model.Primitive || r.Orphan || reported[place{r.Name(), n.Name}] {
 				continue
 			}
 			count, last := m.FailCount(m.State, r, n, nil)
 			if count == 0 || !score.ThresholdReached(m, m.State, r, n) {
 				continue
 			}
-			reported[place{r.XMLID, n.Name}] = true
-			f := state.Failure{Resource: r.XMLID, Banned: true}
+			reported[place{r.Name(), n.Name}] = true
+			f := state.Failure{Resource: r.Name(), Banned: true}
 			if timeout := m.State.Rsc(r).FailureTimeout; timeout > 0 && last > 0 {
 				f.Expires = last + timeout
 			}
-			c.add(Bad, c.adviseOnFailure(&f), "%s has a fail count of %s on %s%s", r.XMLID, count, n.Name, c.lasting(&f))
+			c.add(Bad, c.adviseOnFailure(&f), "%s has a fail count of %s on %s%s", f.Resource, count, n.Name,
+				c.lasting(&f))
 		}
 	}
 }

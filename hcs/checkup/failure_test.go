@@ -1,6 +1,9 @@
 package checkup_test
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // After a restart of crmd, the status was "healthy" although a clone had lost an instance for good.
 func TestFind_ReportsABanByFailCountWithoutItsOperation(t *testing.T) {
@@ -19,6 +22,19 @@ func TestFind_ReportsABanByFailCountWithoutItsOperation(t *testing.T) {
 			"-- history --\nn2 A start\n-- attributes --\nn1 "+c.attributes+"\n")
 		if got != c.want {
 			t.Errorf("%s with %q:\ngot  %q\nwant %q", c.attributes, c.meta, got, c.want)
+		}
+	}
+}
+
+func TestFind_ReportsTheFailCountOfEachUniqueInstance(t *testing.T) {
+	got := find(t, `-- resources --
+<clone id="cl" meta="globally-unique=true"><dummy id="A"/></clone>
+-- attributes --
+n1 fail-count-A:0#start_0=INFINITY fail-count-A:1#start_0=INFINITY
+`)
+	for _, instance := range []string{"A:0", "A:1"} {
+		if !strings.Contains(got, instance+" has a fail count of INFINITY on n1") {
+			t.Errorf("%s is missing in:\n%s", instance, got)
 		}
 	}
 }
