@@ -1,5 +1,5 @@
-// Package dbstatus reads what the agents of replicated databases have published in node attributes. The CIB does not
-// show it, because those attributes are private.
+// Package dbstatus reads what the agents of replicated databases have published in node attributes. Their reports are
+// private attributes, which the CIB does not show.
 package dbstatus
 
 import (
