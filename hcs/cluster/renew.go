@@ -91,9 +91,8 @@ func denied(err error) error {
 }
 
 func renewByToken(ctx context.Context, s *session.Session, r admission.Request) error {
-	if list := running(ctx, s); len(list) > 0 {
-		return session.Fail(api.CodeUnsafe, "%s is running; stop the node first: hcs cluster stop",
-			strings.Join(list, ", "))
+	if err := checkStopped(ctx, s); err != nil {
+		return err
 	}
 	id, err := pki.Load(s.Dirs.PKI())
 	if err != nil {

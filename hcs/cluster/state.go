@@ -120,9 +120,10 @@ remove this node from the cluster.`,
 			if err := admitted(ctx, s); err != nil {
 				return err
 			}
-			if list := running(ctx, s); len(list) > 0 && !force {
-				return session.Fail(api.CodeUnsafe, "%s is running; stop the node first: hcs cluster stop",
-					strings.Join(list, ", "))
+			if !force {
+				if err := checkStopped(ctx, s); err != nil {
+					return err
+				}
 			}
 			if err := s.Confirm("Remove the cluster's files from this machine? Its copy of the configuration is lost."); err != nil {
 				return err

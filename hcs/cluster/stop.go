@@ -198,6 +198,23 @@ func leaveCluster(ctx context.Context, s *session.Session, limit time.Duration, 
 // endLimit is how long the daemons may take to end once the resources have stopped.
 const endLimit = 30 * time.Second
 
+// checkStopped fails if a daemon runs. It waits for systemd's jobs first: if holdfast.service has not started,
+// "systemctl stop holdfast" returns before the daemons have stopped.
+func checkStopped(ctx context.Context, s *session.Session) error {
+	var list []string
+	session.Until(ctx, endLimit, func() bool {
+		// A job that ends between the two queries must not leave its daemon in the list.
+		hasJobs := bySystemd(s) && slices.ContainsFunc(daemonUnits, func(unit string) bool { return hasJob(ctx, unit) })
+		list = running(ctx, s)
+		return len(list) == 0 || !hasJobs
+	})
+	if len(list) > 0 {
+		return session.Fail(api.CodeUnsafe, "%s is running; stop the node first: hcs cluster stop",
+			strings.Join(list, ", "))
+	}
+	return nil
+}
+
 // endRest ends what still runs when crmd has left. A supervisor ends by itself then; when crmd was not there to be
 // asked it has to be told.
 func endRest(ctx context.Context, s *session.Session, asked bool) error {

@@ -281,6 +281,10 @@ systemctl daemon-reload; hcs cluster start; systemctl kill --signal=KILL holdfas
 	x.sh("n2", "cd /etc/holdfast; cp cluster.toml.last-good cluster.toml; rm gossip.key")
 	x.want("n2", "systemctl start holdfast", 1, "Job for holdfast.service failed")
 	x.want("n2", "hcs cluster start", 1, "cannot start holdfast-")
+	// systemctl does not wait for the daemons of a unit that has not started, so destroy has to.
+	x.sh("n2", `systemctl stop holdfast holdfast-crmd; mkdir /etc/systemd/system/holdfast-crmd.service.d
+printf '[Service]\nExecStop=/bin/sleep 3\n' >/etc/systemd/system/holdfast-crmd.service.d/test.conf
+systemctl daemon-reload; systemctl start --job-mode=ignore-dependencies holdfast-crmd`)
 	x.sh("n2", "systemctl stop holdfast; hcs cluster destroy --yes")
 	x.want("n2", "systemctl start holdfast", 1, "Assertion failed")
 	x.want("n2", "systemctl is-active holdfast-control.socket", 3, "inactive")
