@@ -23,6 +23,8 @@ type Member struct {
 	// Device is what the node says of its quorum device, in corosync-quorumtool's words: alive, votes, master
 	// wins, such as A,V,NMW; NR is none.
 	Device string `json:"device,omitempty"`
+	// Boot differs between two incarnations if the machine has rebooted. It is 0 if unknown.
+	Boot uint32 `json:"boot,omitempty" older:"omit"`
 }
 
 // Departure says how a node that was in the previous view went.

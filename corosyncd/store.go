@@ -4,14 +4,16 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"log/slog"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/statefile"
 )
 
@@ -57,14 +59,16 @@ func (s *store) change(f func(*saved)) {
 	s.files.SaveJSON(stateFile, s.state)
 }
 
-// loadBootID returns a random number that lasts as long as the runtime directory, so a copy of the disks lacks it. The
-// kernel's boot ID would be the same for all containers of a host.
+// loadBootID returns a number that changes with each boot, and that a copy of the disks lacks. A full or deleted runtime
+// directory does not change it, because the peers would delete this node's transient attributes. The file keeps it the
+// same for older versions, which pick a random one.
 func loadBootID(runDir string) uint32 {
 	path := filepath.Join(runDir, "corosyncd.boot")
 	if raw, err := os.ReadFile(path); err == nil && len(raw) == 4 {
 		return binary.LittleEndian.Uint32(raw)
 	}
-	id := rand.Uint32()
-	_ = os.WriteFile(path, binary.LittleEndian.AppendUint32(nil, id), 0o600) // without it, a restart is admitted later
+	first, _ := proc.Read(1) // all containers of a host have the same kernel boot ID
+	id := crc32.ChecksumIEEE(fmt.Appendf(nil, "%s %d %s", proc.BootID(), first.Start, runDir))
+	_ = os.WriteFile(path, binary.LittleEndian.AppendUint32(nil, id), 0o600)
 	return id
 }

@@ -15,6 +15,7 @@ type succession struct {
 	// aliveUntil is when the incumbent has missed its heartbeats. It is zero once it has sent a leave message.
 	aliveUntil time.Time
 	boot       uint32 // of the incumbent
+	formerBoot uint32 // of the incarnation that stays in the view until the incumbent has replaced it there
 	// candidate is the higher incarnation that is waiting, and since is this node's stamp when it first heard it.
 	candidate api.Incarnation
 	since     uint64
@@ -51,6 +52,18 @@ func (e *Engine) admitIncarnation(now time.Time, p *peer, in *Packet) bool {
 	}
 	s.candidate = 0
 	return true
+}
+
+// findBoot returns the boot ID of the incarnation with which a node is in the view.
+func (e *Engine) findBoot(i int) uint32 {
+	switch p := &e.peers[i]; {
+	case e.cfg.Nodes[i].ID == e.cfg.Self:
+		return e.cfg.Boot
+	case p.incarnation == e.member.Incarnation(i):
+		return p.succession.boot
+	default:
+		return p.succession.formerBoot
+	}
 }
 
 // trackIncumbent takes a heartbeat of the admitted incarnation. An echo of a stamp from after the candidate's arrival

@@ -40,6 +40,7 @@ func (e *Engine) packet(now time.Time, in *Packet) {
 		if !e.admitIncarnation(now, p, in) {
 			return
 		}
+		p.succession.formerBoot = e.findBoot(i)
 		p.incarnation = b.Incarnation
 		for k := range p.links {
 			p.links[k].seq, p.links[k].stamp = 0, 0

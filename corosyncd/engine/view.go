@@ -139,8 +139,9 @@ func (e *Engine) View(now time.Time) *api.View {
 		v.Nodes = append(v.Nodes, api.ConfiguredNode{ID: n.ID, Name: n.Name, Addrs: addrs, Votes: n.Votes})
 		if view.Has(i) {
 			e.forgetRefusals(n.Name, addrs)
-			v.Members = append(v.Members, api.Member{
-				ID: n.ID, Name: n.Name, Incarnation: e.member.Incarnation(i), Votes: e.quorum.Votes(n.ID), Addrs: slices.Clone(addrs), Device: deviceText(e.quorum.Device(n.ID))})
+			v.Members = append(v.Members, api.Member{ID: n.ID, Name: n.Name, Incarnation: e.member.Incarnation(i),
+				Votes: e.quorum.Votes(n.ID), Addrs: slices.Clone(addrs), Device: deviceText(e.quorum.Device(n.ID)),
+				Boot: e.findBoot(i)})
 			continue
 		}
 		if how, incarnation, why, heard := e.member.Departed(i); how != "" {

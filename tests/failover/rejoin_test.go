@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
@@ -68,4 +69,46 @@ func names(nodes []*lab.Node) (list []string) {
 		list = append(list, n.Name)
 	}
 	return list
+}
+
+// The token is so long that no view shows a departure.
+func TestReboot_WithinTheTokenEndsTransientAttributes(t *testing.T) {
+	w := startWith(t, holdfast.Options{Options: lab.Options{Nodes: 3}, Totem: "token = 20000"}, 0)
+	reset := func(n *lab.Node) {
+		w.Must(n.PowerOff())
+		w.Must(n.PowerOn(w.Ctx))
+	}
+	restart := func(n *lab.Node) {
+		w.runShell(n, "touch /run/lab-halted; pkill -KILL -x 'corosyncd|crmd|fenced'; rm -r /run/holdfast/*; "+
+			"rm /run/lab-halted")
+	}
+	for _, c := range []struct {
+		name       string
+		interrupt  func(*lab.Node)
+		onDC, kept bool
+	}{
+		{name: "restart of all daemons without their runtime files", interrupt: restart, kept: true},
+		{name: "reset", interrupt: reset},
+		{name: "reset of the DC", interrupt: reset, onDC: true},
+	} {
+		n := w.Idle()
+		if !c.onDC {
+			n = trial.Others(w.Nodes(), n)[0]
+		}
+		peer, fences := trial.Others(w.Nodes(), n)[0], len(w.switched())
+		const query = "cibadmin -Q -o status"
+		w.runShell(n, "crm_attribute --lifetime reboot -n rack-temperature -v 30 -N "+n.Name)
+		w.awaitOutput(peer, query, "rack-temperature")
+		c.interrupt(n)
+		w.awaitOutput(n, "crm_node -q", "1")
+		w.both()
+		dc := w.Idle()
+		want := c.kept && len(w.switched()) == fences // a busy machine may have fenced the node
+		what := fmt.Sprintf("after a %s, the attribute exists: %v", c.name, want)
+		w.Until(what, func(ctx context.Context) (bool, error) {
+			status, err := dc.Exec(ctx, "sh", "-c", query)
+			return err == nil && strings.Contains(status, "rack-temperature") == want, err
+		})
+		w.runShell(n, "crm_attribute --lifetime reboot -n rack-temperature -D -N "+n.Name)
+	}
 }

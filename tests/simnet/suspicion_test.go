@@ -89,6 +89,30 @@ func TestSuspicion_ANewBootOrAFenceEndsTheWait(t *testing.T) {
 	within(t, w, 530*ms, "the loss of a fenced node", func() bool { return w.Agreed(0, 1) })
 }
 
+func TestRestartWithinTheToken_ViewsHaveTheBootOfEachIncarnation(t *testing.T) {
+	w := formedWithGrace(t, 3)
+	n3 := w.Nodes[2]
+	boots := map[api.Incarnation]uint32{n3.lived: 1}
+	check := func(v *api.View) {
+		if x := v.Member(3); x != nil && x.Boot != boots[x.Incarnation] {
+			t.Fatalf("node %d has the boot %d for n3, want %d", v.Local, x.Boot, boots[x.Incarnation])
+		}
+	}
+	w.Published = func(n *Node) { check(n.View) }
+	for _, stop := range []func(){n3.Crash, n3.Kill, n3.Crash} {
+		stop()
+		boots[api.Incarnation(w.Now.Add(n3.Skew).UnixMicro())] = 1 + n3.crashes
+		n3.Start()
+		for range 2000 {
+			w.Run(ms)
+			check(w.Nodes[0].Engine.View(w.Now)) // also between the new heartbeats and the new ring
+		}
+		if x := w.Nodes[0].View.Member(3); x == nil || x.Incarnation != n3.lived {
+			t.Fatalf("n3 is in the view as %+v, want the incarnation %d", x, n3.lived)
+		}
+	}
+}
+
 func TestSuspicion_ADeathDoesNotShortenAnotherNodesGrace(t *testing.T) {
 	w := formedWithGrace(t, 5)
 	w.Nodes[4].Crash()

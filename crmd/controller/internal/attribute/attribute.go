@@ -97,12 +97,12 @@ func (Share) Effect()  {}
 func (Answer) Effect() {}
 
 // inherited are the attributes that a node had before its corosyncd restarted. They hold if only daemons have
-// restarted, and end if the node was fenced or has shut down. It can be back before that is confirmed, and before it
-// was missed.
+// restarted, and end if the node has rebooted, was fenced or has shut down. It can be back before that is confirmed,
+// and before it was missed.
 type inherited struct {
 	incarnation api.Incarnation
 	entries     []attrs.Entry
-	hasShutDown bool
+	hasEnded    bool // by a reboot or a shutdown
 }
 
 // Machine owns this node's copy of the attributes.
@@ -157,10 +157,13 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		}
 	case ViewChanged:
 		m.forgetDeparted(in)
+		restarted := m.noteRestarts(in.Old)
 		m.trackIncarnations(now)
 		m.renewShutdown(now)
-		m.noteRestarts(in.Old)
 		m.endInherited(now)
+		for _, node := range restarted {
+			m.returnUnfencing(node)
+		}
 		m.greetNewMembers(in.Old)
 	case FencesLearned:
 		m.endInherited(now)
@@ -215,15 +218,23 @@ func (m *Machine) forgetDeparted(in ViewChanged) {
 	}
 }
 
-func (m *Machine) noteRestarts(old api.View) {
+// noteRestarts returns the peers that have a new incarnation. What that one has set can arrive before the view, and is
+// not inherited.
+func (m *Machine) noteRestarts(old api.View) (nodes []string) {
 	for _, was := range old.Members {
-		if x := m.c.Member(was.Name); x != nil && x.Name != m.c.Node && x.Incarnation != was.Incarnation {
-			requested, _ := m.Store.Get(attrs.Shutdown, x.Name)
-			m.inherited[x.Name] = inherited{was.Incarnation, m.Store.Of(x.Name),
-				requested != "" && requested != "0" && m.c.StatusOf(x.Name).State().Expected == livestatus.Down}
-			m.returnUnfencing(x.Name)
+		x := m.c.Member(was.Name)
+		if x == nil || x.Name == m.c.Node || x.Incarnation == was.Incarnation {
+			continue
 		}
+		requested, _ := m.Store.Get(attrs.Shutdown, x.Name)
+		hasShutDown := requested != "" && requested != "0" && m.c.StatusOf(x.Name).State().Expected == livestatus.Down
+		hasRebooted := was.Boot != 0 && x.Boot != 0 && x.Boot != was.Boot
+		isNew := func(e attrs.Entry) bool { return e.Incarnation == x.Incarnation }
+		m.inherited[x.Name] = inherited{was.Incarnation, slices.DeleteFunc(m.Store.Of(x.Name), isNew),
+			hasShutDown || hasRebooted}
+		nodes = append(nodes, x.Name)
 	}
+	return nodes
 }
 
 // returnUnfencing sends a member that has restarted without leaving the view the record that it has dropped.
@@ -238,7 +249,7 @@ func (m *Machine) returnUnfencing(node string) {
 // have received them again.
 func (m *Machine) endInherited(now time.Time) {
 	for node, old := range m.inherited {
-		if old.hasShutDown || m.incarnations.FenceOf(node, old.incarnation) != nil {
+		if old.hasEnded || m.incarnations.FenceOf(node, old.incarnation) != nil {
 			delete(m.inherited, node)
 			m.publish(m.Store.End(now, old.entries))
 		}

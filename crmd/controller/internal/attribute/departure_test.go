@@ -138,6 +138,37 @@ func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
 	}
 }
 
+func TestRestart_EndsTheAttributesOnlyAfterAReboot(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		before, after uint32
+		kept          bool
+	}{
+		{"a reboot", 7, 8, false},
+		{"a restart of corosyncd", 7, 7, true},
+		{"an upgrade from a version without boot IDs", 0, 7, true},
+		{"a downgrade to one", 7, 0, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n1, n3 := newNode("n1"), newNode("n3")
+			n1.cluster.View.Members[2].Boot = c.before
+			n1.takeFirstView()
+			n1.Step(fixture.Now, Request{Update: api.AttrUpdate{Op: "update", Name: "old", Node: "n3", Value: "1"}})
+			n3.admitN3(2)
+			update := api.AttrUpdate{Op: "update", Name: "new", Value: "1"}
+			n1.receive(n3.Step(fixture.Now, Request{Update: update})[0].(Share).Entries)
+
+			n1.changeView(func(v *api.View) { v.Members[2].Incarnation, v.Members[2].Boot = 2, c.after })
+			if _, kept := n1.Store.Get("old", "n3"); kept != c.kept {
+				t.Errorf("n1 has the old attribute: %v, want %v", kept, c.kept)
+			}
+			if _, kept := n1.Store.Get("new", "n3"); !kept {
+				t.Error("n1 has deleted an attribute that arrived before the view of its incarnation")
+			}
+		})
+	}
+}
+
 func TestNewDC_DropsMirroredAttributesOfAnEarlierIncarnation(t *testing.T) {
 	n1 := newNode("n1")
 	n1.takeFirstView()
