@@ -48,8 +48,9 @@ type departure struct {
 	dropAddresses func() (wait func(context.Context))
 	log           *slog.Logger
 
-	once sync.Once
-	left chan struct{} // closed when this node has left
+	leaveOnce sync.Once
+	once      sync.Once
+	left      chan struct{} // closed when this node has left
 }
 
 // inOrder leaves the cluster after the resources of this node were stopped. Only the loop calls it.
@@ -129,8 +130,11 @@ func (d *departure) fenced(o controller.LetGo) {
 // end ends crmd.
 func (d *departure) end() { d.once.Do(func() { close(d.left) }) }
 
-// goodbye has corosyncd tell the other nodes that this one leaves.
-func (d *departure) goodbye(ctx context.Context) {
+// goodbye has corosyncd tell the other nodes that this one leaves. Each further plan repeats a shutdown, but corosyncd
+// exits after the first request.
+func (d *departure) goodbye(ctx context.Context) { d.leaveOnce.Do(func() { d.requestLeave(ctx) }) }
+
+func (d *departure) requestLeave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	_ = os.Remove(d.joined) // if it stays, corosyncd warns and the other nodes treat this node as lost

@@ -1,12 +1,38 @@
 package crmd
 
 import (
+	"log/slog"
+	"net"
+	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/planner"
+	"github.com/holdfast-ha/holdfast/internal/ipc"
 )
+
+func TestLeave_ARepeatedShutdownWarnsOfNothing(t *testing.T) {
+	t.Parallel()
+	socket := filepath.Join(t.TempDir(), "s")
+	listener, err := net.Listen("unix", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	accept := func(w http.ResponseWriter, _ *http.Request) { ipc.Reply(w, nil) }
+	corosyncd := &http.Server{Handler: http.HandlerFunc(accept)}
+	go corosyncd.Serve(listener) // until Close
+	var log strings.Builder
+	d := departure{corosync: ipc.NewClient(socket), log: slog.New(slog.NewTextHandler(&log, nil))}
+	defer d.corosync.Close()
+
+	d.goodbye(t.Context())
+	corosyncd.Close()
+	if d.goodbye(t.Context()); log.Len() > 0 {
+		t.Errorf("the node has left cleanly, but crmd logs: %s", &log)
+	}
+}
 
 // The DC runs the primary of a database and leaves. Another instance is promoted, and all that are left are told so: replicas begin
 // to follow the new primary then.
