@@ -255,6 +255,10 @@ func (a *admin) restore() {
 		return
 	}
 	for _, r := range a.c.site.resources {
+		if r.removed && len(a.told[r.id]) > 1 { // the removal is not acknowledged
+			r.removed = false
+			a.remove(r)
+		}
 		a.manage(r, true)
 		a.setRole(r, "Started")
 		place := "l-" + r.top()
