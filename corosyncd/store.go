@@ -59,9 +59,9 @@ func (s *store) change(f func(*saved)) {
 	s.files.SaveJSON(stateFile, s.state)
 }
 
-// loadBootID returns a number that changes with each boot, and that a copy of the disks lacks. A full or deleted runtime
-// directory does not change it, because the peers would delete this node's transient attributes. The file keeps it the
-// same for older versions, which pick a random one.
+// loadBootID returns a number that changes with each boot, and that a copy of the disks lacks. A full or deleted
+// runtime directory must not change it, because the peers would delete this node's transient attributes. The file
+// keeps it the same across an upgrade from a version that picks a random one.
 func loadBootID(runDir string) uint32 {
 	path := filepath.Join(runDir, "corosyncd.boot")
 	if raw, err := os.ReadFile(path); err == nil && len(raw) == 4 {
