@@ -63,3 +63,9 @@ type NodeAlarms struct {
 	Alarms []Alarm `json:"alarms"`
 	Ended  []Alarm `json:"ended,omitempty"`
 }
+
+// maxReportAge is the Age above which a node counts as silent. It reports every second.
+const maxReportAge = 5000
+
+// IsOutdated reports whether the node has stopped reporting, or has never begun.
+func (n NodeAlarms) IsOutdated() bool { return n.Age < 0 || n.Age > maxReportAge }

@@ -28,6 +28,8 @@ type enlistment struct {
 	lag     *lag
 	view    func() *api.View
 	client  func(node string) *ipc.Client
+	// noteJoin is told the other node of each successful join.
+	noteJoin func(node string)
 	// loaded is the version of the last status section that the controller got from a DC. The loop owns it.
 	loaded dcVersion
 }
@@ -50,6 +52,7 @@ func (e *enlistment) enlist(o controller.Enlist) {
 		err := e.client(o.Node).Call(ctx, http.MethodPost, pathEnlist, in, &answer)
 		if err == nil {
 			e.raft.store.Reached(o.Node)
+			e.noteJoin(o.Node)
 		}
 		result, refusal := answer.Result(o.Node, err), (*ipc.Error)(nil)
 		result.IsRefusal = errors.As(err, &refusal) &&
@@ -95,6 +98,7 @@ func (e *enlistment) follow(r *http.Request) (any, error) {
 	if err = errors.Join(err, refused); err != nil {
 		return nil, err
 	}
+	e.noteJoin(in.DC)
 	e.reports.poke()
 	answer.Fresh = e.raft.store.Status().Fresh
 	return answer, nil

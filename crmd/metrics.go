@@ -98,6 +98,8 @@ type exporter struct {
 	observer *observer.Observer
 	archive  *archive.Archive
 	counts   *counts
+	// markSilent adds to a status the crmds that have stopped reporting.
+	markSilent func(api.CRMStatus) api.CRMStatus
 	// readiness returns the last readiness check, nil unless this node is the DC.
 	readiness func() *api.Readiness
 }
@@ -124,8 +126,9 @@ func (e *exporter) pageFor(ctx context.Context) string {
 	ok := false
 	if doc != nil {
 		if view, _, err := acl.Guard(doc, who.User, who.Groups); err == nil {
+			status := e.markSilent(s.status)
 			ok = addCIBMetrics(&p, cib.Completed(view, cib.VersionOf(doc)), verdict.Input{
-				Daemons: &verdict.Daemons{CRM: &s.status}, Hidden: verdict.HidesServices(doc, view)})
+				Daemons: &verdict.Daemons{CRM: &status}, Hidden: verdict.HidesServices(doc, view)})
 		}
 	}
 	p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.").Set(ok, "collector", "pacemaker")
@@ -137,7 +140,8 @@ func (e *exporter) pageFor(ctx context.Context) string {
 func (e *exporter) page(ctx context.Context) string {
 	began := time.Now()
 	var p exposition.Page
-	s := e.snaps.load()
+	s := *e.snaps.load()
+	s.status = e.markSilent(s.status)
 	host := e.observer.Host()
 	f := metrics.Facts{Status: &s.status, Host: &host, Vitals: e.observer.Last(), Counts: e.counts.copy(),
 		Nodes: e.dc.completeAlarms(ctx, e.observer.Nodes()), Incidents: e.dc.completeIncidents(ctx, e.archive.List())}
@@ -149,7 +153,7 @@ func (e *exporter) page(ctx context.Context) string {
 	}
 	metrics.Own(&p, &f)
 	metrics.AddTickets(&p, s.doc, began)
-	ok := addCIBMetrics(&p, s.doc, e.observeServices(ctx, s, f.Nodes))
+	ok := addCIBMetrics(&p, s.doc, e.observeServices(ctx, &s, f.Nodes))
 	success := p.Gauge("ha_cluster_scrape_success", "Whether a collector succeeded.")
 	took := p.Gauge("ha_cluster_scrape_duration_seconds", "Duration of a collector scrape.")
 	success.Set(ok, "collector", "pacemaker")

@@ -31,7 +31,8 @@ func (d *Daemon) serveClients(ctx context.Context) error {
 func (d *Daemon) clientHandler(forwarded bool) *ipc.Mux {
 	mux := ipc.NewMux(d.policy.gate)
 	dc := toDC{node: d.node, snaps: &d.snaps, client: d.peers.Client, once: &d.once, forwarded: forwarded}
-	cib := cibRoutes{dc: dc, control: &d.control, lag: &d.lag, causality: &d.causality}
+	cib := cibRoutes{dc: dc, control: &d.control, lag: &d.lag, causality: &d.causality,
+		markSilent: d.neighbours.MarkSilent}
 	nodes := nodeRoutes{cibRoutes: cib, operations: &d.operations, raft: &d.raft, departure: &d.departure,
 		remotes: &d.remotes}
 	history := historyRoutes{dc: dc, store: d.store, revisions: d.revisions, private: d.privateParams}

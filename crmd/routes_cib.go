@@ -27,6 +27,8 @@ type cibRoutes struct {
 	control   *control
 	lag       *lag
 	causality *causality
+	// markSilent adds to a status the crmds that have stopped reporting. Only the route of the status needs it.
+	markSilent func(api.CRMStatus) api.CRMStatus
 }
 
 // serve answers a request of PathCIB in the form that the client has asked for.
@@ -252,5 +254,5 @@ func (c cibRoutes) status(r *http.Request) (any, error) {
 	} else if elsewhere {
 		return out, nil
 	}
-	return c.dc.snaps.load().status, nil
+	return c.markSilent(c.dc.snaps.load().status), nil
 }

@@ -268,7 +268,7 @@ func (d *Daemon) wireCluster() {
 	d.contacts, d.newContacts = contacts.New(d.node), make(chan []string, 1)
 	d.neighbours.Use(d.observer)
 	d.enlistment = enlistment{node: d.node, control: &d.control, tasks: &d.tasks, worker: d.worker, reports: &d.reports, raft: &d.raft, mirrors: &d.mirrors,
-		lag: &d.lag, view: d.views.Load, client: d.peers.Client}
+		lag: &d.lag, view: d.views.Load, client: d.peers.Client, noteJoin: d.neighbours.NoteJoin}
 	d.couriers = orders.New(orders.Config{Node: d.node, Client: d.peers.Client, Gone: d.crmGone, Spawn: d.tasks.spawn, Log: d.log,
 		Attrs: func(ctx context.Context) ([]attrs.Entry, error) {
 			return loop.Ask(ctx, d.calls, d.control.machine.AllAttrs)
@@ -280,7 +280,8 @@ func (d *Daemon) wireCluster() {
 		}})
 	d.incidents = incidents{calls: d.calls, tasks: &d.tasks, machine: incident.New(d.node), archive: d.archive, exchange: d.exchange, planner: d.planner,
 		observer: d.observer, counts: &d.counts, control: &d.control, kept: make(map[string]bool), log: d.log}
-	d.exporter = exporter{node: d.node, dirs: d.cfg.Dirs, control: &d.control, snaps: &d.snaps, file: &d.file, observer: d.observer, archive: d.archive, counts: &d.counts}
+	d.exporter = exporter{node: d.node, dirs: d.cfg.Dirs, control: &d.control, snaps: &d.snaps, file: &d.file,
+		observer: d.observer, archive: d.archive, counts: &d.counts, markSilent: d.neighbours.MarkSilent}
 	d.health = healthChecks{node: d.node, control: &d.control, operations: &d.operations, views: d.views, snaps: &d.snaps,
 		file: &d.file}
 	d.health.wire()

@@ -86,15 +86,12 @@ func alarms(ctx context.Context, s *session.Session, o alarmOptions, args []stri
 		table(s, list)
 	}
 	for _, n := range st.Nodes {
-		if n.Node != st.Node && (n.Age < 0 || n.Age > silentAfter) {
+		if n.Node != st.Node && n.IsOutdated() {
 			s.Say("%s has not reported for %s: its last known state is shown.", n.Node, age(n.Age))
 		}
 	}
 	return nil
 }
-
-// silentAfter is from which age on, in ms, a node's word is old: it comes every second.
-const silentAfter = 5000
 
 func age(ms int64) string {
 	if ms < 0 {

@@ -9,9 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/hcs/internal/web/protocol"
 )
 
-// silentAfter is the age in ms from which a node's alarms are out of date. It reports every second.
-const silentAfter = 5000
-
 type alarmsPage struct {
 	Active, Ended []api.Alarm
 	Silent        []api.NodeAlarms
@@ -21,7 +18,7 @@ func loadAlarms(r *request) (p alarmsPage, err error) {
 	st, err := ask[api.AlarmStatus](r, protocol.Query{Topic: protocol.TopicAlarms})
 	for _, n := range st.Nodes {
 		p.Active, p.Ended = append(p.Active, n.Alarms...), append(p.Ended, n.Ended...)
-		if n.Node != st.Node && (n.Age < 0 || n.Age > silentAfter) {
+		if n.Node != st.Node && n.IsOutdated() {
 			p.Silent = append(p.Silent, n)
 		}
 	}
