@@ -45,13 +45,14 @@ type Neighbours struct {
 
 	mu        sync.Mutex
 	listeners map[string]context.CancelFunc // by node
-	joinedAt  map[string]time.Time          // see NoteJoin
+	// expectedSince is when each watched node has got its listener, or has last joined. No silence begins earlier.
+	expectedSince map[string]time.Time
 }
 
 // New makes neighbours that nobody listens to yet. Use gives them the observer, which needs their Heartbeats.
 func New(cfg Config) *Neighbours {
 	return &Neighbours{cfg: cfg, began: time.Now(), listeners: make(map[string]context.CancelFunc),
-		joinedAt: make(map[string]time.Time)}
+		expectedSince: make(map[string]time.Time)}
 }
 
 // Use says who collects what the neighbours say.

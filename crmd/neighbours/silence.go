@@ -14,7 +14,9 @@ import (
 func (n *Neighbours) NoteJoin(node string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.joinedAt[node] = time.Now()
+	if n.listeners[node] != nil {
+		n.expectedSince[node] = time.Now()
+	}
 }
 
 // MarkSilent returns a status that also names the silent crmds on which it depends: the members' on the DC, and the
@@ -24,16 +26,18 @@ func (n *Neighbours) MarkSilent(s api.CRMStatus) api.CRMStatus {
 	peers := n.observer.Nodes()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return markSilent(s, peers, n.joinedAt, time.Now())
+	return markSilent(s, peers, n.expectedSince, time.Now())
 }
 
-func markSilent(s api.CRMStatus, peers []api.NodeAlarms, joinedAt map[string]time.Time, now time.Time) api.CRMStatus {
+func markSilent(s api.CRMStatus, peers []api.NodeAlarms, expectedSince map[string]time.Time, now time.Time,
+) api.CRMStatus {
 	unreachable := map[string]string{}
-	for _, p := range peers {
-		if at, ok := joinedAt[p.Node]; ok {
-			p.Age = min(p.Age, now.Sub(at).Milliseconds())
+	for node, since := range expectedSince {
+		p := api.NodeAlarms{Node: node, Age: now.Sub(since).Milliseconds()}
+		if i := slices.IndexFunc(peers, func(p api.NodeAlarms) bool { return p.Node == node && p.Age >= 0 }); i >= 0 {
+			p.Age = min(p.Age, peers[i].Age)
 		}
-		if p.Age < 0 || !p.IsOutdated() || !hasHeartbeats(&s.View, p.Node) {
+		if !p.IsOutdated() || !hasHeartbeats(&s.View, p.Node) {
 			continue
 		}
 		switch silence := time.Duration(p.Age/1000) * time.Second; {

@@ -1,6 +1,7 @@
 package neighbours
 
 import (
+	"cmp"
 	"maps"
 	"testing"
 	"time"
@@ -14,19 +15,21 @@ func TestMarkSilent_NamesTheCRMDsOnWhichTheStatusDependsOnceTheyAreSilent(t *tes
 		name, dc        string
 		silent          string
 		age             int64
-		joinedAgo       time.Duration
+		expectedFor     time.Duration // an hour by default
 		suspect         bool
 		known           map[string]string
 		wantUnreachable map[string]string
 		wantStale       string
 	}{
 		{name: "a member reports", dc: "n1", silent: "n2", age: 4900},
-		{name: "a member is silent", dc: "n1", silent: "n2", age: 6400, joinedAgo: time.Hour,
+		{name: "a member is silent", dc: "n1", silent: "n2", age: 6400,
 			wantUnreachable: map[string]string{"n2": "it has been silent for 6s"}},
 		{name: "the controller knows why", dc: "n1", silent: "n2", age: 6400, known: map[string]string{"n2": "refused"},
 			wantUnreachable: map[string]string{"n2": "refused"}},
-		{name: "a member has just joined", dc: "n1", silent: "n2", age: 60000, joinedAgo: time.Second},
-		{name: "a member is not watched yet", dc: "n1", silent: "n2", age: -1, joinedAgo: time.Hour},
+		{name: "a member has just joined", dc: "n1", silent: "n2", age: 60000, expectedFor: time.Second},
+		{name: "a member has just got its listener", dc: "n1", silent: "n2", age: -1, expectedFor: time.Second},
+		{name: "a member has never been heard", dc: "n1", silent: "n2", age: -1, expectedFor: 8 * time.Second,
+			wantUnreachable: map[string]string{"n2": "it has been silent for 8s"}},
 		{name: "its heartbeats are missing too", dc: "n1", silent: "n2", age: 6400, suspect: true},
 		{name: "the node is no member", dc: "n1", silent: "n4", age: 6400},
 		{name: "the DC is silent", dc: "n2", silent: "n2", age: 7000,
@@ -41,11 +44,8 @@ func TestMarkSilent_NamesTheCRMDsOnWhichTheStatusDependsOnceTheyAreSilent(t *tes
 			if c.suspect {
 				s.View.Suspects = []api.Suspect{{Name: c.silent}}
 			}
-			joinedAt := map[string]time.Time{}
-			if c.joinedAgo != 0 {
-				joinedAt[c.silent] = now.Add(-c.joinedAgo)
-			}
-			got := markSilent(s, []api.NodeAlarms{{Node: "n1"}, {Node: c.silent, Age: c.age}}, joinedAt, now)
+			since := map[string]time.Time{c.silent: now.Add(-cmp.Or(c.expectedFor, time.Hour))}
+			got := markSilent(s, []api.NodeAlarms{{Node: "n1"}, {Node: c.silent, Age: c.age}}, since, now)
 			if !maps.Equal(got.Unreachable, c.wantUnreachable) || got.StaleStatus != c.wantStale {
 				t.Errorf("unreachable %v, stale %q; want %v, %q",
 					got.Unreachable, got.StaleStatus, c.wantUnreachable, c.wantStale)

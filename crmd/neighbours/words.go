@@ -39,7 +39,7 @@ func (n *Neighbours) listen(v *api.View) {
 			continue
 		}
 		gone, stop := context.WithCancel(context.Background())
-		n.listeners[name] = stop
+		n.listeners[name], n.expectedSince[name] = stop, time.Now()
 		n.cfg.Spawn(func(ctx context.Context) {
 			defer context.AfterFunc(ctx, stop)()
 			n.follow(gone, name)
@@ -49,6 +49,7 @@ func (n *Neighbours) listen(v *api.View) {
 		if !slices.Contains(configured, name) || !n.isWatched(name) {
 			stop()
 			delete(n.listeners, name)
+			delete(n.expectedSince, name)
 		}
 	}
 	for _, x := range n.observer.Nodes() {
