@@ -45,7 +45,7 @@ type Neighbours struct {
 
 	mu        sync.Mutex
 	listeners map[string]context.CancelFunc // by node
-	// expectedSince is when each watched node has got its listener, or has last joined. No silence begins earlier.
+	// expectedSince is when this node began to watch each node, or their last join. Silence counts from then at most.
 	expectedSince map[string]time.Time
 }
 

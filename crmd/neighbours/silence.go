@@ -21,7 +21,7 @@ func (n *Neighbours) NoteJoin(node string) {
 
 // MarkSilent returns a status that also names the silent crmds on which it depends: the members' on the DC, and the
 // DC's on another node. Nodes report only changes to the DC, so a firewall or a hung crmd looks like an idle cluster
-// until TCP or a request times out. Vitals come every second, and reveal that sooner. No decision uses the result.
+// until TCP or a request times out. Vitals come every second, and reveal that sooner. The controller does not use them.
 func (n *Neighbours) MarkSilent(s api.CRMStatus) api.CRMStatus {
 	peers := n.observer.Nodes()
 	n.mu.Lock()
@@ -54,6 +54,5 @@ func markSilent(s api.CRMStatus, peers []api.NodeAlarms, expectedSince map[strin
 
 // hasHeartbeats reports whether a node is an unsuspected member. The view already explains the silence of any other.
 func hasHeartbeats(v *api.View, node string) bool {
-	return slices.Contains(v.ListMemberNames(), node) &&
-		!slices.ContainsFunc(v.Suspects, func(s api.Suspect) bool { return s.Name == node })
+	return slices.ContainsFunc(v.Members, func(m api.Member) bool { return m.Name == node && !v.IsSuspect(m.ID) })
 }

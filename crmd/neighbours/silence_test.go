@@ -40,9 +40,9 @@ func TestMarkSilent_NamesTheCRMDsOnWhichTheStatusDependsOnceTheyAreSilent(t *tes
 			shared := map[string]string{}
 			maps.Copy(shared, c.known)
 			s := api.CRMStatus{Node: "n1", DC: c.dc, Unreachable: shared,
-				View: api.View{Members: []api.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}}}
+				View: api.View{Members: []api.Member{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}}}}
 			if c.suspect {
-				s.View.Suspects = []api.Suspect{{Name: c.silent}}
+				s.View.Suspects = []api.Suspect{{ID: 2, Name: "n2"}}
 			}
 			since := map[string]time.Time{c.silent: now.Add(-cmp.Or(c.expectedFor, time.Hour))}
 			got := markSilent(s, []api.NodeAlarms{{Node: "n1"}, {Node: c.silent, Age: c.age}}, since, now)
