@@ -120,7 +120,7 @@ func (n *node) killCorosync(pause time.Duration) {
 		return
 	}
 	n.c.note("%s: corosyncd is killed", n.name)
-	n.net.Crash()
+	n.net.Kill()
 	n.again(pause, func() {
 		if !n.net.Up {
 			n.net.Start()
