@@ -19,6 +19,7 @@ import (
 // The other nodes repeat them too, but their crmds may restart at the same time, as an upgrade of all nodes does. It also keeps which
 // members may run resources, the tickets, and the election's memory. All of that ends when the node leaves or boots.
 type attributes struct {
+	node    string
 	path    string
 	machine *controller.Machine
 	log     *slog.Logger
@@ -44,14 +45,11 @@ type attributesFile struct {
 // recall gives the machine what the file has. It is called before anything runs.
 func (a *attributes) recall(now time.Time) {
 	text, err := os.ReadFile(a.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
 	var f attributesFile
 	if err == nil {
 		err = json.Unmarshal(text, &f)
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		a.log.Warn("cannot read this node's saved attributes after a crmd restart; fetching them from the other nodes",
 			"file", a.path, "err", err)
 		return
@@ -62,6 +60,8 @@ func (a *attributes) recall(now time.Time) {
 		a.machine.Step(now, f.Election)
 		a.election = f.Election
 		a.machine.Step(now, controller.AttrReceived{Entries: f.Entries})
+	} else {
+		a.machine.Step(now, controller.AttrReceived{Entries: attrs.NewInitialEntries(now, a.node)})
 	}
 	a.kept = a.machine.OwnRevision()
 }

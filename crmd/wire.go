@@ -124,7 +124,8 @@ func (d *Daemon) wireLoop(file *config) {
 		machine: controller.New(controller.Config{Node: d.node, ID: d.id, UUID: newUUID(), Version: version.Number, FeatureSet: cib.FeatureSet,
 			Watchdog: guarded(guardPid), Throttle: file.throttles(), Times: d.cfg.Times, MaxGroup: maxGroup})}
 	d.timeline = timeline{node: d.node, log: d.log}
-	d.attributes = attributes{path: filepath.Join(dirs.Run, "crmd", "attributes.json"), machine: d.control.machine, log: d.log}
+	d.attributes = attributes{node: d.node, path: filepath.Join(dirs.Run, "crmd", "attributes.json"),
+		machine: d.control.machine, log: d.log}
 }
 
 // open opens what holds files and sockets. The parts that it tells of events are wired afterwards, before anything runs.

@@ -189,7 +189,7 @@ func (a *Attrs) change(now time.Time, at *attribute, name, node string, u api.At
 	}
 	// After a restart the others still have what this node has set before, and its counter begins anew. The clock keeps it
 	// ahead of them.
-	a.counter = max(a.counter+1, uint64(max(0, now.UnixMilli())))
+	a.counter = max(a.counter+1, readCounter(now))
 	e := Entry{Name: name, Node: node, Value: value, Deleted: deleted, Version: Version{a.counter, a.local},
 		Set: at.set, Dampen: at.dampen.Milliseconds(), Private: at.private, Incarnation: a.incarnations[node]}
 	if name == Connected {
@@ -198,6 +198,8 @@ func (a *Attrs) change(now time.Time, at *attribute, name, node string, u api.At
 	a.store(now, at, e)
 	return &e
 }
+
+func readCounter(now time.Time) uint64 { return uint64(max(0, now.UnixMilli())) }
 
 // infinity caps what increments make.
 const infinity = 1000000

@@ -1,6 +1,10 @@
 package attrs
 
-import "github.com/holdfast-ha/holdfast/api"
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
 
 // These attributes record that a node was unfenced, and with which devices. Without them, the scheduler unfences it
 // again and restarts its resources.
@@ -12,6 +16,13 @@ const (
 
 // Shutdown asks the DC to stop a node's resources, and then its daemons.
 const Shutdown = "shutdown"
+
+// NewInitialEntries returns what a node starts with after a boot or a clean shutdown: the deletion of its shutdown
+// request. A peer may still hold that request, and cannot tell that it is stale if an older version has sent or stored
+// it. The node repeats the deletion to every member, where it wins as the newer value.
+func NewInitialEntries(now time.Time, node string) []Entry {
+	return []Entry{{Name: Shutdown, Node: node, Deleted: true, Version: Version{readCounter(now), node}}}
+}
 
 // IsUnfencing reports whether an entry is part of that record.
 func (e Entry) IsUnfencing() bool {

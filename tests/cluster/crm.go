@@ -63,9 +63,11 @@ func startCRM(n *node) *crm {
 	if n.c.mistake != forgottenTickets {
 		d.machine.Step(d.clock(), n.tickets)
 	}
-	if saved := slices.Concat(n.records, n.attrs); len(saved) > 0 {
-		d.machine.Step(d.clock(), controller.AttrReceived{Entries: saved})
+	own := n.attrs
+	if own == nil {
+		own = attrs.NewInitialEntries(d.clock(), n.name)
 	}
+	d.machine.Step(d.clock(), controller.AttrReceived{Entries: slices.Concat(n.records, own)})
 	c.note("%s starts crmd", n.name)
 	d.raft = startRaft(d.process, d.logChanged)
 	d.logChanged()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,6 +93,37 @@ func testRollingUpgrade(t *testing.T, baseline string) {
 		}
 		w.unharmed()
 	}
+}
+
+// An older version keeps a shutdown request that reaches it after the node has left. The test sets one then.
+func TestRolling_LateShutdownRequestDoesNotStopTheUpgradedNode(t *testing.T) {
+	forEachBaseline(t, func(t *testing.T, baseline string) {
+		const late = "1700000000"
+		w := form(t, baseline, 3)
+		w.service()
+		n3, others := w.Node("n3"), w.Nodes()[:2]
+		w.sh(n3, "hcs cluster stop")
+		w.Until("the others have seen n3 leave", func(ctx context.Context) (bool, error) {
+			for _, n := range others {
+				if s, err := holdfast.Status(ctx, n); err != nil || len(s.View.Members) != len(others) {
+					return false, err
+				}
+			}
+			return true, nil
+		})
+		w.sh(others[0], "attrd_updater -N n3 -n shutdown -U "+late)
+		w.Must(holdfast.Install(w.Ctx, n3, holdfast.Present))
+		w.join(n3)
+		w.Until("no node has the request", func(context.Context) (bool, error) {
+			for _, n := range w.Nodes() {
+				if value := w.sh(n, "attrd_updater -N n3 -n shutdown -Q"); strings.Contains(value, late) {
+					return false, fmt.Errorf("%s has %s", n.Name, value)
+				}
+			}
+			return true, nil
+		})
+		w.unharmed()
+	})
 }
 
 // Two versions work in one cluster for as long as it takes: each leads, each is lost and fenced, each writes.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
@@ -120,6 +121,20 @@ func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
 			n1.cluster.EditStatus("n3").Update(livestatus.State{Expected: livestatus.Down})
 			n1.admitN3(2)
 		}, false},
+		{"late from an older version, and then upgraded", func(n1, _, n3 node) {
+			request := n3.requestShutdown()
+			request[0].Incarnation = 0
+			n1.loseN3()
+			n1.receive(request)
+			n1.admitN3(2)
+			n1.Step(fixture.Now, Joined{Node: "n3", Entries: attrs.NewInitialEntries(fixture.Now.Add(time.Second), "n3")})
+		}, false},
+		{"by a peer whose clock is behind that of the node's start", func(n1, _, _ node) {
+			initial := attrs.NewInitialEntries(fixture.Now.Add(time.Hour), "n3")
+			n1.receive(initial)
+			n1.requestShutdown()
+			n1.Step(fixture.Now, Joined{Node: "n3", Entries: initial})
+		}, true},
 		{"set for an offline node", func(n1, n2, _ node) {
 			n1.loseN3()
 			n2.loseN3()
