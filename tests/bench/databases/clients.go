@@ -22,6 +22,9 @@ const (
 	every = 20 * time.Millisecond
 	// most is the number of clients that may wait at the same time. As many come while nobody can commit for two seconds.
 	most = 100
+	// maxIdle is the number of unused connections that are kept for each host. An outage opens one for each waiting
+	// client. If they were all kept, the next outage would last until a client had failed on each of them.
+	maxIdle = 2
 )
 
 // commit is a write that a server has acknowledged.
@@ -45,7 +48,7 @@ func startClients(ctx context.Context, hosts []string) *clients {
 	ctx, stop := context.WithCancel(ctx)
 	c := &clients{stop: stop, free: map[string]chan *pgconn.PgConn{}}
 	for _, host := range hosts {
-		c.free[host] = make(chan *pgconn.PgConn, most)
+		c.free[host] = make(chan *pgconn.PgConn, maxIdle)
 	}
 	c.all.Go(func() {
 		places := make(chan struct{}, most)
