@@ -108,6 +108,13 @@ func (c *Cluster) restartInMaintenance() {
 	c.setMaintenance(false)
 }
 
+func (c *Cluster) makeSticky() {
+	c.admin.write("sticky", "100", modify("configuration", `<configuration><rsc_defaults>
+<meta_attributes id="defaults"><nvpair id="sticky" name="resource-stickiness" value="100"/></meta_attributes>
+</rsc_defaults></configuration>`))
+	c.awaitIdle()
+}
+
 // forEachSticky runs a check on settled clusters with stickiness, half of which have remote nodes. SIMULATE_SEED shows
 // one of them.
 func forEachSticky(t *testing.T, count uint64, check func(seed uint64, c *Cluster)) {
@@ -125,10 +132,7 @@ func forEachSticky(t *testing.T, count uint64, check func(seed uint64, c *Cluste
 		c := newCluster(seed, s, trace)
 		c.inputs = saveInputs(t)
 		c.form()
-		c.admin.write("sticky", "100", modify("configuration", `<configuration><rsc_defaults>
-<meta_attributes id="defaults"><nvpair id="sticky" name="resource-stickiness" value="100"/></meta_attributes>
-</rsc_defaults></configuration>`))
-		c.awaitIdle()
+		c.makeSticky()
 		if check(seed, c); len(c.broken) > 0 {
 			t.Errorf("seed %d: %s", seed, c.broken[0])
 		}
@@ -144,6 +148,35 @@ func TestRoutine_StopsAndFencesNothing(t *testing.T) {
 		c.net.Run(30 * time.Second)
 		c.awaitIdle()
 	})
+}
+
+func TestRefresh_RestartsNoGuestWhoseHostRestartsInMaintenance(t *testing.T) {
+	for seed := range uint64(12) {
+		s, _ := (&history{seed: findFullSite()}).site()
+		c := newCluster(seed, s, nil)
+		c.form()
+		c.makeSticky()
+		c.routine = true
+		c.setMaintenance(true)
+		host := c.nodes[seed%3]
+		c.shutDown(host)
+		if isHostDown := seed%2 == 0; isHostDown {
+			c.net.Run(5 * time.Second)
+			c.admin.refresh(&resource{})
+			c.net.Run(5 * time.Second)
+			host.startStack()
+		} else {
+			host.startStack()
+			c.await("the host has joined", func() bool { return c.findDC().crm.machine.Takes(host.name, host.session()) })
+			c.admin.refresh(&resource{})
+		}
+		c.net.Run(time.Minute)
+		why := c.unsettled()
+		c.setMaintenance(false)
+		if c.awaitIdle(); why != "" || len(c.broken) > 0 {
+			t.Errorf("seed %d: in maintenance: %q; afterwards: %v", seed, why, c.broken)
+		}
+	}
 }
 
 func TestShutdown_EndsAlthoughAWriteInterruptsItsLiveMigration(t *testing.T) {

@@ -120,8 +120,12 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 // isSettled reports whether the history of a node says what it runs. A stop that is still pending has not stopped
 // anything yet, and neither has a refresh.
 func (t *table) isSettled(n *node) bool {
+	return !t.Histories.HasUnprobed(n.Name) && !t.hasPendingChange(n)
+}
+
+func (t *table) hasPendingChange(n *node) bool {
 	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
-	return !t.Histories.HasUnprobed(n.Name) && !slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(),
+	return slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(),
 		func(r *livestatus.Resource) bool { return r.HasOp(isPending) })
 }
 

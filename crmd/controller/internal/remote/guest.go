@@ -63,10 +63,11 @@ func (n *node) findProbeAddress() string {
 	return cmp.Or(n.silence.address, n.Address)
 }
 
-// reprobeGuest deletes the history of a detached guest's active resources, for which the scheduler would fence it. They
-// are probed when it has been connected, as after a cold start.
+// reprobeGuest deletes the history of a detached guest's active resources, for which the scheduler would fence it. That
+// includes what a refresh has set aside. They are probed when it has been connected, as after a cold start.
 func (m *Machine) reprobeGuest(n *node) {
-	if n == nil || !m.isDetached(n) || n.failure.reason != "" || !m.isSettled(n) || m.isActiveElsewhere(n.Name, "") {
+	if n == nil || !m.isDetached(n) || n.failure.reason != "" || m.hasPendingChange(n) ||
+		m.isActiveElsewhere(n.Name, "") {
 		return
 	}
 	// The stop of a connection may be part of a fence, which only the DC that has planned it can rule out.
@@ -75,10 +76,11 @@ func (m *Machine) reprobeGuest(n *node) {
 		return host.Resource(n.Container).IsActive() && livestatus.IsProbe(host.Resource(n.Name).LastResult())
 	})
 	status := m.Cluster.StatusOf(n.Name)
-	if !wasProbed && !isRestarting || len(status.ListActive()) == 0 {
+	if !wasProbed && !isRestarting || len(status.ListActive()) == 0 && !m.Histories.HasUnprobed(n.Name) {
 		return
 	}
 	n.confirmed, n.isNew = false, true
+	m.out.Add(ForgetUnprobed{n.Name})
 	status.SetResources(slices.DeleteFunc(slices.Clone(status.Resources()), (*livestatus.Resource).IsActive))
 	m.out.Notef("remote", n.Name, "%s runs without a connection; its resources are unknown until it is connected",
 		n.Name)
