@@ -63,10 +63,8 @@ func (c *Cluster) shutDown(nodes ...*node) {
 	})
 }
 
-// restartStacks shuts nodes down and starts them again. It returns as soon as they are members, which is before their
-// crmds have started.
-func (c *Cluster) restartStacks(nodes []*node, maxDelay time.Duration) {
-	c.shutDown(nodes...)
+// startStacks returns as soon as the nodes are members, which is before their crmds have started.
+func (c *Cluster) startStacks(nodes []*node, maxDelay time.Duration) {
 	for _, n := range nodes {
 		n.startWithoutCRM()
 		n.again(c.between(0, maxDelay), n.startStack)
@@ -97,11 +95,15 @@ func (c *Cluster) restartInMaintenance() {
 		c.runRoutine()
 		c.awaitIdle()
 		from := c.rng.IntN(c.size)
-		c.restartStacks(c.nodes[from:from+1+c.rng.IntN(c.size-from)], 3*time.Second)
+		nodes := c.nodes[from : from+1+c.rng.IntN(c.size-from)]
+		c.shutDown(nodes...)
+		c.runRoutine()
+		c.startStacks(nodes, 3*time.Second)
 	}
 	if n := c.nodes[c.rng.IntN(c.size)]; c.rng.IntN(2) == 0 {
 		c.awaitIdle()
-		c.restartStacks([]*node{n}, time.Minute)
+		c.shutDown(n) // no steps follow: a new DC would fence a member whose crmd stays down for so long
+		c.startStacks([]*node{n}, time.Minute)
 		c.setMaintenance(false)
 		c.awaitIdle()
 	}
