@@ -94,8 +94,6 @@ func (m *Machine) routeRemote(o effect.Output) bool {
 		m.emit(ProbeRemote{Via: o.Via, Round: o.Round, Probe: o.RemoteProbe, AskPower: o.AskPower})
 	case remote.Refresh:
 		tell[ophistory.Input](m, m.histories, ophistory.Refresh(o))
-	case remote.ForgetUnprobed:
-		tell[ophistory.Input](m, m.histories, ophistory.Added(o))
 	default:
 		return false
 	}

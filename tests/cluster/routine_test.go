@@ -181,6 +181,37 @@ func TestRefresh_RestartsNoGuestWhoseHostRestartsInMaintenance(t *testing.T) {
 	}
 }
 
+func TestRefresh_NeitherFencesNorDelaysTheRecoveryOfABundle(t *testing.T) {
+	for seed := range uint64(24) {
+		s, _ := (&history{seed: findFullSite()}).site()
+		c := newCluster(seed, s, nil)
+		c.form()
+		c.makeSticky()
+		n := c.nodes[seed%3] // its replica moves to where a plan without histories would not place it
+		c.admin.standby(n, "on")
+		c.net.Run(20 * time.Second)
+		c.admin.standby(n, "off")
+		c.awaitIdle()
+		for _, s := range c.agents.services {
+			s.failed = s.failed || s.rsc == "db" && s.promoted
+		}
+		task := []string{"demote", "stop", "start", "promote"}[seed/3%4]
+		c.await("db is recovered", func() bool {
+			return slices.ContainsFunc(c.agents.runs, func(r *agentRun) bool { return r.op.Task == task })
+		})
+		c.admin.refresh(&resource{})
+		began := c.now()
+		for range 10 { // each write causes a new plan
+			c.net.Run(c.between(0, 200*time.Millisecond))
+			c.admin.mark()
+		}
+		c.awaitIdle()
+		if took := c.now().Sub(began); took > 20*time.Second || len(c.broken) > 0 {
+			t.Errorf("seed %d: idle %v after a refresh during a %s; %v", seed, took, task, c.broken)
+		}
+	}
+}
+
 func TestShutdown_EndsAlthoughAWriteInterruptsItsLiveMigration(t *testing.T) {
 	for seed := range uint64(8) {
 		s := site{nodes: 3, size: 3, resources: []*resource{{id: "vm", agent: "Service", migrates: true}}}

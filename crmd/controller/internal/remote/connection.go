@@ -120,14 +120,11 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 // isSettled reports whether the history of a node says what it runs. A stop that is still pending has not stopped
 // anything yet, and neither has a refresh.
 func (t *table) isSettled(n *node) bool {
-	return !t.Histories.HasUnprobed(n.Name) && !t.hasPendingChange(n)
+	return !t.Histories.HasUnprobed(n.Name) && !slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(),
+		func(r *livestatus.Resource) bool { return r.HasOp(isPendingChange) })
 }
 
-func (t *table) hasPendingChange(n *node) bool {
-	isPending := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
-	return slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(),
-		func(r *livestatus.Resource) bool { return r.HasOp(isPending) })
-}
+func isPendingChange(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
 
 // isIdle reports whether nothing runs on a node.
 func (t *table) isIdle(n *node) bool {

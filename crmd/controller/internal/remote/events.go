@@ -96,8 +96,6 @@ type (
 	}
 	// Refresh has everything on a node probed again, because it was out of the cluster's control.
 	Refresh struct{ Node string }
-	// ForgetUnprobed drops the histories that an earlier refresh has set aside, because the whole node is in doubt.
-	ForgetUnprobed struct{ Node string }
 )
 
 func (Reset) input()      {}
@@ -118,7 +116,6 @@ func (Silence) input()    {}
 func (Probed) input()     {}
 func (Wake) input()       {}
 
-func (Run) Effect()            {}
-func (Probe) Effect()          {}
-func (Refresh) Effect()        {}
-func (ForgetUnprobed) Effect() {}
+func (Run) Effect()     {}
+func (Probe) Effect()   {}
+func (Refresh) Effect() {}

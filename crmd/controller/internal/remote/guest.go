@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/internal/remoteaddr"
 	"github.com/holdfast-ha/holdfast/sched/graph"
@@ -63,11 +64,11 @@ func (n *node) findProbeAddress() string {
 	return cmp.Or(n.silence.address, n.Address)
 }
 
-// reprobeGuest deletes the history of a detached guest's active resources, for which the scheduler would fence it. That
-// includes what a refresh has set aside. They are probed when it has been connected, as after a cold start.
+// reprobeGuest forgets what a detached guest may be running, for which the scheduler would fence it. That includes its
+// actions in flight, and histories that a refresh has set aside. It is probed when it has been connected, as after a
+// cold start.
 func (m *Machine) reprobeGuest(n *node) {
-	if n == nil || !m.isDetached(n) || n.failure.reason != "" || m.hasPendingChange(n) ||
-		m.isActiveElsewhere(n.Name, "") {
+	if n == nil || !m.isDetached(n) || n.failure.reason != "" || m.isActiveElsewhere(n.Name, "") {
 		return
 	}
 	// The stop of a connection may be part of a fence, which only the DC that has planned it can rule out.
@@ -75,13 +76,14 @@ func (m *Machine) reprobeGuest(n *node) {
 	wasProbed := slices.ContainsFunc(m.Cluster.Status.Nodes(), func(host *livestatus.Node) bool {
 		return host.Resource(n.Container).IsActive() && livestatus.IsProbe(host.Resource(n.Name).LastResult())
 	})
-	status := m.Cluster.StatusOf(n.Name)
-	if !wasProbed && !isRestarting || len(status.ListActive()) == 0 && !m.Histories.HasUnprobed(n.Name) {
+	if !wasProbed && !isRestarting || m.isIdle(n) {
 		return
 	}
 	n.confirmed, n.isNew = false, true
-	m.out.Add(ForgetUnprobed{n.Name})
-	status.SetResources(slices.DeleteFunc(slices.Clone(status.Resources()), (*livestatus.Resource).IsActive))
+	status := m.Cluster.EditStatus(n.Name)
+	status.SetResources(slices.DeleteFunc(slices.Clone(status.Resources()),
+		func(r *livestatus.Resource) bool { return r.IsActive() || r.HasOp(isPendingChange) }))
+	m.out.Add(join.Detach{Node: n.Name})
 	m.out.Notef("remote", n.Name, "%s runs without a connection; its resources are unknown until it is connected",
 		n.Name)
 	m.out.Replan("Guest node without a connection: " + n.Name)
