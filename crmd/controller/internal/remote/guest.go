@@ -105,6 +105,7 @@ func (m *Machine) takeContainerResult(guest *node, in Result) {
 		}
 	case op.Task == "start" && guest.host == "" && !m.isActiveElsewhere(in.Event.Rsc, in.Node):
 		m.markDown(guest, "container_started")
+		guest.failure = failure{} // that of the previous container
 	}
 }
 
