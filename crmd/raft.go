@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
 	"github.com/holdfast-ha/holdfast/crmd/store"
@@ -87,11 +88,13 @@ func (r *raft) progress() controller.Progress {
 // progressReply answers pathProgress.
 type progressReply struct {
 	controller.Progress
-	Volatile bool `json:"volatile,omitempty"`
+	Volatile bool        `json:"volatile,omitempty"`
+	Applied  cib.Version `json:"applied,omitzero"`
 }
 
 func (r *raft) serveProgress(w http.ResponseWriter, _ *http.Request) {
-	ipc.Reply(w, progressReply{r.progress(), slices.Contains(r.store.Status().Volatile, r.node)})
+	ipc.Reply(w, progressReply{r.progress(), slices.Contains(r.store.Status().Volatile, r.node),
+		cib.VersionOf(r.store.Document())})
 }
 
 // askProgress asks members how much of the log they have.
@@ -105,7 +108,8 @@ func (r *raft) askProgress(nodes []string) {
 				r.log.Debug("cannot get the raft log position of a member", "node", node, "err", err)
 				return
 			}
-			r.control.report(controller.PeerProgress{Node: node, Progress: p.Progress, Volatile: p.Volatile})
+			r.control.report(controller.PeerProgress{Node: node, Progress: p.Progress, Volatile: p.Volatile,
+				Applied: p.Applied})
 		})
 	}
 }

@@ -48,7 +48,8 @@ type RaftChanged struct{ State RaftState }
 type PeerProgress struct {
 	Node     string
 	Progress Progress
-	Volatile bool // the node cannot store the log
+	Volatile bool        // the node cannot store the log
+	Applied  cib.Version // of the node's configuration; zero from an older version
 }
 
 // GivenUp says that an administrator accepts the loss of the writes that only these absent nodes have.

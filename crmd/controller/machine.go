@@ -121,8 +121,8 @@ func (m *Machine) routeInput(in Input) {
 			Learners: s.Learners, Last: api.LogPosition(s.Last), Committed: api.LogPosition(s.Committed), Started: s.Started,
 			Volatile: s.Volatile}
 	case PeerProgress:
-		tell[election.Input](m, m.role,
-			election.Position{Node: in.Node, At: api.LogPosition(in.Progress), Volatile: in.Volatile})
+		tell[election.Input](m, m.role, election.Position{Node: in.Node, At: api.LogPosition(in.Progress),
+			Volatile: in.Volatile, Applied: in.Applied})
 	case GivenUp:
 		tell[election.Input](m, m.role, election.GivenUp(in))
 	case ConfigChanged:

@@ -129,7 +129,8 @@ func (w *world) verb(f []string) []Output {
 			Epoch: n("epoch"), Term: n("term"), Started: true, Last: Progress{Epoch: n("epoch"), Term: n("term"), Index: n("index")}}})
 	case "progress": // progress NODE index=N
 		i, _ := strconv.ParseUint(arg(f, "index", "1"), 10, 64)
-		return w.m.Step(w.now, PeerProgress{f[1], Progress{1, 1, i}, arg(f, "volatile", "") != ""})
+		return w.m.Step(w.now,
+			PeerProgress{Node: f[1], Progress: Progress{1, 1, i}, Volatile: arg(f, "volatile", "") != ""})
 	case "give-up":
 		return w.m.Step(w.now, GivenUp{f[1:]})
 	case "enlisted": // enlisted NODE... [session=S] [unseen=RSC...] [repeats=NAME:VALUE]

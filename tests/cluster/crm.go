@@ -242,9 +242,12 @@ func (d *crm) propose(o controller.Propose) {
 
 func (d *crm) askProgress(nodes []string) {
 	for _, name := range nodes {
-		callCRM(d, name, func(o *crm, reply func(controller.Progress, error)) { reply(o.raft.state().Last, nil) }, func(p controller.Progress, err error) {
+		callCRM(d, name, func(o *crm, reply func(controller.PeerProgress, error)) {
+			reply(controller.PeerProgress{Node: name, Progress: o.raft.state().Last,
+				Applied: cib.VersionOf(o.raft.disk.content().Doc)}, nil)
+		}, func(p controller.PeerProgress, err error) {
 			if err == nil {
-				d.step(controller.PeerProgress{Node: name, Progress: p})
+				d.step(p)
 			}
 		})
 	}

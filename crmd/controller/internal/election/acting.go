@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
 )
@@ -116,12 +117,23 @@ func (m *Machine) isSilentVoter(node string) bool {
 	return !hasAnswered && m.c.IsVoter(node)
 }
 
-// compareCandidates prefers the longer log, then a node that can store it, then a voter, then the lower id.
+// compareCandidates prefers the longer log, then a node that can store it, then the newer configuration, then a voter,
+// then the lower id.
 func (m *Machine) compareCandidates(a, b string) int {
 	x, _ := m.readPosition(a)
 	y, _ := m.readPosition(b)
 	return cmp.Or(cluster.ComparePositions(x.At, y.At), compareBools(!x.Volatile, !y.Volatile),
-		compareBools(m.c.IsVoter(a), m.c.IsVoter(b)), cmp.Compare(m.c.NodeID(b), m.c.NodeID(a)))
+		compareApplied(x.Applied, y.Applied), compareBools(m.c.IsVoter(a), m.c.IsVoter(b)),
+		cmp.Compare(m.c.NodeID(b), m.c.NodeID(a)))
+}
+
+// compareApplied orders nodes with equal logs. One of them may not have heard that its last entry is committed, and
+// would plan without an acknowledged write. An older version ties with any, because it does not compare this either.
+func compareApplied(a, b cib.Version) int {
+	if a == (cib.Version{}) || b == (cib.Version{}) {
+		return 0
+	}
+	return a.Compare(b)
 }
 
 func compareBools(a, b bool) int {
@@ -157,7 +169,8 @@ func (m *Machine) CanElect(lostLog []string) bool {
 
 func (m *Machine) readPosition(node string) (p Position, isKnown bool) {
 	if node == m.c.Node {
-		return Position{Node: node, At: m.c.Raft.Last, Volatile: m.c.IsVolatile(node)}, true
+		return Position{Node: node, At: m.c.Raft.Last, Volatile: m.c.IsVolatile(node),
+			Applied: cib.VersionOf(m.c.Config)}, true
 	}
 	p, isKnown = m.positions.known[node]
 	return p, isKnown

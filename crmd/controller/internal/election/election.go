@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/cluster"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/internal/deadline"
@@ -32,7 +33,8 @@ type ViewChanged struct{ Old api.View }
 type Position struct {
 	Node     string
 	At       api.LogPosition
-	Volatile bool // the node cannot store the log
+	Volatile bool        // the node cannot store the log
+	Applied  cib.Version // of the node's configuration; zero from an older version
 }
 
 // GivenUp says that an administrator accepts the loss of the writes that only these absent nodes have.

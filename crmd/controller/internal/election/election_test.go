@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/election"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
@@ -54,6 +56,21 @@ func TestActingDC_IsTheMemberWithTheLongestLog(t *testing.T) {
 		c.Role.Step(fixture.Now, election.Position{Node: "n3", At: api.LogPosition{Index: index}})
 		if c.Role.Step(fixture.Now, election.Wake{}); c.Role.IsActing() != leads {
 			t.Errorf("n3 is at index %d, and n1 acts: %v", index, c.Role.IsActing())
+		}
+	}
+}
+
+func TestActingDC_HasTheNewestConfigurationOfEqualLogs(t *testing.T) {
+	for epoch, leads := range map[int]bool{0: true, 4: true, 5: true, 6: false} { // 0 is an older version's answer
+		c := fixture.New()
+		c.Config = cibxml.New("cib", "epoch", "5")
+		c.Raft.Voters = append(c.Raft.Voters, "n4", "n5", "n6")
+		c.Role.Step(fixture.Now, election.ViewChanged{})
+		c.Role.Step(fixture.Now, election.Wake{})
+		c.Role.Step(fixture.Now, election.Position{Node: "n2", At: c.Raft.Last})
+		c.Role.Step(fixture.Now, election.Position{Node: "n3", At: c.Raft.Last, Applied: cib.Version{Epoch: epoch}})
+		if c.Role.Step(fixture.Now, election.Wake{}); c.Role.IsActing() != leads {
+			t.Errorf("n3 has epoch %d, and n1 acts with epoch 5: %v", epoch, c.Role.IsActing())
 		}
 	}
 }
