@@ -346,3 +346,25 @@ func TestGuest_DelaysTheStopOfItsContainerForTheGracePeriodAtMost(t *testing.T) 
 		t.Errorf("after the grace period, the doubt is %v", d.DoubtOf("far"))
 	}
 }
+
+func TestDetachedGuest_KeepsNoResultThatAnActionInFlightOutdates(t *testing.T) {
+	d := newConnected(remote.Config{Name: "far", Container: "vm"})
+	for id, task := range map[string]string{"vm": "start", "running": "start", "starting": "stop", "stopped": "stop"} {
+		node := "far"
+		if id == "vm" {
+			node = "n2"
+		}
+		d.EditStatus(node).SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id", id)).
+			WithOp(lrm.Op{ID: id + "_last_0", Key: lrm.OpKey(id, task, 0), Task: task, CallID: 1, Status: lrm.Done}))
+	}
+	d.step(remote.Planned{Graph: &graph.Graph{}})
+	d.Flights.Step(d.now, inflight.Launch{Action: inflight.Unplanned("far",
+		api.Order{Kind: api.OrderOp, Key: "1:1:0:uuid", Rsc: "starting", Task: "start"})})
+	d.record("n2", "stop")
+	if kept := d.StatusOf("far").Resources(); len(kept) != 1 || kept[0].ID() != "stopped" {
+		t.Errorf("%d histories are left, want only that of the stopped resource", len(kept))
+	}
+	if doubt := d.DoubtOf("far"); doubt != remote.Unfenced {
+		t.Errorf("the doubt is %v", doubt)
+	}
+}
