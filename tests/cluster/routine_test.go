@@ -169,7 +169,9 @@ func TestRefresh_RestartsNoGuestWhoseHostRestartsInMaintenance(t *testing.T) {
 			host.startStack()
 		} else {
 			host.startStack()
-			c.await("the host has joined", func() bool { return c.findDC().crm.machine.Takes(host.name, host.session()) })
+			c.await("the host has joined", func() bool {
+				return c.findDC().crm.machine.Takes(host.name, host.session())
+			})
 			c.admin.refresh(&resource{})
 		}
 		c.net.Run(time.Minute)

@@ -127,7 +127,8 @@ func TestLateEntry_AppliesOnlyToItsIncarnation(t *testing.T) {
 			n1.loseN3()
 			n1.receive(request)
 			n1.admitN3(2)
-			n1.Step(fixture.Now, Joined{Node: "n3", Entries: attrs.NewInitialEntries(fixture.Now.Add(time.Second), "n3")})
+			initial := attrs.NewInitialEntries(fixture.Now.Add(time.Second), "n3")
+			n1.Step(fixture.Now, Joined{Node: "n3", Entries: initial})
 		}, false},
 		{"by a peer whose clock is behind that of the node's start", func(n1, _, _ node) {
 			initial := attrs.NewInitialEntries(fixture.Now.Add(time.Hour), "n3")
