@@ -152,12 +152,18 @@ func TestRoutine_StopsAndFencesNothing(t *testing.T) {
 	})
 }
 
+// formFullSite returns a settled cluster with stickiness, a remote machine, a guest and a bundle.
+func formFullSite(seed uint64) *Cluster {
+	s, _ := (&history{seed: findFullSite()}).site()
+	c := newCluster(seed, s, nil)
+	c.form()
+	c.makeSticky()
+	return c
+}
+
 func TestRefresh_RestartsNoGuestWhoseHostRestartsInMaintenance(t *testing.T) {
 	for seed := range uint64(12) {
-		s, _ := (&history{seed: findFullSite()}).site()
-		c := newCluster(seed, s, nil)
-		c.form()
-		c.makeSticky()
+		c := formFullSite(seed)
 		c.routine = true
 		c.setMaintenance(true)
 		host := c.nodes[seed%3]
@@ -185,10 +191,7 @@ func TestRefresh_RestartsNoGuestWhoseHostRestartsInMaintenance(t *testing.T) {
 
 func TestRefresh_NeitherFencesNorDelaysTheRecoveryOfABundle(t *testing.T) {
 	for seed := range uint64(24) {
-		s, _ := (&history{seed: findFullSite()}).site()
-		c := newCluster(seed, s, nil)
-		c.form()
-		c.makeSticky()
+		c := formFullSite(seed)
 		n := c.nodes[seed%3] // its replica moves to where a plan without histories would not place it
 		c.admin.standby(n, "on")
 		c.net.Run(20 * time.Second)
