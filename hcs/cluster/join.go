@@ -101,6 +101,9 @@ func joinCluster(ctx context.Context, s *session.Session, r admission.Request, o
 	if err := startStack(ctx, s, o.limit); err != nil {
 		return err
 	}
+	if !awaitJoin(ctx, s) {
+		s.Warn("%s", notJoinedWarning)
+	}
 	if err := awaitNodeUnit(ctx, s); err != nil {
 		return err
 	}
