@@ -112,8 +112,10 @@ func (d *remoted) join(l *link, in api.Enlist) (api.Enlisted, error) {
 		d.n.c.agents.returned(d.n, in.DC)
 		d.n.remote.isolated = false
 	}
-	d.joined = l
-	d.use(l)
+	if d.joined, d.isExpected = l, true; !slices.Contains(d.links, l) { // a late join does not replace a newer link
+		d.links = append(d.links, l)
+	}
+	d.reportResults()
 	return answer, err
 }
 
