@@ -20,12 +20,25 @@ func (m *Machine) readHistory(now time.Time, in Recorded) {
 		m.readConnection(in.Node, r)
 	}
 	m.reprobeGuest(m.nodes[m.FindNodeOf(in.Resource)])
-	if n := m.nodes[in.Resource]; n != nil && n.host == in.Node && r == nil {
-		n.failure.recorded = false // a cleanup does not revive the node
+	if n := m.nodes[in.Resource]; n != nil && n.host == in.Node && !endsInFailure(r) {
+		n.failure.recorded = false // a cleanup or a later success does not revive the node
 	}
 	if n := m.nodes[in.Resource]; n != nil && m.isWatched(n) {
 		m.schedule(now, n)
 	}
+}
+
+// endsInFailure reports whether the history of a connection has a failure that is newer than every success.
+func endsInFailure(r *livestatus.Resource) bool {
+	failedCall, okCall := -1, -1
+	for _, op := range r.Ops() {
+		if op.Status == lrm.Done && op.RC == lrm.RCOK {
+			okCall = max(okCall, op.CallID)
+		} else if op.Status != lrm.Pending {
+			failedCall = max(failedCall, op.CallID)
+		}
+	}
+	return failedCall > okCall
 }
 
 // readHost follows the join of a cluster node. If its crmd has restarted, it has to record its failures again.
@@ -193,14 +206,7 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	if n != nil {
 		m.takeRelayResult(now, n, in)
 	}
-	if n == nil || !in.Event.Recorded || n.host == "" || in.Node != n.host {
-		return
-	}
-	if livestatus.IsProbe(op) && n.failure.recorded {
-		n.failure.recorded = false // the result of a probe can replace the failure in the history
-		m.schedule(now, n)
-	}
-	if in.OK || livestatus.IsProbe(op) {
+	if n == nil || !in.Event.Recorded || n.host == "" || in.Node != n.host || in.OK || livestatus.IsProbe(op) {
 		return
 	}
 	if op.Task == "start" && n.Container == "" { // a refresh has taken it for done; another host may reach the node

@@ -62,6 +62,8 @@ func (d *dc) step(in remote.Input) {
 			_, _ = d.Attributes.Update(d.now, o.Update, nil) // the tests read the result
 		case attribute.End:
 			d.Attributes.End(d.now, d.Attributes.Of(o.Node))
+		case inflight.Launch:
+			d.Flights.Step(d.now, o)
 		case remote.Probe:
 			d.round = o.Round
 		}
@@ -156,21 +158,6 @@ func TestSilence_HasAGracePeriodUnlessADeviceReadsOff(t *testing.T) {
 		Result: api.RemoteProbeResult{Reachability: api.Silent, Down: "fence device bmc reads off"}})
 	if why := d.ExplainFailure("far"); !strings.HasSuffix(why, "bmc reads off") {
 		t.Errorf("with evidence, the verdict is %q", why)
-	}
-}
-
-func TestFailure_IsRecordedAgainAfterAProbeReplacesIt(t *testing.T) {
-	d := newConnected(far)
-	d.step(remote.Fenced{Node: "far"})
-	for _, op := range []lrm.Op{{Task: "asyncmon", RC: 1}, {Task: "monitor", RC: lrm.RCOK}} {
-		result := remote.Result{Node: "n2"}
-		result.Event.Rsc, result.Event.Op, result.Event.Recorded = "far", op, true
-		d.outputs = nil
-		d.step(result)
-		d.wait(2 * time.Second)
-		if ordered := has[effect.Send](d); ordered != livestatus.IsProbe(op) {
-			t.Errorf("after %s, the host is told to record the failure: %v", op.Task, ordered)
-		}
 	}
 }
 
