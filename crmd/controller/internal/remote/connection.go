@@ -105,7 +105,8 @@ func (m *Machine) connect(n *node, host string) {
 // counts as running it until it is connected again or fenced.
 func (m *Machine) disconnect(n *node, stopped bool) {
 	failed, status := n.failure.reason != "", m.Cluster.EditStatus(n.Name)
-	if n.plan.fences && m.DefersFence(n.Name) { // the failure for which it does may have ended with the connection
+	// The failure for which a plan fences may end with the connection. One that it has ignored counts from now on.
+	if n.plan.fences && m.DefersFence(n.Name) || !n.plan.fences && failed && m.isInUse(n) {
 		m.out.Replan("Connection stopped: " + n.Name)
 	}
 	n.host, n.fenced, n.silence = "", false, silence{}

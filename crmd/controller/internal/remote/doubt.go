@@ -44,11 +44,11 @@ func (t *table) DoubtOf(name string) Doubt {
 		return NoDoubt
 	case n.Maintenance:
 		return Unfenced
-	case n.plan.fences && !t.DefersFence(name), n.host != "" && n.failure.recorded:
+	case n.plan.fences && !t.DefersFence(name):
 		return NoDoubt
-	case n.host != "", n.Container == "" && (n.plan.connects || !t.isLost(n)):
+	case n.host != "" && !n.failure.recorded, n.host == "" && n.Container == "" && (n.plan.connects || !t.isLost(n)):
 		return Awaited
-	case n.Container == "" && t.Cluster.IsFencingEnabled():
+	case n.Container == "" && t.Cluster.IsFencingEnabled(): // a plan ignores a failure while the connection is stopping
 		return Unfenced
 	}
 	return NoDoubt
