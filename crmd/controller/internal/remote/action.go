@@ -60,6 +60,7 @@ func (m *Machine) dispatchConnections(now time.Time, n *node) {
 		_, host := m.findNewHost(b.Action)
 		return n.probes.hasReached(now, host)
 	})
+	m.schedule(now.Add(probeInterval), n) // see needsProbes
 }
 
 func (n *node) awaitsProbe() bool {

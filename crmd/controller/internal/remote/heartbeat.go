@@ -119,6 +119,7 @@ func (m *Machine) supervise(now time.Time, n *node) {
 	m.limitDeferral(now, n)
 	m.publishReachability(now, n)
 	m.dispatchConnections(now, n)
+	m.cancelFutileStart(now, n)
 	m.resolveLoss(now, n)
 	m.superviseRelay(now, n)
 	m.repeatProbes(now, n)

@@ -30,6 +30,7 @@ const (
 	maxRelayFailures = 3
 	// firstRelayAction is above the action numbers of plans and migrations.
 	firstRelayAction = 4 * inflight.KeyRange
+	reasonInUse      = "may be running resources"
 )
 
 func (t *table) lacksHost(n *node) bool {
@@ -48,9 +49,33 @@ func (t *table) needsRelay(n *node) bool {
 	return n.plan.hasStalled || !n.plan.connects && (!n.relay.isParked || !n.confirmed)
 }
 
-// needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds.
+// needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds, and during
+// the start of its connection, which would otherwise notice the node's death only by its timeout.
 func (t *table) needsProbes(n *node) bool {
-	return t.needsRelay(n) || t.lacksHost(n) && n.plan.fences
+	return t.needsRelay(n) || t.lacksHost(n) && n.plan.fences || t.findConnectingHost(n) != ""
+}
+
+// findConnectingHost returns the member whose last operation in flight is the start of a machine's connection.
+func (t *table) findConnectingHost(n *node) string {
+	if n.Container != "" || n.host != "" {
+		return ""
+	}
+	for _, host := range t.Members.Names() {
+		if actions := t.Flights.List(host, n.Name); len(actions) > 0 && actions[len(actions)-1].Order.Task == "start" {
+			return host
+		}
+	}
+	return ""
+}
+
+// cancelFutileStart stops a connection whose host has lost the node during the start. No plan would: it takes the start
+// for done, and orders the stop after operations on the node.
+func (m *Machine) cancelFutileStart(now time.Time, n *node) {
+	host := m.findConnectingHost(n)
+	if slices.Contains(n.probes.listFailures(), host) &&
+		slices.Contains(m.Cluster.StatusOf(n.Name).UnreachableFrom(), host) {
+		m.launch(now, n, "stop", host, "cannot be reached from there")
+	}
 }
 
 // mayRelay reports whether no other partition and no other operation can be using a connection.
@@ -70,7 +95,7 @@ func (t *table) mayRelay(n *node) bool {
 func (m *Machine) superviseRelay(now time.Time, n *node) {
 	isJoined := n.Address != "" && n.host != "" && m.Members.Member(n.Name).IsReady()
 	if isJoined && n.plan.fences && !n.Maintenance && m.DefersFence(n.Name) && m.mayRelay(n) {
-		m.launch(now, n, "stop", n.host) // it has outlived a failure, which the history keeps until then
+		m.launch(now, n, "stop", n.host, reasonInUse) // it has outlived a failure, which the history keeps until then
 		return
 	}
 	reaching := slices.DeleteFunc(n.probes.find(api.Reachable), func(host string) bool {
@@ -87,17 +112,17 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 		case m.Members.Member(x.Name) == nil, status.HasTimedOut():
 			status.DeleteResource(n.Name) // a connection cannot be left running
 		default:
-			m.launch(now, n, "stop", x.Name)
+			m.launch(now, n, "stop", x.Name, reasonInUse)
 			return
 		}
 	}
 	if n.host == "" {
 		n.confirmed = false
-		m.launch(now, n, "start", reaching[n.relay.failures%len(reaching)])
+		m.launch(now, n, "start", reaching[n.relay.failures%len(reaching)], reasonInUse)
 	}
 }
 
-func (m *Machine) launch(now time.Time, n *node, task, host string) {
+func (m *Machine) launch(now time.Time, n *node, task, host, reason string) {
 	m.round++
 	c := m.Cluster
 	key := lrm.Key{Action: firstRelayAction + m.round%inflight.KeyRange, Transition: c.Transition, UUID: c.UUID}
@@ -111,8 +136,8 @@ func (m *Machine) launch(now time.Time, n *node, task, host string) {
 		Provider: "pacemaker", Type: "remote", Task: task, Timeout: timeout, FeatureSet: c.FeatureSet,
 		Params: m.readParams(n), Meta: meta})
 	a.Since = now
-	m.out.Add(inflight.Launch{Action: a, Text: fmt.Sprintf("%s on %s, because %s may be running resources",
-		lrm.OpKey(n.Name, task, 0), host, n.Name)})
+	m.out.Add(inflight.Launch{Action: a, Text: fmt.Sprintf("%s on %s, because %s %s",
+		lrm.OpKey(n.Name, task, 0), host, n.Name, reason)})
 }
 
 // readParams returns the configured parameters, so that no later plan restarts the connection for a difference.
