@@ -61,7 +61,7 @@ replicas: ## 20,000 simulated histories of replicated services, from number FIRS
 	HOLDFAST_FIRST=$(FIRST) HOLDFAST_HISTORIES=$${HOLDFAST_HISTORIES:-20000} $(SUITE) -v replicas -timeout 2h -run TestHistories ./resource-agents/arbitration
 
 simulate: SEEDS ?= 20000
-simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on (with a grace period from 500000000 on, with remote nodes from 1000000000 on; add 400000000 for a power switch that never works); SEED=n shows one of them, with EVENTS=1,2 only these of its faults, with INPUTS=folder what its schedulers get
+simulate: ## SEEDS=n simulated clusters with random faults, from seed FIRST on (with a grace period from 500000000 on, with remote nodes from 1000000000 on; add 300000000 for bursts of faults, 400000000 for a power switch that never works); SEED=n shows one of them, with EVENTS=1,2 only these of its faults, with INPUTS=folder what its schedulers get
 	SIMULATE_SEEDS=$(SEEDS) SIMULATE_FIRST=$(FIRST) SIMULATE_SEED=$(if $(filter command,$(origin SEED)),$(SEED)) SIMULATE_EVENTS=$(EVENTS) SIMULATE_INPUTS=$(abspath $(INPUTS)) $(SUITE) -v simulate -timeout 24h -run 'TestHistories$$' ./tests/cluster
 
 store: SEEDS ?= 2000

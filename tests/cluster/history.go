@@ -22,8 +22,11 @@ type history struct {
 	neverFences bool
 }
 
-// firstUnfencedSeed begins the histories in which no fence succeeds, as an offset in each range of seeds.
-const firstUnfencedSeed = 400_000_000
+// These begin special histories, as offsets in each range of seeds.
+const (
+	firstBurstSeed    = 300_000_000 // each fault comes during the recovery from the last
+	firstUnfencedSeed = 400_000_000 // no fence succeeds
+)
 
 // needsFencing are the faults that can end in a failed stop, or in the entry of a node that does not exist.
 var needsFencing = []kind{"an agent goes wrong", "a stop fails on a remote node", "standby for a while"}
@@ -39,6 +42,13 @@ func newHistory(seed uint64) history {
 		mixInSilences(rng, h.events)
 	}
 	h.events = appendRareFault(h.events, seed, &s)
+	if offset := seed % firstGraceSeed; offset >= firstBurstSeed && offset < firstUnfencedSeed &&
+		!s.gentle && !s.harmless {
+		speedup := time.Duration(2 + rng.IntN(6))
+		for i := range h.events {
+			h.events[i].at /= speedup
+		}
+	}
 	if h.neverFences = seed%firstGraceSeed >= firstUnfencedSeed; h.neverFences {
 		h.events = slices.DeleteFunc(h.events, func(e event) bool { return slices.Contains(needsFencing, e.kind) })
 	}

@@ -72,6 +72,12 @@ func TestUnfencedHistories(t *testing.T) {
 	checkSeeds(t, number(t, "SIMULATE_FIRST", firstGraceSeed)+firstUnfencedSeed, 12)
 }
 
+// TestBurstHistories checks faults that come in quick succession, with and without remote nodes.
+func TestBurstHistories(t *testing.T) {
+	checkSeeds(t, firstBurstSeed, 24)
+	checkSeeds(t, firstRemoteSeed+firstBurstSeed, 12)
+}
+
 // checksIdle picks half of the seeds. In the others, the repairs come while the cluster is still busy.
 func checksIdle(seed uint64) bool { return seed/2%2 == 1 }
 

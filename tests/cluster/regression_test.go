@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -22,8 +23,10 @@ func TestRegressions(t *testing.T) {
 			if os.Getenv("SIMULATE_TRACE") != "" {
 				trace = t.Logf
 			}
-			for _, b := range h.run(trace).broken {
-				t.Error(b)
+			for _, h.checksIdle = range slices.Compact([]bool{false, checksIdle(h.seed)}) {
+				for _, b := range h.run(trace).broken {
+					t.Error(b)
+				}
 			}
 		})
 	}
