@@ -6,10 +6,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
-	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
-	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
 )
 
@@ -85,16 +83,7 @@ func (m *Machine) RunsElsewhere(rsc string) bool { return FindActiveElsewhere(m,
 // FindActiveElsewhere returns the resources that are active or starting on any node but the given one. A retry there
 // would interrupt them.
 func FindActiveElsewhere(m *Machine, node string) map[string]bool {
-	active := m.cluster.Status.FindActiveExcept(node)
-	isInFlight := func(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
-	for _, n := range m.cluster.Status.Nodes() {
-		for _, r := range n.Resources() {
-			if n.Key().Name != node && r.HasOp(isInFlight) {
-				active[livestatus.TrimInstance(r.ID())] = true
-			}
-		}
-	}
-	return active
+	return m.cluster.Status.FindActiveExcept(node)
 }
 
 // Attrs answers queries.

@@ -72,11 +72,11 @@ func (d *Doubts) orderMovesAfterCloneStarts() {
 		return
 	}
 	p, needed, independent := d.plan, d.plan.graph.FindPrerequisites(resumptions), make(map[int]bool)
-	waits, active := make(map[*graph.Synapse]*barrier), d.from.Cluster.Status.FindActiveExcept("")
+	waits, started := make(map[*graph.Synapse]*barrier), findStarted(d.from.Cluster.Status)
 	for _, m := range moves {
 		// The service is not working if its own node lacks an instance, or if all nodes do.
 		isMissed := func(a *graph.Action) bool {
-			return m.sources[a.Node] || !active[livestatus.TrimInstance(a.Resource.ID)]
+			return m.sources[a.Node] || !started[livestatus.TrimInstance(a.Resource.ID)]
 		}
 		if m.isUrgent || len(m.interruptions) == 0 || slices.ContainsFunc(m.cloneStarts, isMissed) {
 			continue
@@ -91,6 +91,19 @@ func (d *Doubts) orderMovesAfterCloneStarts() {
 	for _, s := range p.graph.Synapses {
 		p.orderAfter(s, waits[s])
 	}
+}
+
+// findStarted returns the resources that some node has reported as running.
+func findStarted(status *livestatus.Section) map[string]bool {
+	started := make(map[string]bool)
+	for _, n := range status.Nodes() {
+		for _, r := range n.Resources() {
+			if !r.IsFenceDevice() && r.HasActiveResult() {
+				started[livestatus.TrimInstance(r.ID())] = true
+			}
+		}
+	}
+	return started
 }
 
 // takesDown reports whether an action ends a resource, its role or a monitor, or announces that.

@@ -1,6 +1,7 @@
 package livestatus
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -101,7 +102,17 @@ func (r *Resource) HasOp(matches func(lrm.Op) bool) bool {
 }
 
 // IsActive reports whether the resource may be running.
-func (r *Resource) IsActive() bool {
+func (r *Resource) IsActive() bool { return r.IsChanging() || r.HasActiveResult() }
+
+// IsChanging reports whether the node has yet to report the result of a start, stop or other change. Its record has
+// replaced the one that said whether the resource runs.
+func (r *Resource) IsChanging() bool {
+	return r.HasOp(func(op lrm.Op) bool { return op.Task != "monitor" && (op.Status == lrm.Pending || op.CallID < 0) })
+}
+
+// HasActiveResult reports whether the last reported result may have left the resource running. False does not mean
+// that it is stopped: see IsActive.
+func (r *Resource) HasActiveResult() bool {
 	var last lrm.Op
 	for _, op := range r.Ops() {
 		if op.IntervalMs == 0 && op.CallID >= last.CallID && op.Task != "notify" {
@@ -124,6 +135,19 @@ func (r *Resource) IsActive() bool {
 // WithOp returns the history with a record added, or replaced if one has the same id.
 func (r *Resource) WithOp(op lrm.Op) *Resource {
 	return NewResource(r.xml.WithChild(r.xml.Find("lrm_rsc_op", op.ID), op.XML()))
+}
+
+// AsStarted returns a history that makes the scheduler stop the resource, or fence its node. It would retry no failed
+// stop, and take an unfinished one for done.
+func (r *Resource) AsStarted() *Resource {
+	op := cmp.Or(r.Last(), r.MigrateFrom(), r.MigrateTo())
+	if op == nil || op.Task != "stop" && r.HasActiveResult() {
+		return r
+	}
+	op.ID, op.Key, op.Task = r.ID()+"_last_0", lrm.OpKey(r.ID(), "start", 0), "start"
+	op.Status, op.RC, op.Transition.TargetRC, op.ExitReason = lrm.Done, lrm.RCOK, lrm.RCOK, ""
+	op.CallID = max(op.CallID, 0)
+	return r.WithoutOps().WithOp(*op)
 }
 
 // WithoutOps returns the history without any record.

@@ -65,7 +65,7 @@ func (m *Machine) reprobe() {
 		}
 		delete(m.orphaned, resource)
 		n := m.c.StatusOf(node)
-		if r := n.Resource(resource); r == nil || r.IsActive() || len(here) > 0 ||
+		if r := n.Resource(resource); r == nil || r.HasActiveResult() || len(here) > 0 ||
 			slices.ContainsFunc(m.flights.List("", resource), isTask("migrate_to")) {
 			continue
 		}
@@ -83,7 +83,7 @@ func isTask(task string) func(*inflight.Action) bool {
 // result is unknown, or the resource has arrived and only that stop is missing. Otherwise it returns "".
 func (m *Machine) FindTarget(stop *graph.Action) (target string, hasArrived bool) {
 	id := stop.Resource.ID
-	isActiveOn := func(node string) bool { return m.c.StatusOf(node).Resource(id).IsActive() }
+	isActiveOn := func(node string) bool { return m.c.StatusOf(node).Resource(id).HasActiveResult() }
 	source := m.c.StatusOf(stop.Node).Resource(id)
 	if source == nil && stop.Meta("clone") == "" && slices.ContainsFunc(m.flights.List(stop.Node, id), isTask("stop")) {
 		for _, node := range m.members.Names() { // a refresh has deleted the record that names the target

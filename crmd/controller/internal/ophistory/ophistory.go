@@ -3,7 +3,6 @@
 package ophistory
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -178,21 +177,7 @@ func (m *Machine) forget(node, resource string) {
 	n := m.c.EditStatus(node)
 	old := n.Resource(resource)
 	n.DeleteResource(resource)
-	starting := func(op lrm.Op) bool { return op.Status == lrm.Pending && livestatus.Activates(op.Task) }
-	if m.members.Member(node) != nil && !old.IsFenceDevice() && (old.IsActive() || old.HasOp(starting)) {
-		m.addUnprobed(node, asStarted(old))
+	if m.members.Member(node) != nil && !old.IsFenceDevice() && old.IsActive() {
+		m.addUnprobed(node, old.AsStarted())
 	}
-}
-
-// asStarted turns a failed stop into a start, so that the stop is retried, and an operation in flight, whose result
-// may never be reported.
-func asStarted(r *livestatus.Resource) *livestatus.Resource {
-	op := cmp.Or(r.Last(), r.MigrateFrom(), r.MigrateTo())
-	if op == nil || op.Task != "stop" && r.IsActive() {
-		return r
-	}
-	op.ID, op.Key, op.Task = r.ID()+"_last_0", lrm.OpKey(r.ID(), "start", 0), "start"
-	op.Status, op.RC, op.Transition.TargetRC, op.ExitReason = lrm.Done, lrm.RCOK, lrm.RCOK, ""
-	op.CallID = max(op.CallID, 0)
-	return r.WithoutOps().WithOp(*op)
 }

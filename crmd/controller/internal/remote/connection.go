@@ -59,7 +59,7 @@ func (m *Machine) readHost(now time.Time, host string) {
 
 func (t *table) isActiveElsewhere(resource, node string) bool {
 	for _, n := range t.Cluster.Status.Nodes() {
-		if n.Key().Name != node && n.Resource(resource).IsActive() {
+		if n.Key().Name != node && n.Resource(resource).HasActiveResult() {
 			return true
 		}
 	}
@@ -134,15 +134,13 @@ func (m *Machine) disconnect(n *node, stopped bool) {
 // isSettled reports whether the history of a node says what it runs. A stop that is still pending has not stopped
 // anything yet, and neither has a refresh.
 func (t *table) isSettled(n *node) bool {
-	return !t.Histories.HasUnprobed(n.Name) && !slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(),
-		func(r *livestatus.Resource) bool { return r.HasOp(isPendingChange) })
+	return !t.Histories.HasUnprobed(n.Name) &&
+		!slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(), (*livestatus.Resource).IsChanging)
 }
-
-func isPendingChange(op lrm.Op) bool { return op.Status == lrm.Pending && op.Task != "monitor" }
 
 // isIdle reports whether nothing runs on a node.
 func (t *table) isIdle(n *node) bool {
-	return t.isSettled(n) &&
+	return !t.Histories.HasUnprobed(n.Name) &&
 		!slices.ContainsFunc(t.Cluster.StatusOf(n.Name).Resources(), (*livestatus.Resource).IsActive)
 }
 
@@ -162,7 +160,7 @@ func (m *Machine) markDown(n *node, origin string) {
 func (t *table) listGuestsOn(host string) (guests []*node) {
 	for _, r := range t.Cluster.StatusOf(host).Resources() {
 		n := t.nodes[t.guests[r.ID()]]
-		if n != nil && n.Name != host && r.IsActive() && !t.isActiveElsewhere(r.ID(), host) {
+		if n != nil && n.Name != host && r.HasActiveResult() && !t.isActiveElsewhere(r.ID(), host) {
 			guests = append(guests, n)
 		}
 	}

@@ -43,7 +43,7 @@ func (t *table) needsGuestRelay(n *node) bool {
 func (t *table) isAwaitedGuest(n *node) bool {
 	return n.plan.stopsContainer && n.failure.reason == "" && t.Cluster.MayRecover() && t.needsGuestRelay(n) &&
 		slices.ContainsFunc(t.Members.Names(), func(host string) bool {
-			return t.Cluster.StatusOf(host).Resource(n.Container).IsActive() &&
+			return t.Cluster.StatusOf(host).Resource(n.Container).HasActiveResult() &&
 				!slices.Contains(n.probes.listFailures(), host)
 		})
 }
@@ -74,15 +74,14 @@ func (m *Machine) reprobeGuest(n *node) {
 	// The stop of a connection may be part of a fence, which only the DC that has planned it can rule out.
 	isRestarting := m.hasPlanned && !n.plan.fences
 	wasProbed := slices.ContainsFunc(m.Cluster.Status.Nodes(), func(host *livestatus.Node) bool {
-		return host.Resource(n.Container).IsActive() && livestatus.IsProbe(host.Resource(n.Name).LastResult())
+		return host.Resource(n.Container).HasActiveResult() && livestatus.IsProbe(host.Resource(n.Name).LastResult())
 	})
 	if !wasProbed && !isRestarting || m.isIdle(n) {
 		return
 	}
 	n.confirmed, n.isNew = false, true
 	status := m.Cluster.EditStatus(n.Name)
-	status.SetResources(slices.DeleteFunc(slices.Clone(status.Resources()),
-		func(r *livestatus.Resource) bool { return r.IsActive() || r.HasOp(isPendingChange) }))
+	status.SetResources(slices.DeleteFunc(slices.Clone(status.Resources()), (*livestatus.Resource).IsActive))
 	m.out.Add(join.Detach{Node: n.Name})
 	m.out.Notef("remote", n.Name, "%s runs without a connection; its resources are unknown until it is connected",
 		n.Name)

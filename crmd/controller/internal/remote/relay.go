@@ -100,7 +100,7 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 	}
 	reaching := slices.DeleteFunc(n.probes.find(api.Reachable), func(host string) bool {
 		return host == n.host || !n.probes.hasReached(now, host) || !m.Members.Member(host).IsReady() ||
-			n.Container != "" && !m.Cluster.StatusOf(host).Resource(n.Container).IsActive()
+			n.Container != "" && !m.Cluster.StatusOf(host).Resource(n.Container).HasActiveResult()
 	})
 	isStranded := n.plan.strands && n.failure.reason == "" && m.isSilent(now, n)
 	if len(reaching) == 0 || !isStranded && !m.needsRelay(n) || !m.mayRelay(n) {
@@ -108,7 +108,7 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 	}
 	for _, x := range m.Cluster.View.Nodes {
 		switch status := m.Cluster.StatusOf(x.Name); {
-		case x.Name != n.host && !status.Resource(n.Name).IsActive(): // a host stays one after its migrate_to
+		case x.Name != n.host && !status.Resource(n.Name).HasActiveResult(): // a host stays one after its migrate_to
 		case m.Members.Member(x.Name) == nil, status.HasTimedOut():
 			status.DeleteResource(n.Name) // a connection cannot be left running
 		default:
