@@ -31,6 +31,7 @@ func (m *Machine) markDeparted(d api.Departed) {
 	n.DropAttributes()
 	if clean {
 		n.Update(livestatus.Stopped("node_left"))
+		n.AbandonChanges()
 		m.out.Record(incident.Left{Node: d.Name})
 		m.out.Trigger(api.CauseNodeLeft, d.Name, d.Name+" has left the cluster")
 	} else {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/fixture"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
@@ -87,6 +89,26 @@ func TestLeaveMessage_AloneIsNoCleanShutdown(t *testing.T) {
 		out := c.Members.Step(fixture.Now, join.Departed{Departed: d})
 		if clean := len(effect.Of[join.LeftCleanly](out)) == 1; clean != stopped {
 			t.Errorf("resources stopped: %v, outputs: %v", stopped, out)
+		}
+	}
+}
+
+func TestCleanShutdown_DuringAStopLeavesTheResourceStarted(t *testing.T) {
+	c := fixture.NewLed()
+	n := c.EditStatus("n3")
+	n.Update(livestatus.State{Expected: livestatus.Down})
+	n.SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id", "db")).WithOp(
+		lrm.Op{ID: "db_last_0", Key: "db_stop_0", Task: "stop", CallID: -1, Status: lrm.Pending}))
+	restored := livestatus.New().Ensure(n.Key())
+	if err := restored.RestoreRetained(n.RetainedXML()); err != nil {
+		t.Fatalf("a cold start would not know of the resource: %v", err)
+	}
+	departed := c.LoseLast()
+	departed.How = api.DepartureLeft
+	c.Members.Step(fixture.Now, join.Departed{Departed: departed})
+	for name, n := range map[string]*livestatus.Node{"at its departure": n, "after a cold start": restored} {
+		if op := n.Resource("db").Last(); op.Task != "start" || op.Status != lrm.Done {
+			t.Errorf("%s the scheduler would take %+v for stopped", name, op)
 		}
 	}
 }

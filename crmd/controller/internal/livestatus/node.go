@@ -231,6 +231,20 @@ func (n *Node) ListActive() (names []string) {
 	return names
 }
 
+// AbandonChanges counts each resource as started whose operation has no result, because the node has shut down.
+func (n *Node) AbandonChanges() {
+	for _, r := range slices.Clone(n.Resources()) {
+		n.SetResource(abandonChange(r))
+	}
+}
+
+func abandonChange(r *Resource) *Resource {
+	if r.IsChanging() && !r.IsFenceDevice() {
+		return r.AsStarted()
+	}
+	return r
+}
+
 // RetainedXML returns the histories that the scheduler needs after the node has shut down: those of the resources that
 // may be running, or are locked to it. It returns "" if there are none.
 func (n *Node) RetainedXML() string {
@@ -255,7 +269,7 @@ func (n *Node) RestoreRetained(text string) error {
 		return err
 	}
 	for e := range list.Tags("lrm_resource") {
-		n.SetResource(NewResource(e))
+		n.SetResource(abandonChange(NewResource(e)))
 	}
 	return nil
 }
