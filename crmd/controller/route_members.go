@@ -134,7 +134,7 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	}
 	tell[inflight.Input](m, m.flights, inflight.Inherit{Node: node, Running: a.Running})
 	for _, ev := range a.Unsent {
-		if !m.remotes.IsNew(node) {
+		if !m.remotes.IsNew(node) || m.flights.Get(ev.Key) != nil {
 			m.routeResult(node, ev)
 		}
 	}

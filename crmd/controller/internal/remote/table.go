@@ -43,7 +43,8 @@ func (t *table) ExplainFailure(name string) string {
 	return ""
 }
 
-// IsNew reports whether a remote node has not joined since it was stopped or fenced. Its unsent results are void.
+// IsNew reports whether a remote node has not joined since it was stopped or fenced. Of its unsent results, only
+// those count that the DC still waits for.
 func (t *table) IsNew(name string) bool { return t.nodes[name] != nil && t.nodes[name].isNew }
 
 // Problems says why nodes that should be connected are not.
