@@ -191,7 +191,8 @@ func (m *Machine) adopt(now time.Time, planned []*graph.Action) {
 		if p := byWork[a.Work]; p != nil {
 			a.ID, a.Transition = p.ID, m.c.Transition
 			a.Outdated = a.Order.Meta["migrate_target"] != p.Meta("migrate_target")
-			if a.Since.IsZero() {
+			// Without quorum a remote node can stay disconnected, with its result, for longer than any timeout.
+			if x := m.members.Member(a.Node); a.Since.IsZero() || x != nil && x.IsRemote && !x.IsReady() && !isFence(a) {
 				a.Since = now
 			}
 		}
