@@ -179,8 +179,9 @@ func (m *Machine) delaysPlanUntil(now time.Time, x *Member) time.Time {
 	}
 	// What was stopped without quorum would start without the members that have restored it, and stay where it is.
 	restoredQuorum := !x.HasJoined && now.Before(m.quorateAt.Add(m.timeouts.Plan))
-	// Another DC may have started things on a suspect member. One that is back looks as if it had to be fenced.
-	if !m.settled || restoredQuorum || x.suspect || m.isBack(x) {
+	// Another DC may have started things on a suspect member. If this node follows one, a member may have shut down
+	// under it. That one looks as if it had to be fenced, and so does one that is back.
+	if !m.settled || restoredQuorum || x.suspect || x.Name == m.c.Node || m.isBack(x) {
 		return x.since.Add(m.timeouts.Plan)
 	}
 	return time.Time{}
