@@ -71,8 +71,10 @@ func (t *table) DefersFence(name string) bool {
 	}
 	isJoined := t.Members.Member(name).IsReady() && !n.Disconnected && n.failure.reason == ""
 	switch status := t.Cluster.StatusOf(name); {
-	case n.plan.misjudges, !isJoined && !t.Cluster.MayRecover(): // it may belong to the other partition
+	case n.plan.misjudges:
 		return true
+	case !t.Cluster.MayRecover() && (!isJoined || slices.ContainsFunc(status.Resources(), hasLostResult)):
+		return true // it may have joined the other partition, which then gets its results
 	case n.Container != "", status.Attribute("terminate") != "":
 		return false
 	case n.Maintenance:
@@ -118,6 +120,10 @@ func (m *Machine) limitDeferral(now time.Time, n *node) {
 	} else if now.Sub(n.sparedSince) >= m.grace {
 		n.failure.reason = reason
 	}
+}
+
+func hasLostResult(r *livestatus.Resource) bool {
+	return r.HasOp(func(op lrm.Op) bool { return op.Status == lrm.Timeout && op.CallID < 0 })
 }
 
 func hasFailedStop(r *livestatus.Resource) bool {
