@@ -16,7 +16,6 @@ func (w *Worker) delete(o api.Order) []Output {
 		return nil
 	}
 	w.hist.Delete(o.Rsc)
-	delete(w.expects, o.Rsc)
 	delete(w.limits, o.Rsc)
 	delete(w.calls, o.Rsc)
 	delete(w.refusals, o.Rsc)
@@ -31,7 +30,19 @@ func (w *Worker) delete(o api.Order) []Output {
 	}
 	w.forget(o.Rsc)
 	w.deleted(o)
-	return out
+	return append(out, w.assumeArrived(o.Rsc)...)
+}
+
+// assumeArrived has the next probe also look for an expected resource with the agent and parameters of its migration.
+// The configuration may have changed since.
+func (w *Worker) assumeArrived(rsc string) []Output {
+	s := w.expects[rsc]
+	delete(w.expects, rsc)
+	if s.Class == "" || lrm.IsConnectionAgent(s.Class, s.Provider, s.Type) || !w.neverRanHere(rsc) {
+		return nil
+	}
+	w.runs[rsc] = &run{Started: s}
+	return []Output{Remember{s}}
 }
 
 // deleted confirms the order.

@@ -147,8 +147,10 @@ func (m *Machine) begin(in Begin) {
 	key := m.c.TransitionKey(in.Action)
 	key.Action += 2 * inflight.KeyRange
 	m.announced[key.String()] = in
-	m.out.Add(effect.Send{Node: target,
-		Order: api.Order{Kind: api.OrderExpect, Key: key.String(), Rsc: in.Action.Resource.ID}})
+	o := m.newLaunch(in).Action.Arrival
+	m.out.Add(effect.Send{Node: target, Order: api.Order{Kind: api.OrderExpect, Key: key.String(),
+		Rsc: in.Action.Resource.ID, Class: o.Class, Provider: o.Provider, Type: o.Type, Params: o.Params, Meta: o.Meta,
+		Ends: o.Ends}})
 }
 
 func (m *Machine) newLaunch(b Begin) inflight.Launch {
