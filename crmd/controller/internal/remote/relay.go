@@ -50,26 +50,27 @@ func (t *table) needsRelay(n *node) bool {
 }
 
 // needsProbes also holds during a fence, so that the node is asked if it answers before the fence succeeds, and during
-// the start of its connection, which would otherwise notice the node's death only by its timeout.
+// the start or move of its connection, which would otherwise notice the node's death only by its timeout.
 func (t *table) needsProbes(n *node) bool {
 	return t.needsRelay(n) || t.lacksHost(n) && n.plan.fences || t.findConnectingHost(n) != ""
 }
 
-// findConnectingHost returns the member whose last operation in flight is the start of a machine's connection.
+// findConnectingHost returns the member whose last operation in flight opens the connection to a machine.
 func (t *table) findConnectingHost(n *node) string {
-	if n.Container != "" || n.host != "" {
+	if n.Container != "" {
 		return ""
 	}
 	for _, host := range t.Members.Names() {
-		if actions := t.Flights.List(host, n.Name); len(actions) > 0 && actions[len(actions)-1].Order.Task == "start" {
+		if actions := t.Flights.List(host, n.Name); len(actions) > 0 && host != n.host &&
+			slices.Contains([]string{"start", "migrate_from"}, actions[len(actions)-1].Order.Task) {
 			return host
 		}
 	}
 	return ""
 }
 
-// cancelFutileStart stops a connection whose host has lost the node during the start. No plan would: it takes the start
-// for done, and orders the stop after operations on the node.
+// cancelFutileStart stops a connection whose new host has lost the node. No plan would: it waits for a move to end, and
+// takes a start for done, so that the stop comes after operations on the node.
 func (m *Machine) cancelFutileStart(now time.Time, n *node) {
 	host := m.findConnectingHost(n)
 	if slices.Contains(n.probes.listFailures(), host) &&
