@@ -84,10 +84,8 @@ func (ProbeRemote) output()  {}
 // routeRemote routes the outputs that concern remote nodes.
 func (m *Machine) routeRemote(o effect.Output) bool {
 	switch o := o.(type) {
-	case join.Attach:
-		tell[join.Input](m, m.members, o)
-	case join.Detach:
-		tell[join.Input](m, m.members, o)
+	case join.Attach, join.Detach, join.Disconnected:
+		tell(m, m.members, o.(join.Input))
 	case remote.Run:
 		m.dispatch(o.Action, o.Waited)
 	case remote.Probe:

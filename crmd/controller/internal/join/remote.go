@@ -22,9 +22,10 @@ type (
 func (Attach) input() {}
 func (Detach) input() {}
 
-// Package remote asks for both as outputs.
-func (Attach) Effect() {}
-func (Detach) Effect() {}
+// Package remote asks for these as outputs.
+func (Attach) Effect()       {}
+func (Detach) Effect()       {}
+func (Disconnected) Effect() {}
 
 // Since is when the member has joined or, if it is not ready, since when the DC waits for it.
 func (x *Member) Since() time.Time { return x.since }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 )
 
@@ -101,7 +102,7 @@ func (n *node) needsRetry() bool {
 // supervise does what is due for a node.
 func (m *Machine) supervise(now time.Time, n *node) {
 	if !m.isSuspect(now, n) {
-		if m.endSilence(n); n.Container != "" && !m.needsRelay(n) {
+		if m.endSilence(n); n.Container != "" && !m.needsRelay(n) && !m.isJoinOverdue(now, n) {
 			n.probes = probes{} // a guest is not probed otherwise, so nothing else would clear a failure
 		}
 	} else if len(n.probes.find(api.Stalled)) > 0 {
@@ -134,7 +135,7 @@ func (m *Machine) repeatProbes(now time.Time, n *node) {
 		}
 	}
 	isAwaited := n.awaitsProbe() || m.needsProbes(n)
-	needed := isAwaited || m.isSuspect(now, n) || n.needsRetry()
+	needed := isAwaited || m.isSuspect(now, n) || n.needsRetry() || m.isJoinOverdue(now, n)
 	isFirst := isAwaited && len(p.results) == 0 || n.awaitsProbe() && !p.checksDisk && !m.isInUse(n)
 	if len(p.pending) == 0 && (isFirst || needed && !now.Before(p.began.Add(interval))) {
 		if n.host == "" && !m.takeProbeSlot(now, n) {
@@ -173,6 +174,13 @@ func (m *Machine) takeProbeSlot(now time.Time, n *node) bool {
 	return true
 }
 
+// isJoinOverdue reports whether a node has had the whole grace period to join through its host.
+func (m *Machine) isJoinOverdue(now time.Time, n *node) bool {
+	x, host := m.Members.Member(n.Name), m.Members.Member(n.host)
+	return x != nil && !x.IsReady() && host.IsReady() && n.failure.reason == "" && !n.Maintenance &&
+		now.Sub(x.Since()) >= m.grace && now.Sub(host.Since()) >= m.grace
+}
+
 // judge declares a connected node failed when its grace period is over, and no member reaches it. If its machine is
 // alive, it gets at least the grace period of a crmd that restarts.
 func (m *Machine) judge(now time.Time, n *node) {
@@ -194,8 +202,12 @@ func (m *Machine) judge(now time.Time, n *node) {
 	case silent && now.Sub(n.silence.since) >= m.grace && p.isComplete():
 		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("no heartbeat for %s, and %s", m.grace,
 			cmp.Or(p.describe(), "its connection cannot be restored"))
-	case x != nil && !x.IsReady() && m.Members.Member(n.host).IsReady() &&
-		now.Sub(x.Since()) >= m.grace && now.Sub(m.Members.Member(n.host).Since()) >= m.grace:
+	case m.isJoinOverdue(now, n) && now.Sub(p.results[n.host].at) <= probeInterval:
+		if p.results[n.host].Reachability == "" { // its crmd hangs, and relays nothing
+			m.out.Add(join.Disconnected{Node: n.host, Session: m.Members.Member(n.host).Session,
+				Reason: "it did not answer a probe of " + n.Name})
+			return
+		}
 		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("it has not joined for %s: %s", m.grace, x.Problem)
 	default:
 		return
