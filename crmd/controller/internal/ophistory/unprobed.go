@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
@@ -64,9 +63,6 @@ func (m *Machine) showRemoved() {
 			case shown == nil && !configured.has(id):
 				m.c.EditStatus(node).SetResource(u.resources[id])
 				m.out.Notef("removed", id, "%s was started on %s, but is no longer in the configuration", id, node)
-				if u.resources[id].IsConnection() { // its node has to join, so that its resources can be stopped
-					m.out.Add(Recorded{Node: node, NodeUpdate: api.NodeUpdate{Rsc: id}})
-				}
 			}
 		}
 	}
