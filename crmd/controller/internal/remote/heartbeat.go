@@ -176,9 +176,14 @@ func (m *Machine) takeProbeSlot(now time.Time, n *node) bool {
 
 // isJoinOverdue reports whether a node has had the whole grace period to join through its host.
 func (m *Machine) isJoinOverdue(now time.Time, n *node) bool {
-	x, host := m.Members.Member(n.Name), m.Members.Member(n.host)
-	return x != nil && !x.IsReady() && host.IsReady() && n.failure.reason == "" && !n.Maintenance &&
-		now.Sub(x.Since()) >= m.grace && now.Sub(host.Since()) >= m.grace
+	x := m.Members.Member(n.Name)
+	return x != nil && !x.IsReady() && now.Sub(x.Since()) >= m.grace && n.failure.reason == "" && !n.Maintenance &&
+		m.Members.Member(n.host).IsReady() && !m.hasJoinedWithinGrace(now, n.host)
+}
+
+func (m *Machine) hasJoinedWithinGrace(now time.Time, host string) bool {
+	x := m.Members.Member(host)
+	return x.IsReady() && now.Sub(x.Since()) < m.grace
 }
 
 // judge declares a connected node failed when its grace period is over, and no member reaches it. If its machine is
@@ -199,6 +204,8 @@ func (m *Machine) judge(now time.Time, n *node) {
 		}
 	case silent && p.results[n.host].Reachability == api.Reachable:
 		return // the host is too slow to restore the link, which is no fault of the node
+	case silent && len(p.find(api.Reachable)) > 0 && m.hasJoinedWithinGrace(now, n.host):
+		return // however old the silence is, this DC has not had the time to move the connection
 	case silent && now.Sub(n.silence.since) >= m.grace && p.isComplete():
 		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("no heartbeat for %s, and %s", m.grace,
 			cmp.Or(p.describe(), "its connection cannot be restored"))
