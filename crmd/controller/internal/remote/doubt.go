@@ -126,9 +126,10 @@ func hasLostResult(r *livestatus.Resource) bool {
 	return r.HasOp(func(op lrm.Op) bool { return op.Status == lrm.Timeout && op.CallID < 0 })
 }
 
+// hasFailedStop reports whether the node has reported that. A stop without a result may never have reached it.
 func hasFailedStop(r *livestatus.Resource) bool {
 	op := r.Last()
-	return op != nil && op.Task == "stop" && op.Status != lrm.Pending && op.Failed()
+	return op != nil && op.Task == "stop" && op.Failed() && !r.IsChanging()
 }
 
 // isLost reports whether the DC has declared a node failed, or has found that no member reaches it.
