@@ -192,7 +192,8 @@ func (m *Machine) adopt(now time.Time, planned []*graph.Action) {
 			a.ID, a.Transition = p.ID, m.c.Transition
 			a.Outdated = a.Order.Meta["migrate_target"] != p.Meta("migrate_target")
 			// Without quorum a remote node can stay disconnected, with its result, for longer than any timeout.
-			if x := m.members.Member(a.Node); a.Since.IsZero() || x != nil && x.IsRemote && !x.IsReady() && !isFence(a) {
+			x := m.members.Member(a.Node)
+			if a.Since.IsZero() || x != nil && x.IsRemote && !x.IsReady() && !isFence(a) {
 				a.Since = now
 			}
 		}
