@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -176,15 +177,13 @@ func (m *Machine) takeProbeSlot(now time.Time, n *node) bool {
 
 // isJoinOverdue reports whether a node has had the whole grace period to join through its host.
 func (m *Machine) isJoinOverdue(now time.Time, n *node) bool {
-	x := m.Members.Member(n.Name)
-	return x != nil && !x.IsReady() && now.Sub(x.Since()) >= m.grace && n.failure.reason == "" && !n.Maintenance &&
-		m.Members.Member(n.host).IsReady() && !m.hasJoinedWithinGrace(now, n.host)
+	x, host := m.Members.Member(n.Name), m.Members.Member(n.host)
+	return x != nil && !x.IsReady() && host.IsReady() && n.failure.reason == "" && !n.Maintenance &&
+		now.Sub(x.Since()) >= m.grace && now.Sub(host.Since()) >= m.grace
 }
 
-func (m *Machine) hasJoinedWithinGrace(now time.Time, host string) bool {
-	x := m.Members.Member(host)
-	return x.IsReady() && now.Sub(x.Since()) < m.grace
-}
+// canBeHostedBy is true of any member for a machine. A guest's connection stays where it is.
+func (n *node) canBeHostedBy(member string) bool { return n.Container == "" || member == n.host }
 
 // judge declares a connected node failed when its grace period is over, and no member reaches it. If its machine is
 // alive, it gets at least the grace period of a crmd that restarts.
@@ -202,11 +201,9 @@ func (m *Machine) judge(now time.Time, n *node) {
 		if loss.Reason = fmt.Sprintf("no heartbeat for %s, and %s", length, p.describe()); n.silence.down != "" {
 			loss.Code, loss.Reason = api.LossReportedDown, loss.Reason+"; "+n.silence.down
 		}
-	case silent && p.results[n.host].Reachability == api.Reachable:
-		return // the host is too slow to restore the link, which is no fault of the node
-	case silent && len(p.find(api.Reachable)) > 0 && m.hasJoinedWithinGrace(now, n.host):
-		return // however old the silence is, this DC has not had the time to move the connection
-	case silent && now.Sub(n.silence.since) >= m.grace && p.isComplete():
+	case silent && slices.ContainsFunc(p.find(api.Reachable), n.canBeHostedBy):
+		return // a connection that is slow to be restored or moved is no fault of the node
+	case silent && now.Sub(n.silence.since) >= m.grace && p.coversAll(m.Members):
 		loss.Code, loss.Reason = api.LossRemoteDaemon, fmt.Sprintf("no heartbeat for %s, and %s", m.grace,
 			cmp.Or(p.describe(), "its connection cannot be restored"))
 	case m.isJoinOverdue(now, n) && now.Sub(p.results[n.host].at) <= probeInterval:

@@ -103,8 +103,12 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 		return host == n.host || !n.probes.hasReached(now, host) || !m.Members.Member(host).IsReady() ||
 			n.Container != "" && !m.Cluster.StatusOf(host).Resource(n.Container).HasActiveResult()
 	})
-	isStranded := n.plan.strands && n.failure.reason == "" && m.isSilent(now, n)
-	if len(reaching) == 0 || !isStranded && !m.needsRelay(n) || !m.mayRelay(n) {
+	// After the grace period, a planned move counts as blocked.
+	isStranded := (n.plan.strands || n.Container == "" && n.silence.length() >= m.grace) && n.failure.reason == "" &&
+		m.isSilent(now, n)
+	// No plan fences a lost node while a history shows its connection as active.
+	isLost := m.lacksHost(n) && m.isLost(n)
+	if len(reaching) == 0 && !isLost || !isStranded && !m.needsRelay(n) || !m.mayRelay(n) {
 		return
 	}
 	for _, x := range m.Cluster.View.Nodes {
@@ -117,7 +121,7 @@ func (m *Machine) superviseRelay(now time.Time, n *node) {
 			return
 		}
 	}
-	if n.host == "" {
+	if n.host == "" && len(reaching) > 0 {
 		n.confirmed = false
 		m.launch(now, n, "start", reaching[n.relay.failures%len(reaching)], reasonInUse)
 	}
