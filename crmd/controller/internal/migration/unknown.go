@@ -29,7 +29,11 @@ func (m *Machine) findInterrupted(node string) {
 
 // findUndelivered records what has migrated to a node that never got its migrate_from, and so does not know.
 func (m *Machine) findUndelivered(node string, a *api.Enlisted) {
-	maps.Copy(m.orphaned, a.Sent)
+	for resource, target := range a.Sent {
+		if !m.canContinue(resource, target) {
+			m.orphaned[resource] = target
+		}
+	}
 	for _, r := range m.c.StatusOf(a.Node).Resources() {
 		op := r.MigrateFrom()
 		if !isPending(op) {
@@ -41,6 +45,16 @@ func (m *Machine) findUndelivered(node string, a *api.Enlisted) {
 			m.orphaned[r.ID()] = node
 		}
 	}
+}
+
+// canContinue reports whether a successful migrate_to is the last thing that the source has done. The scheduler then
+// plans the migrate_from. After a probe of the target it would restart the resource instead.
+func (m *Machine) canContinue(resource, target string) bool {
+	meta := m.sent[resource].Meta
+	source := m.c.StatusOf(meta["migrate_source"]).Resource(resource)
+	sent, last := source.MigrateTo(), source.Last()
+	return meta["migrate_target"] == target && sent != nil && !sent.Failed() && !source.IsChanging() &&
+		(last == nil || last.CallID < sent.CallID)
 }
 
 // findUnrecorded records the open migrations that the scheduler can no longer see, because a cleanup, a fence or a
