@@ -28,21 +28,13 @@ func (w *Worker) delete(o api.Order) []Output {
 	} else if l != nil {
 		out = slices.Concat(out, l.endBlock(), l.acknowledgeFailure())
 	}
+	// The configuration may have changed since a migration began, so the next probe also tries its parameters.
+	if s, isExpected := w.expects.take(o.Rsc); isExpected && w.neverRanHere(o.Rsc) {
+		w.runs[o.Rsc], out = &run{Started: s}, append(out, Remember{s})
+	}
 	w.forget(o.Rsc)
 	w.deleted(o)
-	return append(out, w.assumeArrived(o.Rsc)...)
-}
-
-// assumeArrived has the next probe also look for an expected resource with the agent and parameters of its migration.
-// The configuration may have changed since.
-func (w *Worker) assumeArrived(rsc string) []Output {
-	s := w.expects[rsc]
-	delete(w.expects, rsc)
-	if s.Class == "" || lrm.IsConnectionAgent(s.Class, s.Provider, s.Type) || !w.neverRanHere(rsc) {
-		return nil
-	}
-	w.runs[rsc] = &run{Started: s}
-	return []Output{Remember{s}}
+	return out
 }
 
 // deleted confirms the order.

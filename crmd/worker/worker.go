@@ -111,8 +111,7 @@ type Worker struct {
 
 	seen     map[string]bool
 	seenKeys []string
-	// expects are the resources that may have been sent here, whatever the history says. An older DC names no agent.
-	expects map[string]Started
+	expects  arrivals
 
 	ownOrders int // numbers the operations that no DC has sent
 
@@ -130,7 +129,7 @@ func New(node, session string, cores int) *Worker {
 		cancels: make(map[string]string), limits: make(map[string]int64),
 		runs: make(map[string]*run), probes: make(map[string]Result), refusals: make(map[string]*refusal), ordered: make(map[string]map[string]string),
 		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(map[subject]api.Order), seen: make(map[string]bool),
-		expects: make(map[string]Started), calls: make(map[string]int)}
+		expects: make(arrivals), calls: make(map[string]int)}
 }
 
 // DC is the node from which this one takes orders; "" before the first DC.
