@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/journal"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
@@ -128,6 +129,19 @@ func (w *world) awaitHost(excluded ...*lab.Node) (host *lab.Node) {
 	})
 	w.Idle()
 	return host
+}
+
+func (w *world) transferDC(dc, next *lab.Node) {
+	w.T.Helper()
+	w.Must(dc.Client("crmd").Call(w.Ctx, "POST", "/v1/transfer?node="+next.Name, nil, nil))
+	w.Until(next.Name+" is the DC", func(context.Context) (bool, error) { return w.Idle() == next, nil })
+}
+
+// cutPath drops all packets between a cluster node and the remote node.
+func (w *world) cutPath(host *lab.Node) {
+	w.T.Helper()
+	lost := fabric.Impairment{Loss: 1}
+	w.Must(errors.Join(w.Net.Impair(host.ID, w.remote.ID, 0, lost), w.Net.Impair(w.remote.ID, host.ID, 0, lost)))
 }
 
 // watchRemote returns a check that the remote node has neither been fenced nor had a resource changed since.

@@ -2,14 +2,12 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
-	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
@@ -68,8 +66,7 @@ func TestRemoteNode_IsLeftAloneWhileItWorks(t *testing.T) {
 			if dc == host {
 				next = trial.Others(w.Nodes(), host)[0]
 			}
-			w.Must(dc.Client("crmd").Call(w.Ctx, "POST", "/v1/transfer?node="+next.Name, nil, nil))
-			w.Until(next.Name+" is the DC", func(context.Context) (bool, error) { return w.Idle() == next, nil })
+			w.transferDC(dc, next)
 		}
 		check := w.watchRemote()
 		w.Power.Behave(host.Name, power.Behaviour{KeepOff: true})
@@ -84,8 +81,7 @@ func TestRemoteNode_IsLeftAloneWhileItWorks(t *testing.T) {
 	}
 
 	check, host := w.watchRemote(), w.awaitHost()
-	lost := fabric.Impairment{Loss: 1}
-	w.Must(errors.Join(w.Net.Impair(host.ID, w.remote.ID, 0, lost), w.Net.Impair(w.remote.ID, host.ID, 0, lost)))
+	w.cutPath(host)
 	w.awaitHost(host)
 	w.Must(w.Net.Heal())
 	check("a broken path to its host")

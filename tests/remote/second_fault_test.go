@@ -2,13 +2,15 @@ package remote
 
 import (
 	"context"
-	"errors"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/tests/lab"
-	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
+	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
 )
 
@@ -17,8 +19,7 @@ func (w *world) separateDC() (host, dc *lab.Node) {
 	w.T.Helper()
 	if host, dc = w.awaitHost(), w.Idle(); dc == host {
 		dc = trial.Others(w.Nodes(), host)[0]
-		w.Must(host.Client("crmd").Call(w.Ctx, "POST", "/v1/transfer?node="+dc.Name, nil, nil))
-		w.Until(dc.Name+" is the DC", func(context.Context) (bool, error) { return w.Idle() == dc, nil })
+		w.transferDC(host, dc)
 	}
 	return host, dc
 }
@@ -30,8 +31,14 @@ func TestRemoteNode_IsNotFencedForTheHangOfItsHost(t *testing.T) {
 	check := w.watchRemote()
 	_, err := host.Signal("crmd", syscall.SIGSTOP)
 	w.Must(err)
+	since := time.Now()
 	w.run(dc, "crm_resource --refresh -r j1 -N n4") // the first action that the host has to relay
-	time.Sleep(28 * time.Second)                    // more than that call's timeout and the grace period for a join
+	w.Until("the DC blames the host", func(ctx context.Context) (bool, error) {
+		events, err := holdfast.Timeline(ctx, dc, since)
+		return slices.ContainsFunc(events, func(e api.TimelineEvent) bool {
+			return strings.Contains(e.Text, "crmd on "+host.Name+" does not answer")
+		}), err
+	})
 	_, err = host.Signal("crmd", syscall.SIGCONT)
 	w.Must(err)
 	w.Idle()
@@ -48,8 +55,7 @@ func TestRemoteNode_IsNotTakenForDrainedAfterARefreshDuringAStop(t *testing.T) {
 	w.Must(w.Fault("db", "demote", "n4", "delay 10000"))
 	w.run(dc, `cibadmin --delete -X '<primitive id="n4"/>'`)
 	w.awaitOutput(dc, `cibadmin -Q -o status | grep 'call-id="-1"'`, "j1_stop_0", "db_demote_0")
-	lost := fabric.Impairment{Loss: 1}
-	w.Must(errors.Join(w.Net.Impair(host.ID, w.remote.ID, 0, lost), w.Net.Impair(w.remote.ID, host.ID, 0, lost)))
+	w.cutPath(host)
 	w.run(dc, "hcs resource refresh")
 	w.awaitServices("members")
 	w.awaitState(w.remote, "j1", "")
