@@ -320,7 +320,12 @@ func (w *world) view(f []string) api.View {
 		v.Nodes = append(v.Nodes, api.ConfiguredNode{ID: w.id(n), Name: n, Votes: 1})
 		switch {
 		case slices.Contains(list(arg(f, "members", "")), n):
-			v.Members = append(v.Members, api.Member{ID: w.id(n), Name: n, Incarnation: incarnations[n], Votes: 1})
+			boot := uint32(1)
+			if slices.Contains(list(arg(f, "rebooted", "")), n) {
+				boot = uint32(incarnations[n])
+			}
+			v.Members = append(v.Members, api.Member{ID: w.id(n), Name: n, Incarnation: incarnations[n], Votes: 1,
+				Boot: boot})
 		case slices.Contains(list(arg(f, "lost", "")), n):
 			v.Departed = append(v.Departed, api.Departed{ID: w.id(n), Name: n, Incarnation: incarnations[n], How: api.DepartureLost, Reason: "silent"})
 		case slices.Contains(list(arg(f, "left", "")), n):

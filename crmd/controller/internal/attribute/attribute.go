@@ -228,10 +228,9 @@ func (m *Machine) noteRestarts(old api.View) (nodes []string) {
 		}
 		requested, _ := m.Store.Get(attrs.Shutdown, x.Name)
 		hasShutDown := requested != "" && requested != "0" && m.c.StatusOf(x.Name).State().Expected == livestatus.Down
-		hasRebooted := was.Boot != 0 && x.Boot != 0 && x.Boot != was.Boot
 		isNew := func(e attrs.Entry) bool { return e.Incarnation == x.Incarnation }
 		m.inherited[x.Name] = inherited{was.Incarnation, slices.DeleteFunc(m.Store.Of(x.Name), isNew),
-			hasShutDown || hasRebooted}
+			hasShutDown || m.c.HasRebooted(was)}
 		nodes = append(nodes, x.Name)
 	}
 	return nodes

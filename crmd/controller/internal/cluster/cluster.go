@@ -150,6 +150,12 @@ func (s *State) LeftCleanly(d api.Departed) bool {
 	return d.How == api.DepartureLeft && (st.Expected == livestatus.Down || ranNothing)
 }
 
+// HasRebooted reports whether a member of an earlier view is known to have another boot ID in the present one.
+func (s *State) HasRebooted(was api.Member) bool {
+	x := s.Member(was.Name)
+	return x != nil && was.Boot != 0 && x.Boot != 0 && x.Boot != was.Boot
+}
+
 // MarkPrefix and a node's name make the cluster-wide attribute that marks the node: a clean shutdown leaves resources
 // running there. The mark is set in advance, because the node may be the last one to stop.
 const MarkPrefix = "#unmanaged-"

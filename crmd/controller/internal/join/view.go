@@ -33,6 +33,7 @@ func (m *Machine) takeView(now time.Time, old api.View) {
 		m.forgetFormerRecords()
 		return
 	}
+	m.markRebooted(old)
 	m.remembered = m.ListKnown() // the status may lose the record of a clean shutdown, as when the node is removed
 	m.addNewMembers(now, old)
 	switch q := m.c.View.Quorum; {
@@ -57,6 +58,17 @@ func (m *Machine) forgetFormerRecords() {
 		key := status.NodeOf(x.ID, x.Name)
 		if m.c.Status.Find(key).State().Expected != livestatus.Member {
 			m.c.Status.Remove(key)
+		}
+	}
+}
+
+// markRebooted records the loss and the return of each member that has rebooted too fast to leave the view.
+func (m *Machine) markRebooted(old api.View) {
+	for _, was := range old.Members {
+		if m.c.HasRebooted(was) {
+			m.markDeparted(api.Departed{ID: was.ID, Name: was.Name, Incarnation: was.Incarnation,
+				How: api.DepartureLost, Reason: "it has rebooted"})
+			m.out.Record(incident.Joined{Node: was.Name})
 		}
 	}
 }
@@ -92,7 +104,7 @@ func (m *Machine) hasResumed(old api.View, id api.NodeID) bool {
 }
 
 // hasEnded reports whether a member has failed or was fenced. Its next incarnation does not inherit that, even if
-// it has booted within the token, and so never left the view.
+// it never left the view.
 func (m *Machine) hasEnded(x *Member) bool {
 	return x.phase == failed || m.incarnations.IsFenced(x.Member)
 }
