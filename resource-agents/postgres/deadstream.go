@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"syscall"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -29,7 +28,7 @@ func (x postgreSQL) replaceDeadStream(ctx context.Context, f facts) error {
 	}
 	x.call.Logf("replaced the stalled connection to %s", f.source)
 	if x.process().owns(f.receiver) { // the end of the sender may not reach it
-		_ = syscall.Kill(f.receiver, syscall.SIGTERM)
+		terminateProcess(f.receiver)
 	}
 	return nil
 }

@@ -101,3 +101,42 @@ func TestNotify_EndsTheOldSenderOfAStartingNode(t *testing.T) {
 	c.must(nodeA, "notify")
 	c.expect(nodeA, "select slot_name from pg_replication_slots where active", slot(nodeC))
 }
+
+// A smart shutdown refuses logins for as long as a client stays. Only a failed promotion has the server restarted.
+func TestPromote_FailsIfItsServerKeepsRefusing(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	client := c.openSession(nodeB)
+	if err := syscall.Kill(c.process(nodeB).postmaster(), syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	c.powerOff(nodeA)
+	c.awaitUnmonitored("the server refuses logins", func() bool {
+		err := c.call(nodeB, "monitor", func(ctx context.Context, x *instance) error {
+			_, err := x.engine.facts(ctx)
+			return err
+		})
+		return refusal(err) == notNow
+	})
+	wantText(t, "the promotion", fmt.Sprint(c.try(nodeB, "promote")), "not promoted: PostgreSQL keeps failing")
+	if _, err := query(t.Context(), client, "select 1"); err != nil {
+		t.Fatalf("the shutdown has ended by itself: %v", err)
+	}
+	c.must(nodeB, "stop")
+	c.must(nodeB, "start")
+	c.promote(nodeB)
+	c.expect(nodeB, "select pg_is_in_recovery()", "f")
+}
+
+func TestLock_EndsASuspendedReceiver(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	receiver, err := strconv.Atoi(c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
+	if err == nil {
+		err = syscall.Kill(receiver, syscall.SIGSTOP)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.powerOff(nodeA)
+	c.promote(nodeB)
+	c.expect(nodeB, "select pg_is_in_recovery()", "f")
+}

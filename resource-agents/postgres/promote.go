@@ -17,8 +17,14 @@ import (
 // patience is how long an old primary may need to see that it has lost its quorum, where no fencing proves that it is dead.
 const patience = 10 * time.Second
 
-// maxFailedLocks is how often a candidate tries to lock its own server, which a full or read-only disk prevents.
-const maxFailedLocks = 10
+// maxServerErrors is how often its own server may fail a candidate, as with a full disk or in a smart shutdown. Only a
+// failed promotion has that server restarted, and another one chosen.
+const maxServerErrors = 10
+
+// serverError is a failure of the candidate's own server, as opposed to one of the cluster or of another member.
+type serverError struct{ error }
+
+func (e serverError) Unwrap() error { return e.error }
 
 // promote makes this replica the primary, or has the cluster choose again.
 func promote(ctx context.Context, x *instance) error {
@@ -51,7 +57,7 @@ func (x election) elect(ctx context.Context) error {
 	x.keep()
 	defer x.part()
 	var unreachable []string
-	failedLocks := 0
+	serverErrors := 0
 	arbiter := arbitration.New(patience)
 	why := "the cluster does not answer"
 	for {
@@ -94,9 +100,7 @@ func (x election) elect(ctx context.Context) error {
 				case arbitration.Lock:
 					_, err = x.lock(ctx, c.record, in.Members)
 					if acted = err == nil; !acted {
-						if failedLocks++; failedLocks == maxFailedLocks {
-							return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
-						}
+						err = serverError{err}
 					}
 				case arbitration.Fetch:
 					err = x.fetchWAL(ctx, c.record, in.Members, o.From)
@@ -122,6 +126,11 @@ func (x election) elect(ctx context.Context) error {
 		if err != nil {
 			if why = err.Error(); x.process().postmaster() == 0 && !x.lifecycle().isParked() {
 				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s is not running", x.name())
+			}
+		}
+		if errors.As(err, new(serverError)) {
+			if serverErrors++; serverErrors == maxServerErrors {
+				return ocf.Errorf(ocf.ErrGeneric, "not promoted: %s keeps failing: %s", x.name(), describeRefusal(err))
 			}
 		}
 		if !acted {
@@ -164,7 +173,12 @@ func (x election) seen(ctx context.Context) (c configuration, in arbitration.Inp
 	err = together(
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err },
-		func() (err error) { f, err = x.engine.facts(ctx); return err },
+		func() (err error) {
+			if f, err = x.engine.facts(ctx); err != nil {
+				return serverError{err}
+			}
+			return nil
+		},
 		func() error { return x.peers().loadReports(ctx) },
 		func() (err error) { here, quorate, err = x.stack.members(ctx); return err })
 	if err != nil {

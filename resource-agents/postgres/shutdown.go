@@ -50,6 +50,12 @@ func (s shutdown) signal() syscall.Signal {
 	return syscall.SIGINT
 }
 
+// terminateProcess asks a process of the server to exit, also one that is suspended.
+func terminateProcess(pid int) {
+	_ = syscall.Kill(pid, syscall.SIGTERM)
+	_ = syscall.Kill(pid, syscall.SIGCONT)
+}
+
 // walSenders returns the titles of the WAL senders, which show how much they have sent, and the pids of those that do
 // not stream to a physical replica.
 func walSenders(list []proc.Process) (titles string, consumers []int) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -70,7 +69,7 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 		case err != nil:
 			return f, err
 		case f.receiver != 0 && time.Since(since) > time.Second/2: // it may be waiting for a server that does not answer
-			_ = syscall.Kill(f.receiver, syscall.SIGTERM)
+			terminateProcess(f.receiver)
 		case f.receiver != 0 || f.source != "":
 		case f.whole || x.restorer().isRestoring(): // a restoring server is not counted, so nobody waits for it
 			x.restorer().closeArchive()
