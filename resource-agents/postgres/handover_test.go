@@ -118,6 +118,13 @@ func TestPromote_FailsIfItsServerKeepsRefusing(t *testing.T) {
 		return refusal(err) == notNow
 	})
 	wantText(t, "the promotion", fmt.Sprint(c.try(nodeB, "promote")), "not promoted: PostgreSQL keeps failing")
+	c.meta["notify_type"], c.meta["notify_operation"], c.meta["timeout"] = "post", "promote", "3600000"
+	if err := c.call(nodeB, "notify", func(ctx context.Context, x *instance) error {
+		wantText(t, "the notification", fmt.Sprint(notify(ctx, x)), "the database system is shutting down")
+		return ctx.Err()
+	}); err != nil {
+		t.Errorf("the notification has waited for the server: %v", err)
+	}
 	if _, err := query(t.Context(), client, "select 1"); err != nil {
 		t.Fatalf("the shutdown has ended by itself: %v", err)
 	}

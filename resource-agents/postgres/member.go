@@ -43,11 +43,16 @@ type facts struct {
 const retryWindow = time.Second
 
 // awake returns the server's facts. One failed query does not show a failed server: a disk may be busy, or the session
-// may have been terminated. A recovery from the crash of a backend gets half of the timeout.
+// may have been terminated. A recovery from the crash of a backend gets half of the timeout, except in a notification:
+// that reports no failure, and delays the server's restart.
 func (x supervisor) awake(ctx context.Context) (facts, error) {
+	limit := x.call.Timeout() / 2
+	if x.call.Action == "notify" {
+		limit = retryWindow
+	}
 	for since, isFirst := time.Now(), true; ; isFirst = false {
 		f, err := x.engine.facts(ctx)
-		if err == nil || classifyRefusal(err) != "" || time.Since(since) > x.call.Timeout()/2 {
+		if err == nil || classifyRefusal(err) != "" || time.Since(since) > limit {
 			return f, err
 		}
 		mayPass := refusal(err) == notNow || time.Since(since) < retryWindow && x.process().postmaster() != 0
