@@ -88,7 +88,7 @@ func (m *Machine) addNewMembers(now time.Time, old api.View) {
 			m.add(now, x)
 		} else {
 			known.Member = x // a corosyncd that has restarted within the token is still the same member
-			if known.phase == joining && m.hasResumed(old, x.ID) {
+			if known.phase == joining && hasResumed(old, m.c.View, x.ID) {
 				known.since = now // its crmd could not answer so far
 			}
 		}
@@ -97,8 +97,8 @@ func (m *Machine) addNewMembers(now time.Time, old api.View) {
 
 // hasResumed reports whether a member is back from a pause. A few missed heartbeats do not count: on a lossy network,
 // a dead crmd would never time out.
-func (m *Machine) hasResumed(old api.View, id api.NodeID) bool {
-	return slices.ContainsFunc(m.c.View.Pauses, func(p api.Pause) bool {
+func hasResumed(old, current api.View, id api.NodeID) bool {
+	return slices.ContainsFunc(current.Pauses, func(p api.Pause) bool {
 		return p.ID == id && !slices.Contains(old.Pauses, p)
 	})
 }
