@@ -122,6 +122,10 @@ node n2 is in standby because a resource with on-fail=standby failed there
 		"no instance that wants to be promoted": {replicas + running, `
 cl has no promoted instance: n1: ` + unwilling + `; n2: ` + unwilling + `
     hcs explain cl`},
+		"a database without a primary": {strings.Replace(replicas, "<stateful",
+			`<primitive class="ocf" provider="holdfast" type="postgres"`, 1) + running, `
+cl has no promoted instance: n1: ` + unwilling + `; n2: ` + unwilling + `
+    hcs explain cl; for the state of its servers: hcs database status A`},
 		"a ticket for the promoted role": {replicas + "-- constraints --\n<rsc_ticket id=\"t\" rsc=\"cl\" rsc-role=\"Promoted\" ticket=\"berlin\"/>\n" + running + wishes, `
 cl has no promoted instance: ticket berlin is not granted
     if no other site has the ticket: crm_ticket --ticket berlin --grant --force`},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/clusterfile/agent"
 	"github.com/holdfast-ha/holdfast/sched/account"
 )
 
@@ -65,8 +66,19 @@ func (c *checker) unpromoted() {
 		case account.Waiting:
 			way = c.first(x)
 		}
+		if db := c.findDatabase(x.Resource); db != "" { // only its agent knows why it refuses
+			way += "; for the state of its servers: hcs database status " + db
+		}
 		c.add(Bad, way, "%s has no promoted instance: %s", x.Resource, x.Why)
 	}
+}
+
+// findDatabase returns the replicated database in a clone, "" if there is none.
+func (c *checker) findDatabase(clone string) string {
+	if r := c.Cluster.Find(clone); r != nil && len(r.Members) > 0 && r.Members[0].Agent == agent.Server.String() {
+		return r.Members[0].ID
+	}
+	return ""
 }
 
 // alone is about one resource.
