@@ -345,7 +345,7 @@ func notify(ctx context.Context, x *instance) error {
 		}
 	}
 	if m := x.resyncer().mending(); m != nil {
-		if m.PID == 0 && !m.Replays && after && !x.resyncer().hasLateVolume(m) {
+		if m.PID == 0 && !m.Replays && after && !x.resyncer().isDataBack(m) && !x.resyncer().hasLateFiles(m) {
 			return x.resyncer().supply(ctx)
 		}
 		return nil

@@ -27,6 +27,8 @@ type mending struct {
 	Failure string
 	// Device is the file system that held the data directory when the wait for a primary began.
 	Device uint64
+	// EmptySince is when that wait began, in nanoseconds, if the directory had no database then.
+	EmptySince int64
 	// Replays is set while the server has started and lets nobody in yet. Read and Busy are of a recovery.
 	Replays bool
 	Read    uint64
@@ -59,24 +61,6 @@ func (x resyncer) write(m mending) error {
 	return atomicfile.Replace(x.mendingFile(), raw, 0o600)
 }
 
-// await remembers that the database has to be copied when there is a primary.
-func (x resyncer) await() error { return x.write(mending{Device: findDevice(x.data)}) }
-
-// hasLateVolume reports whether a volume has been mounted during the wait for a primary. Files that appear without a
-// mount do not count, because a restore may be half done.
-func (x resyncer) hasLateVolume(m *mending) bool {
-	return m.Device != 0 && m.Device != findDevice(x.data)
-}
-
-// findDevice returns the file system of a path, or of its nearest parent that exists.
-func findDevice(path string) uint64 {
-	var s syscall.Stat_t
-	for syscall.Stat(path, &s) != nil && path != filepath.Dir(path) {
-		path = filepath.Dir(path)
-	}
-	return s.Dev
-}
-
 // state is the result of a monitor while a database is mended.
 func (m *mending) state(ctx context.Context, x *instance) error {
 	switch {
@@ -85,10 +69,13 @@ func (m *mending) state(ctx context.Context, x *instance) error {
 		return ocf.Errorf(ocf.ErrGeneric, "%s", m.Failure)
 	case m.Replays:
 		return m.replayed(ctx, x)
-	case x.resyncer().hasLateVolume(m):
-		x.call.Logf("a volume was mounted for %s; repeating the start", x.data)
+	case x.resyncer().isDataBack(m):
+		x.call.Logf("%s was mounted or moved into place; repeating the start", x.data)
 		x.resyncer().stopMending()
 		return start(ctx, x)
+	case x.resyncer().hasLateFiles(m):
+		return ocf.Errorf(ocf.Degraded, "its data directory has new files; when they are complete: "+
+			"crm_resource --restart -r %s -N %s", x.rsc, x.node)
 	case m.PID == 0:
 		if err := x.resyncer().supply(ctx); err != nil {
 			x.call.Logf("%v", err)

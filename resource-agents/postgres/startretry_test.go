@@ -75,7 +75,7 @@ func TestMonitor_StartsADatabaseThatWasMountedLate(t *testing.T) {
 	version := c.data(nodeA) + "/PG_VERSION"
 	c.run("mv", version, version+".away")
 	c.must(nodeA, "start")
-	c.run("mv", version+".away", version)
+	c.run("cp", "-p", version+".away", version)
 	if c.must(nodeA, "monitor"); exists(c.data(nodeA) + "/postmaster.pid") {
 		t.Fatal("started a server on files that may be half restored")
 	}
@@ -88,6 +88,37 @@ func TestMonitor_StartsADatabaseThatWasMountedLate(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.expect(nodeA, "select pg_is_in_recovery()", "t")
+}
+
+func TestMonitor_StartsADatabaseThatWasMovedBack(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	if birthTime(c.data(nodeB)) == 0 {
+		t.Skip("the file system has no birth times")
+	}
+	c.ask(nodeA, "insert into t values (1)")
+	c.powerOff(nodeA)
+	c.must(nodeB, "stop")
+	c.run("mv", c.data(nodeB), c.data(nodeB)+".old")
+	c.must(nodeB, "start")
+	c.run("mv", "-T", c.data(nodeB)+".old", c.data(nodeB))
+	c.must(nodeB, "monitor")
+	c.promote(nodeB)
+	c.expect(nodeB, "select count(*) from t", "1")
+}
+
+func TestMonitor_OverwritesNoFilesThatWereRestoredDuringTheWait(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.must(nodeB, "stop")
+	c.run("mv", c.data(nodeB), c.data(nodeB)+".old")
+	c.must(nodeB, "start")
+	c.run("cp", "-aT", c.data(nodeB)+".old", c.data(nodeB))
+	c.notifyPromotion("post", nodeA)
+	wantText(t, "the monitor", c.must(nodeB, "monitor"), "crm_resource --restart")
+	c.run("diff", "-r", c.data(nodeB)+".old", c.data(nodeB))
+
+	c.must(nodeB, "stop")
+	c.must(nodeB, "start")
+	c.awaitMembers(nodeA, nodeB)
 }
 
 func TestRunningServer_OutlivesItsUserAndPrograms(t *testing.T) {
