@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -75,6 +76,25 @@ const diskGrace = 3 * time.Second
 // timeout would get the node fenced.
 func (x diskWatch) isHung() bool { return x.unanswered() >= diskGrace || x.hangs() }
 
+// runUntil tests the disks while an action runs, and cancels it when isHung says so.
+func (x diskWatch) runUntil(ctx context.Context, isHung func() bool, action func(context.Context, *instance) error,
+) (hasHung bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		for !hasHung && pause(ctx, time.Second/2) == nil {
+			if hasHung = isHung(); !hasHung && x.waits() {
+				x.suspectDisks()
+			}
+		}
+	})
+	err = action(ctx, x.instance)
+	cancel()
+	watcher.Wait()
+	return hasHung, err
+}
+
 // testDisks waits for a test write if there is a sign of a hung disk. That includes another member's: the storage may
 // be shared, and an idle server would not notice.
 func (x diskWatch) testDisks(ctx context.Context, o observation) {
@@ -99,7 +119,8 @@ func (x supervisor) attendHungDisk(ctx context.Context, o observation) error {
 	h, hasTimedOut := x.reports[x.node], x.diskWatch().hangs()
 	h.Disk, h.Alarms = arbitration.DiskHung, []string{alarm}
 	switch {
-	case hasTimedOut && o.clusterErr == nil && x.snapshot(o.config, o.members).WouldFenceHelp(x.node):
+	case hasTimedOut && x.call.Action != "notify" && o.clusterErr == nil && // the cluster ignores a failed notification
+		x.snapshot(o.config, o.members).WouldFenceHelp(x.node):
 		return ocf.Errorf(ocf.ErrGeneric, "%s", alarm)
 	case !x.isPostgres(): // it publishes no reports
 		return degraded(!x.engine.standby(), h.Alarms)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -90,4 +91,26 @@ func TestMonitor_TheDiskDoesNotAnswer(t *testing.T) {
 		}
 		return os.Remove(x.file("postmaster.pid")) // a killed server leaves it
 	})
+}
+
+// The lock of a replica waits for its disk, and no monitor runs during a notification.
+func TestNotify_EndsWhenTheDiskHangs(t *testing.T) {
+	defer func(d time.Duration) { connecting = d }(connecting)
+	c := newCluster(t, "", nodeA, nodeB)
+	c.powerOff(nodeA)
+	postmaster := c.process(nodeB).postmaster()
+	if err := syscall.Kill(postmaster, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Kill(postmaster, syscall.SIGCONT) }()
+	connecting, c.params["disk_timeout"] = time.Hour, "4s"
+	maps.Copy(c.meta, map[string]string{"notify_type": "pre", "notify_operation": "promote",
+		"notify_promote_uname": nodeB})
+	err := c.call(nodeB, "notify", func(ctx context.Context, x *instance) error {
+		postgreSQL{x}.stuck(t, 0)
+		return errors.Join(notify(ctx, x), ctx.Err())
+	})
+	if disk := c.health(nodeB).Disk; err != nil || disk != arbitration.DiskHung || c.score(nodeB) != 0 {
+		t.Errorf("the notification: %v; the disk is %q, the score %d", err, disk, c.score(nodeB))
+	}
 }

@@ -1,0 +1,92 @@
+package postgres
+
+import (
+	"context"
+	"strings"
+)
+
+// notify runs before and after the instances change. No monitor runs meanwhile, so it watches the disk by itself.
+func notify(ctx context.Context, x *instance) error {
+	if x.diskWatch().isHung() {
+		return nil
+	}
+	isHung := x.diskWatch().isHung
+	if x.call.Meta("notify_type") == "pre" { // no monitor repeats a lock, so a slow disk gets all of disk_timeout
+		isHung = x.diskWatch().hangs
+	}
+	hasHung, err := x.diskWatch().runUntil(ctx, isHung, handleNotification)
+	if !hasHung || x.resyncer().mending() != nil || x.lifecycle().resting() {
+		return err
+	}
+	// The new score has the cluster choose again before it promotes this server.
+	if err := x.supervisor().attend(ctx); !isWorking(err) {
+		return err
+	}
+	return nil
+}
+
+// handleNotification does nothing that is not needed at that moment, because the cluster waits for it.
+func handleNotification(ctx context.Context, x *instance) error {
+	after, what := x.call.Meta("notify_type") == "post", x.call.Meta("notify_operation")
+	next := strings.TrimSpace(x.call.Meta("notify_promote_uname"))
+	demoted := strings.TrimSpace(x.call.Meta("notify_demote_uname"))
+	early := next == x.node && (what == "demote" || demoted == "") // a lost primary is demoted and stopped
+	// After a planned stop of the primary, replicas at other sites need not wait any longer.
+	vacant := after && next == "" && x.call.Duration("site_wait") > 0
+	switch {
+	case !after && what == "start" && x.isPostgres() && x.process().postmaster() != 0 && !x.engine.standby():
+		x.pg().terminateSenders(ctx, strings.Fields(x.call.Meta("notify_start_uname")))
+		return nil
+	case !after && what != "promote" && !early, after && what == "demote" && !vacant:
+		return nil
+	case x.lifecycle().resting():
+		// A parked server may have WAL that the next primary has to fetch.
+		if what != "promote" || !after && (!x.lifecycle().isParked() || next == x.node) {
+			return nil
+		}
+		if err := x.lifecycle().wake(ctx); err != nil {
+			return err
+		}
+	}
+	if m := x.resyncer().mending(); m != nil {
+		if m.PID == 0 && !m.Replays && after && !x.resyncer().isDataBack(m) && !x.resyncer().hasLateFiles(m) {
+			return x.resyncer().supply(ctx)
+		}
+		return nil
+	}
+	if x.process().postmaster() == 0 {
+		if !after && what == "promote" && len(x.process().left()) == 0 { // the candidate would wait for its lock
+			x.lifecycle().publishStopped(ctx)
+		}
+		return nil
+	}
+	if !after {
+		switch {
+		case !x.engine.standby():
+			return nil
+		case what != "promote":
+			return x.election().expect(ctx)
+		}
+		// Everybody who can be reached is locked before one is promoted.
+		return x.election().lockNow(ctx, next)
+	}
+	if what == "stop" && x.engine.standby() && !vacant {
+		return nil // only the primary has to count the others anew
+	}
+	if err := x.supervisor().attend(ctx); !isWorking(err) {
+		return err
+	}
+	return nil
+}
+
+// expect prepares the next primary for the other replicas, which stream from it as soon as they are locked.
+func (x election) expect(ctx context.Context) error {
+	all, err := x.peers().members(ctx)
+	if err == nil {
+		err = x.engine.admit(ctx, others(all, x.node))
+	}
+	if err != nil {
+		x.call.Logf("%v", err) // they wait for the slots until it is promoted
+	}
+	return nil
+}
