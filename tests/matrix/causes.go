@@ -32,7 +32,7 @@ var causes = []struct{ prefix, names string }{
 	{"partition", "heartbeat.network isolated"},
 	{"bmc-mutual-fence", "asked"},
 	{"mutual-fence", "asked"},
-	{"stop-failure", "agent fence-required"},
+	{"stop-failure", "agent resource-failure fence-required"},
 	{"bmc-dns", "node-down"},
 	{"link", "agent"},
 	{"host-empty-agent", "asked"},
