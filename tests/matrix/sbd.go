@@ -79,12 +79,15 @@ func (r *rig) rebootResetNodes() {
 	}
 }
 
-// expireWatchdog resets a node that is still paused after the watchdog's timeout, as the hardware would.
+// expireWatchdog resets a node that stays paused for the watchdog's timeout, as the hardware would.
 func (r *rig) expireWatchdog(n *lab.Node) {
 	boot := n.Boot()
-	if r.idle(watchdogTimeout) && r.paused.has(n) && n.Boot() == boot {
-		r.switchPower(n, false, "its watchdog")
+	for end := r.readClock() + watchdogTimeout; r.readClock() < end; {
+		if !r.idle(50*time.Millisecond) || !r.paused.has(n) || n.Boot() != boot {
+			return
+		}
 	}
+	r.switchPower(n, false, "its watchdog")
 }
 
 // expectSelfFencing tells the judge that no partition has quorum. Diskless sbd then resets every node.
