@@ -27,7 +27,8 @@ func (s Snapshot) WouldFenceHelp(node string) bool {
 	if node == s.Record.Primary {
 		return s.Fencing && !s.Paused && Awaited(s.Record, survivors) == nil
 	}
-	// The primary removes such a replica from the quorum if it may. Otherwise a reboot may repair the disk.
-	isNeeded := slices.Contains(s.Record.Members, node) && working < s.Record.Copies
+	// The primary removes such a replica from the quorum if it may. Otherwise a reboot may repair the disk, but the
+	// last server's node may be the last one of the cluster.
+	isNeeded := slices.Contains(s.Record.Members, node) && working > 0 && working < s.Record.Copies
 	return s.Fencing && isNeeded && s.Health[s.Record.Primary].Disk == ""
 }

@@ -36,6 +36,7 @@ func TestWouldFenceHelp(t *testing.T) {
 		"a replica outside the quorum":      {two, "n2", func(s *Snapshot) { s.Record.Rule = Rule{1, two[:1]} }, false},
 		"a replica whose primary hangs too": {two, "n2", hang("n1"), false},
 		"a replica that a failover needs":   {three, "n2", func(s *Snapshot) { s.Members = s.Members[1:] }, true},
+		"the last replica":                  {two, "n2", func(s *Snapshot) { s.Members = s.Members[1:] }, false},
 	} {
 		s := newStallSnapshot(c.nodes...)
 		if c.change(&s); s.WouldFenceHelp(c.hung) != c.want {
