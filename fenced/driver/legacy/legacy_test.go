@@ -218,3 +218,18 @@ func TestRun_ReplacesSecrets(t *testing.T) {
 		t.Errorf("a secret that does not match its checksum was used: %+v", r)
 	}
 }
+
+func TestRun_TellsOffFromACrash(t *testing.T) {
+	for script, mayHaveCrashed := range map[string]bool{
+		"exit 2": false,
+		"echo DeprecationWarning >&2; echo Status: OFF; exit 2": false,
+		"echo fatal error: newosproc >&2; exit 2":               true,
+		"if then": true, // a syntax error
+	} {
+		d := start(t)
+		write(t, d, "fence_t", script)
+		if r := d.Run(t.Context(), call("status")); r.RC != 2 || r.MayHaveCrashed != mayHaveCrashed {
+			t.Errorf("%q: got %+v", script, r)
+		}
+	}
+}

@@ -69,8 +69,8 @@ func result(call device.Call, x ocfexec.Exit) device.Result {
 		return failed(lrm.NotSupported, "%s", why)
 	case strings.HasPrefix(call.Action, device.Status):
 		r.RC, r.Reason = x.Code, why
-		if r.RC == 2 {
-			r.Reason = ""
+		if r.RC == 2 { // also the exit status of a Go program that aborts, and of a shell that cannot fork
+			r.Reason, r.MayHaveCrashed = "", why != "" && !strings.Contains(r.Output, "Status: OFF")
 		}
 		return r
 	case why == "":

@@ -87,6 +87,8 @@ type Result struct {
 	Reason string // for a person, "" on success
 	Output string
 	Errors string
+	// MayHaveCrashed marks a status of off that may be the exit status of a shell or runtime that has failed.
+	MayHaveCrashed bool
 	// Warning tells that it worked, but not all of what it needs does.
 	Warning string
 	// Observation answers Verification.Inspect. External agents give none.

@@ -154,6 +154,8 @@ func (e *Executor) endPollStep(now time.Time, j *job, r Result) {
 	switch {
 	case isOwnOutlet && r.isOff():
 		r = Result{Status: lrm.Error, Reason: "it reads off for " + e.local + ", which is running"}
+	case r.MayHaveCrashed: // unlike a read-back, a poll has no successful off to support it
+		r = Result{Status: lrm.Error, Reason: "its agent has exited with status 2 and an error", Errors: r.Errors}
 	case !j.withdrawn && j.at+1 < len(j.steps) && (isOwnOutlet || r.isOff()):
 		j.at++
 		e.call(now, j)

@@ -15,8 +15,10 @@ type powerRig struct {
 	*Executor
 	now   time.Time
 	isOff map[string]bool // by "device target"
-	calls []string
-	down  []string
+	// crashes makes each reading of off the exit of a crashed agent.
+	crashes bool
+	calls   []string
+	down    []string
 }
 
 // newPowerRig has one device for each agent, named d1, d2 and so on. They have read on for n2.
@@ -47,7 +49,7 @@ func (r *powerRig) give(in Input) {
 			r.calls = append(r.calls, o.Device+" "+o.Action+" "+o.Target)
 			result := Result{Status: lrm.Done}
 			if o.Action == Status && r.isOff[o.Device+" "+o.Target] {
-				result.RC = 2
+				result.RC, result.MayHaveCrashed = 2, r.crashes
 			}
 			r.give(Returned{Call: o.ID, Result: result})
 		case Down:
@@ -67,6 +69,19 @@ func (r *powerRig) wait(d time.Duration) {
 		r.give(Wake{})
 	}
 	r.now = end
+}
+
+func TestWatch_TakesNoCrashForEvidence(t *testing.T) {
+	r := newPowerRig("n2", "fence_x")
+	r.isOff["d1 n2"], r.crashes = true, true
+	r.suspect(1)
+	if r.wait(3 * time.Second); len(r.down) > 0 {
+		t.Fatalf("a crashed agent has given evidence: %q", r.down)
+	}
+	r.crashes = false
+	if r.wait(3 * time.Second); len(r.down) != 1 {
+		t.Errorf("the polls have not continued: %q", r.calls)
+	}
 }
 
 func TestWatch_FindsEvidence(t *testing.T) {
