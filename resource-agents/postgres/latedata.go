@@ -7,14 +7,14 @@ import (
 )
 
 // A database can appear in an empty data directory while the agent waits for a primary. One that is older than the wait
-// has been mounted or moved there, and is started. Newer files may be an unfinished restore, so they are neither started
-// nor overwritten.
+// has been mounted or moved there, and is started. Newer files may be an unfinished restore, so they are neither
+// started nor overwritten.
 
 // await remembers that the database has to be copied when there is a primary.
 func (x resyncer) await() error {
 	m := mending{Device: findDevice(x.data)}
 	if x.dir().empty() {
-		m.EmptySince = time.Now().UnixNano()
+		m.EmptySince = monotonic()
 	}
 	return x.write(m)
 }
@@ -29,7 +29,7 @@ const birthTimeLag = 20 * time.Millisecond
 func (x resyncer) isDataBack(m *mending) bool {
 	birth := birthTime(x.file("PG_VERSION"))
 	return m.Device != 0 && m.Device != findDevice(x.data) ||
-		x.hasLateFiles(m) && birth != 0 && birth+int64(birthTimeLag) < m.EmptySince
+		x.hasLateFiles(m) && birth != 0 && time.Since(time.Unix(0, birth)) > monotonic()-m.EmptySince+birthTimeLag
 }
 
 // findDevice returns the file system of a path, or of its nearest parent that exists.

@@ -27,8 +27,8 @@ type mending struct {
 	Failure string
 	// Device is the file system that held the data directory when the wait for a primary began.
 	Device uint64
-	// EmptySince is when that wait began, in nanoseconds, if the directory had no database then.
-	EmptySince int64
+	// EmptySince is when that wait began on the monotonic clock, if the directory had no database then.
+	EmptySince time.Duration
 	// Replays is set while the server has started and lets nobody in yet. Read and Busy are of a recovery.
 	Replays bool
 	Read    uint64
