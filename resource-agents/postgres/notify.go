@@ -15,14 +15,13 @@ func notify(ctx context.Context, x *instance) error {
 		isHung = x.diskWatch().hangs
 	}
 	hasHung, err := x.diskWatch().runUntil(ctx, isHung, handleNotification)
-	if !hasHung || x.resyncer().mending() != nil || x.lifecycle().resting() {
-		return err
+	if hasHung && x.resyncer().mending() == nil && !x.lifecycle().resting() {
+		err = x.supervisor().attend(ctx) // reports the disk and withdraws a replica's score, so it is not promoted
 	}
-	// The new score has the cluster choose again before it promotes this server.
-	if err := x.supervisor().attend(ctx); !isWorking(err) {
-		return err
+	if isWorking(err) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // handleNotification does nothing that is not needed at that moment, because the cluster waits for it.
@@ -67,16 +66,13 @@ func handleNotification(ctx context.Context, x *instance) error {
 		case what != "promote":
 			return x.election().expect(ctx)
 		}
-		// Everybody who can be reached is locked before one is promoted.
+		// Every reachable replica is locked before a promotion.
 		return x.election().lockNow(ctx, next)
 	}
 	if what == "stop" && x.engine.standby() && !vacant {
-		return nil // only the primary has to count the others anew
+		return nil // only the primary has to update its synchronous standby quorum
 	}
-	if err := x.supervisor().attend(ctx); !isWorking(err) {
-		return err
-	}
-	return nil
+	return x.supervisor().attend(ctx)
 }
 
 // expect prepares the next primary for the other replicas, which stream from it as soon as they are locked.
