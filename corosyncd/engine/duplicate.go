@@ -47,8 +47,6 @@ func (e *Engine) admitIncarnation(now time.Time, p *peer, in *Packet) bool {
 		return false
 	case b.Flags&frame.Duplicate != 0 && now.Sub(e.start) < e.cfg.Timing.Token:
 		return false // this node has just started, and has yet to hear the incumbent
-	case b.Boot != 0 && s.boot != 0 && e.awaitsDeparture(now, e.member.Index(in.Sender)):
-		return false
 	}
 	s.candidate = 0
 	return true

@@ -139,19 +139,6 @@ func (e *Engine) learnEvidence(now time.Time, from int, b *frame.Heartbeat) {
 	}
 }
 
-// awaitsDeparture takes a new boot as evidence about a member that has been silent for a token. The new incarnation
-// is admitted once the old one has left the view, so that its resources are recovered like those of any lost node.
-func (e *Engine) awaitsDeparture(now time.Time, i int) bool {
-	id := e.cfg.Nodes[i].ID
-	if e.suspicion.grace == 0 || !e.member.View().Has(i) || now.Sub(e.detector.LastHeard(id)) < e.cfg.Timing.Token {
-		return false
-	}
-	if !e.detector.Silent(id) {
-		e.takeEvidence(now, i, evidence{"its machine has booted again", api.LossReportedDown, true})
-	}
-	return e.member.View().Has(i)
-}
-
 // fewSuspects is the most suspects that are polled from the start.
 const fewSuspects = 6
 

@@ -1,7 +1,6 @@
 package simnet
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -71,18 +70,26 @@ func TestSuspicion_EvidenceAboutAnEarlierSilenceIsIgnored(t *testing.T) {
 	}
 }
 
-func TestSuspicion_ANewBootOrAFenceEndsTheWait(t *testing.T) {
+// A departure would have the DC fence the machine that has just booted.
+func TestSuspicion_ANewBootReplacesTheSuspect(t *testing.T) {
 	w := formedWithGrace(t, 3)
-	reason := ""
-	w.Published = func(*Node) { reason += departure(w.Nodes[0], 3).Reason + departure(w.Nodes[1], 3).Reason }
+	old := *w.Nodes[0].View.Member(3)
+	w.Published = func(n *Node) {
+		if len(n.View.Departed)+len(n.View.Pauses) > 0 {
+			t.Errorf("node %d has the departures %+v and the pauses %+v", n.View.Local, n.View.Departed, n.View.Pauses)
+		}
+	}
 	w.Nodes[2].Crash()
 	w.Run(3 * time.Second)
 	w.Nodes[2].Start()
 	within(t, w, time.Second, "the return", func() bool { return w.Agreed(0, 1, 2) })
-	if !strings.Contains(reason, "its machine has booted again") {
-		t.Errorf("the old incarnation departed with %q", reason)
+	if x := w.Nodes[0].View.Member(3); x.Incarnation == old.Incarnation || x.Boot == old.Boot {
+		t.Errorf("n3 was %+v, and is %+v", old, x)
 	}
+}
 
+func TestSuspicion_AFenceEndsTheWait(t *testing.T) {
+	w := formedWithGrace(t, 3)
 	w.Nodes[0].Do(engine.Fenced{ID: 3, Incarnation: w.Nodes[0].View.Member(3).Incarnation})
 	w.Run(time.Second) // as after the removal of its SCSI key
 	w.Nodes[2].Crash()
