@@ -65,7 +65,7 @@ type operation struct {
 	rejected  []api.FenceDeviceRef // reported a success that did not stop the target
 	effect    api.FenceEffect
 
-	// wasLost and hasRejoined record that the target's incarnation has been missing from the view, and back in it since.
+	// wasLost records that the target has been missing from the view, and hasRejoined that its incarnation came back.
 	wasLost, hasRejoined bool
 	// lackedQuorum records that this node has been without quorum during the operation.
 	lackedQuorum bool

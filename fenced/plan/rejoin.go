@@ -7,20 +7,20 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 )
 
-// trackTarget notes whether the incarnation that an operation is to end has left the view and returned.
+// trackTarget notes whether an operation's target has left the view, and has returned in the same incarnation.
 func (f *Fencer) trackTarget(op *operation) {
 	if f.view == nil || op.req.Action == actionOn {
 		return
 	}
-	isMember := f.targetIsMember(op)
-	op.hasRejoined = op.hasRejoined || op.wasLost && isMember
-	op.wasLost = op.wasLost || !isMember
+	op.hasRejoined = op.hasRejoined || op.wasLost && f.targetIsMember(op)
+	op.wasLost = op.wasLost || !f.isMember(op.req.Target)
 }
 
-// cancelIfRejoined ends an operation whose lost target is a member again, unless a device has acted. A power cut that
-// follows an I/O fence is not needed for a later incarnation either.
+// cancelIfRejoined ends an operation whose target is a member again, in the same incarnation or a later one, unless a
+// device has acted. A power cut that follows an I/O fence is not needed for any member.
 func (f *Fencer) cancelIfRejoined(op *operation) bool {
-	isBack := op.hasRejoined && f.targetIsMember(op) || op.follows != "" && f.isMember(op.req.Target)
+	hasRestarted := op.req.Action != actionOn && op.incarnation != 0 && f.incarnation(op.req.Target) > op.incarnation
+	isBack := f.isMember(op.req.Target) && (op.wasLost || hasRestarted || op.follows != "")
 	if !isBack || op.cur != nil || len(op.done) > 0 {
 		return false
 	}

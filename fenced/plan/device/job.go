@@ -232,15 +232,19 @@ func (e *Executor) schedule(now time.Time) {
 	}
 }
 
-// cancelIfRejoined ends an order whose lost target is a member again, unless the device is acting or has acted.
+// cancelIfRejoined ends a fence whose target is a member again, in the same incarnation or a later one, unless the
+// device is acting or has acted.
 func (e *Executor) cancelIfRejoined(now time.Time, j *job) {
-	if j.kind != orderJob || j.incarnation == 0 || j.answered || len(e.members) == 0 {
+	if j.kind != orderJob || j.steps[0].action == On || j.answered || len(e.members) == 0 {
 		return
 	}
-	isTarget := func(m api.Member) bool { return m.Incarnation == j.incarnation && strings.EqualFold(m.Name, j.target) }
-	if !slices.ContainsFunc(e.members, isTarget) {
+	i := slices.IndexFunc(e.members, func(m api.Member) bool { return strings.EqualFold(m.Name, j.target) })
+	if i < 0 {
 		j.wasLost = true
-	} else if j.wasLost && !j.running() && j.at == 0 {
+		return
+	}
+	hasRestarted := j.incarnation != 0 && e.members[i].Incarnation > j.incarnation
+	if (j.wasLost || hasRestarted) && !j.running() && j.at == 0 {
 		e.finish(now, j, Result{Status: lrm.Cancelled, Reason: j.target + " has rejoined the cluster"})
 		j.release()
 	}
