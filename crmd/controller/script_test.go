@@ -327,7 +327,12 @@ func (w *world) view(f []string) api.View {
 			v.Members = append(v.Members, api.Member{ID: w.id(n), Name: n, Incarnation: incarnations[n], Votes: 1,
 				Boot: boot})
 		case slices.Contains(list(arg(f, "lost", "")), n):
-			v.Departed = append(v.Departed, api.Departed{ID: w.id(n), Name: n, Incarnation: incarnations[n], How: api.DepartureLost, Reason: "silent"})
+			lost := api.Departed{ID: w.id(n), Name: n, Incarnation: incarnations[n], How: api.DepartureLost,
+				Reason: "silent"}
+			if silence, err := time.ParseDuration(arg(f, "silent", "")); err == nil {
+				lost.LastHeard = w.now.Add(-silence).UnixMilli()
+			}
+			v.Departed = append(v.Departed, lost)
 		case slices.Contains(list(arg(f, "left", "")), n):
 			v.Departed = append(v.Departed, api.Departed{ID: w.id(n), Name: n, Incarnation: incarnations[n], How: api.DepartureLeft, Reason: "said goodbye"})
 		}

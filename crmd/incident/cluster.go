@@ -127,7 +127,7 @@ func (m *Machine) fenceAsked(now time.Time, ev FenceAsked) {
 	r := m.fenceRecord(now, ev.Target, why, ev.Code)
 	text := ev.Action + ": " + ev.Reason
 	if ev.Delay > 0 {
-		text += fmt.Sprintf(", after a fence-race delay of %d ms", ev.Delay.Milliseconds())
+		text += ", after " + ev.DescribeDelay()
 	}
 	m.action(now, r, api.IncidentAction{At: now.UnixMilli(), Kind: "fence", Subject: ev.Target, Node: m.node, Text: text, Key: "fence " + ev.Target})
 	if r.State == api.IncidentBlocked {

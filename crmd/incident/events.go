@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -54,8 +55,18 @@ type Quorum struct {
 type FenceAsked struct {
 	Target, Action, Reason string
 	Delay                  time.Duration
+	// IsBootDelay is set if Delay lets a rebooting target return. Otherwise it is a fence-race delay.
+	IsBootDelay bool
 	// Code is the cause where the node was not lost, "" if it is unknown.
 	Code api.EvidenceCode
+}
+
+// DescribeDelay names the delay and its length.
+func (f FenceAsked) DescribeDelay() string {
+	if f.IsBootDelay {
+		return fmt.Sprintf("a delay of %d ms in which it may finish booting", f.Delay.Milliseconds())
+	}
+	return fmt.Sprintf("a fence-race delay of %d ms", f.Delay.Milliseconds())
 }
 
 // FenceEnded is the outcome of a fencing. Next is when a failed one, the Attempt-th, is tried again.

@@ -115,6 +115,7 @@ type Machine struct {
 	plan      Planned
 	requests  map[string]*request // by ID
 	backoffs  map[string]*backoff // by target
+	attempts  map[string]*attempt // by target
 	serial    int
 	raceRing  api.RingID
 	raceLoad  map[string]int // see losesFenceRace
@@ -124,7 +125,8 @@ type Machine struct {
 func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, members *join.Machine,
 	flights *inflight.Machine, remotes *remote.Machine, t Timeouts) *Machine {
 	return &Machine{c: c, role: role, incarnations: incarnations, members: members, flights: flights, remotes: remotes,
-		timeouts: t, requests: make(map[string]*request), backoffs: make(map[string]*backoff)}
+		timeouts: t, requests: make(map[string]*request), backoffs: make(map[string]*backoff),
+		attempts: make(map[string]*attempt)}
 }
 
 // Step takes an input and returns what follows from it.

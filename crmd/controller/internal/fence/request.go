@@ -44,19 +44,25 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 		Action: action, Incarnation: r.incarnation, Timeout: m.plan.Graph.StonithTimeoutMs, Client: m.clientName(),
 		Origin: m.c.Node, AllowSelf: len(m.members.Names()) <= 1, Reason: m.explain(r), Delay: m.delayMs(a)}
 	req.HeadStart = req.Delay > 0
+	asked := incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason, Code: m.classify(r),
+		Delay: time.Duration(req.Delay) * time.Millisecond}
 	if action == "on" {
 		req.Config = cib.VersionOf(m.c.Config).String()
+	} else {
+		if boot := m.computeBootDelay(a.Node); boot > asked.Delay {
+			req.Delay, asked.Delay, asked.IsBootDelay = boot.Milliseconds(), boot, true
+		}
+		m.attempts[a.Node] = &attempt{incarnation: r.incarnation, began: now}
 	}
 	m.requests[req.ID] = r
 	m.out.Add(inflight.Track{Action: inflight.Action{Node: a.Node, Task: a.Task, Work: transition.WorkOf(a),
 		Order: api.Order{Key: r.key}, ID: a.ID, Transition: m.c.Transition, Since: now}})
 	text := fmt.Sprintf("%s of %s requested: %s", action, a.Node, req.Reason)
-	if req.Delay > 0 {
-		text += fmt.Sprintf(" (after a fence-race delay of %d ms)", req.Delay)
+	if asked.Delay > 0 {
+		text += " (after " + asked.DescribeDelay() + ")"
 	}
 	m.out.Warnf("fence-asked", a.Node, "%s", text)
-	m.out.Record(incident.FenceAsked{Target: a.Node, Action: action, Reason: req.Reason,
-		Delay: time.Duration(req.Delay) * time.Millisecond, Code: m.classify(r)})
+	m.out.Record(asked)
 	m.out.Add(Request{req})
 }
 

@@ -26,6 +26,9 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		return
 	}
 	delete(m.requests, in.ID)
+	if last := m.attempts[r.target]; last != nil && last.incarnation == r.incarnation {
+		last.ended = now
+	}
 	action, ok := m.flights.Get(r.key), hasSucceeded(result)
 	m.out.Add(inflight.Untrack{Key: r.key})
 	switch {
@@ -37,7 +40,7 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		m.out.Notef("fence-done", r.target, "%s of %s was confirmed by %s after %d ms",
 			r.action, r.target, result.Delegate, result.Done-result.Started)
 		m.confirm(r.target, r.action, r.incarnation)
-	case r.wasAbsent && m.c.Member(r.target) != nil && !m.hasRestarted(r):
+	case r.action != "on" && m.c.Member(r.target) != nil && (r.wasAbsent || m.hasRestarted(r)):
 		m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, Reason: result.Reason, HasRejoined: true})
 		m.out.Notef("fence-obsolete", r.target, "%s of %s is no longer needed: it has rejoined", r.action, r.target)
 	default:
