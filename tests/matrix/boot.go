@@ -3,17 +3,35 @@ package matrix
 import (
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
 )
 
-// These events are blackouts after which a part of each host is ready later than the cluster stack.
+// runBootFault is the part of a node's boot that waits for delayBoot, and injects the fault of bootWithMount once.
+const runBootFault = "[ ! -e /var/boot-delay ] || sleep $(cat /var/boot-delay); " +
+	"[ ! -e /var/boot ] || { mv /var/boot /run/boot; sh /run/boot; }"
 
-// runBootFault is the part of a node's boot that injects such a fault, once.
-const runBootFault = "[ ! -e /var/boot ] || { mv /var/boot /run/boot; sh /run/boot; }"
+// delayBoot makes each node start its daemons that long after it has got power.
+func delayBoot(span time.Duration) func(*rig) {
+	return func(r *rig) {
+		for _, n := range r.nodes {
+			r.mustRun(n, fmt.Sprintf("echo %g >/var/boot-delay", span.Seconds()))
+		}
+	}
+}
 
-// bootWithMount covers a directory with an empty file system for the first 30 s.
+// bootDuringFence lets a node that was reset return after its fence has begun, and before the power switch acts.
+func bootDuringFence(r *rig) {
+	r.switchDelay = 5 * time.Second
+	for _, n := range r.nodes {
+		r.configureFenceDevice(n)
+	}
+	delayBoot(tolerance + time.Second)(r)
+}
+
+// bootWithMount is a blackout after which an empty file system covers a directory for the first 30 s.
 func bootWithMount(options, dir string) action {
 	return func(r *rig, dc *lab.Node) {
 		for _, n := range r.listRunning() {

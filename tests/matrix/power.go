@@ -72,7 +72,7 @@ func (r *rig) configureFenceDevice(n *lab.Node) {
 		card.Break(bmc.Faults{Delay: bmcLatency, Late: bmcLag, Refuses: broken, Blind: broken})
 		return
 	}
-	behaviour := power.Behaviour{KeepOff: r.unplugged.has(n)}
+	behaviour := power.Behaviour{KeepOff: r.unplugged.has(n), Delay: r.switchDelay}
 	if broken {
 		behaviour.Fail, behaviour.Verbs = "the BMC does not answer", []string{"on", "off", "reboot", "status"}
 	}

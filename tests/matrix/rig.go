@@ -51,7 +51,8 @@ type rig struct {
 	paused    nodeSet
 	departed  *nodeSet // has left in either event of an overlap; nil in other cells
 
-	brokenLink *fabric.Impairment // how the state has broken the first link, or nil
+	brokenLink  *fabric.Impairment // how the state has broken the first link, or nil
+	switchDelay time.Duration      // until the power switch acts
 
 	hasDatabase     bool
 	hasVM           bool

@@ -44,7 +44,7 @@ var checks = [...]struct {
 }{
 	Exclusive:  {"nothing ran or was promoted twice", checkExclusive},
 	Durable:    {"no change or commit was lost or diverged", checkDurable},
-	Fencing:    {"no unharmed node was fenced, nor all nodes", checkFencing},
+	Fencing:    {"no node was fenced unharmed or in a loop, nor all", checkFencing},
 	Recovery:   {"the service answers again", checkRecovery},
 	Truthful:   {"the status was not healthy in an outage", checkTruthful},
 	Recovered:  {"nothing was called recovered in an outage", checkRecovered},
@@ -116,8 +116,12 @@ func checkDurable(e Evidence) string {
 }
 
 func checkFencing(e Evidence) string {
-	spared := slices.Clone(e.Nodes)
+	spared, isFencedLate := slices.Clone(e.Nodes), map[string]bool{}
 	for _, f := range e.Fences {
+		if isFencedLate[f.Node] {
+			return fmt.Sprintf("%s was fenced again at %.1f s, after the faults had ended", f.Node, f.At.Seconds())
+		}
+		isFencedLate[f.Node] = f.At > e.FaultsEnded
 		if !slices.ContainsFunc(e.Harms, func(h NodeEvent) bool { return h.Node == f.Node && h.At <= f.At }) {
 			return fmt.Sprintf("%s was fenced unharmed at %.1f s", f.Node, f.At.Seconds())
 		}

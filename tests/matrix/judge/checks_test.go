@@ -65,6 +65,10 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 		{"no node online", Durable, func(e *Evidence) { e.Configurations = nil }},
 		{"wrong node fenced", Fencing, func(e *Evidence) { e.Fences[0].Node = "n1" }},
 		{"fenced before the harm", Fencing, func(e *Evidence) { e.Fences[0].At = 9 * s }},
+		{"fence loop", Fencing, func(e *Evidence) { e.Fences = append(e.Fences, NodeEvent{35 * s, "n2"}) }},
+		{"fenced during the fault too", none, func(e *Evidence) {
+			e.Fences = append([]NodeEvent{{18 * s, "n2"}}, e.Fences...)
+		}},
 		{"all nodes fenced", Fencing, func(e *Evidence) {
 			e.Harms, e.Fences = append(e.Harms, NodeEvent{10 * s, "n1"}), append(e.Fences, NodeEvent{29 * s, "n1"})
 		}},
