@@ -113,6 +113,8 @@ type FenceEffect struct {
 	Silenced bool             `json:"silenced,omitempty"`
 	// Survived are the devices after whose report the target kept running.
 	Survived []FenceDeviceRef `json:"survived,omitempty"`
+	// Overlapped is a later incarnation that has joined while a power device was acting, and was probably reset too.
+	Overlapped Incarnation `json:"overlapped,omitempty" older:"omit"`
 }
 
 // FenceDeviceRef is a device with the configuration that it had.

@@ -190,10 +190,14 @@ func (w *world) verb(f []string) []Output {
 		w.runs++
 		history := cibxml.New("lrm_resource", "id", f[2], "class", "ocf", "provider", "pacemaker", "type", "Dummy")
 		return w.m.Step(w.now, NodeReported{api.Updates{Node: f[1], Session: "s1", Mode: "negligible", Updates: []api.NodeUpdate{{Seq: uint64(w.runs), Rsc: f[2], XML: history.Compact()}}}})
-	case "fence-done": // fence-done TARGET ok|REASON [incarnation=N, when it is not the last request]
+	case "fence-done": // fence-done TARGET ok|REASON [incarnation=N, when it is not the last request] [overlapped=N took=D]
 		r := api.FenceResult{Delegate: "n2", Action: "reboot", Reason: strings.Join(f[2:], " ")}
 		if f[2] != "ok" {
 			r.Status, r.RC = int(lrm.Timeout), 1
+		}
+		if later, err := strconv.ParseUint(arg(f, "overlapped", ""), 10, 64); err == nil {
+			took, _ := time.ParseDuration(arg(f, "took", ""))
+			r.Effect, r.Done = &api.FenceEffect{Overlapped: api.Incarnation(later)}, took.Milliseconds()
 		}
 		return w.m.Step(w.now, FenceDone{ID: w.keys["fence "+f[1]+arg(f, "incarnation", "")], Result: r})
 	case "history": // history TARGET incarnation=N [action=on]: an entry that fenced had while nobody listened
@@ -301,43 +305,6 @@ func (w *world) config(options []string) *cibxml.Element {
 	}
 	conf := cibxml.New("configuration").Append(cibxml.New("crm_config").Append(set), nodes, cibxml.New("resources"), cibxml.New("constraints"))
 	return cibxml.New("cib", "crm_feature_set", "3.16.1", "validate-with", "pacemaker-3.9", "epoch", "5", "num_updates", "0", "admin_epoch", "0").Append(conf)
-}
-
-func (w *world) view(f []string) api.View {
-	seq, _ := strconv.ParseUint(arg(f, "ring", "1"), 10, 64)
-	v := api.View{Ring: api.RingID{Rep: 1, Seq: seq}, Local: w.m.cluster.ID, Cluster: "shop", Token: 1000, TokenInterval: 200,
-		Quorum: api.Quorum{Quorate: arg(f, "quorate", "yes") == "yes", Reason: "votes"}, TwoNode: arg(f, "two_node", "") != "", Stale: arg(f, "stale", "") != "", At: w.now.UnixMilli()}
-	incarnations := map[string]api.Incarnation{} // NODE:N; 1 unless it is said
-	for _, n := range w.nodes {
-		incarnations[n] = 1
-	}
-	for _, l := range list(arg(f, "incarnations", "")) {
-		name, incarnation, _ := strings.Cut(l, ":")
-		inc, _ := strconv.ParseUint(incarnation, 10, 64)
-		incarnations[name] = api.Incarnation(inc)
-	}
-	for _, n := range w.nodes {
-		v.Nodes = append(v.Nodes, api.ConfiguredNode{ID: w.id(n), Name: n, Votes: 1})
-		switch {
-		case slices.Contains(list(arg(f, "members", "")), n):
-			boot := uint32(1)
-			if slices.Contains(list(arg(f, "rebooted", "")), n) {
-				boot = uint32(incarnations[n])
-			}
-			v.Members = append(v.Members, api.Member{ID: w.id(n), Name: n, Incarnation: incarnations[n], Votes: 1,
-				Boot: boot})
-		case slices.Contains(list(arg(f, "lost", "")), n):
-			lost := api.Departed{ID: w.id(n), Name: n, Incarnation: incarnations[n], How: api.DepartureLost,
-				Reason: "silent"}
-			if silence, err := time.ParseDuration(arg(f, "silent", "")); err == nil {
-				lost.LastHeard = w.now.Add(-silence).UnixMilli()
-			}
-			v.Departed = append(v.Departed, lost)
-		case slices.Contains(list(arg(f, "left", "")), n):
-			v.Departed = append(v.Departed, api.Departed{ID: w.id(n), Name: n, Incarnation: incarnations[n], How: api.DepartureLeft, Reason: "said goodbye"})
-		}
-	}
-	return v
 }
 
 func (w *world) graph(actions []string) *graph.Graph {

@@ -66,6 +66,7 @@ func (f *Fencer) tookEffect(op *operation) verdict {
 	}
 	if !f.targetIsMember(op) || f.view.TokenInterval == 0 || op.listening != nil && op.listening.silent {
 		op.listening, op.effect.Used, op.effect.Silenced = nil, devices, op.wasMember
+		op.effect.Overlapped = f.findOverlapped(op, devices)
 		return yes
 	}
 	if op.listening == nil {
@@ -84,6 +85,16 @@ func (f *Fencer) tookEffect(op *operation) verdict {
 	op.listening = nil
 	f.rejectReport(op, devices, l.heard)
 	return no
+}
+
+// findOverlapped returns the later incarnation that the devices have probably reset, or 0. An sbd message is obeyed
+// long before it is reported, so an incarnation that has joined since is its result.
+func (f *Fencer) findOverlapped(op *operation, devices []api.FenceDeviceRef) api.Incarnation {
+	isSBD := func(d api.FenceDeviceRef) bool { return slices.Contains(f.config.SBDDevices, d.ID) }
+	if latest := f.incarnation(op.req.Target); latest > op.incarnation && !slices.ContainsFunc(devices, isSBD) {
+		return latest
+	}
+	return 0
 }
 
 // silence takes the answer to Listen. Two heartbeats must be missing, so that one lost packet is not taken for death.

@@ -243,6 +243,9 @@ func outcome(r api.FenceResult) string {
 	if r.Delegate != "" {
 		text += fmt.Sprintf(" (%s on %s)", r.Device, r.Delegate)
 	}
+	if r.Effect != nil && r.Effect.Overlapped != 0 {
+		text += fmt.Sprint(", overlapped incarnation ", r.Effect.Overlapped)
+	}
 	return text
 }
 

@@ -115,7 +115,7 @@ type Machine struct {
 	plan      Planned
 	requests  map[string]*request // by ID
 	backoffs  map[string]*backoff // by target
-	attempts  map[string]*attempt // by target
+	overlaps  map[string]overlap  // by target
 	serial    int
 	raceRing  api.RingID
 	raceLoad  map[string]int // see losesFenceRace
@@ -126,7 +126,7 @@ func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Mac
 	flights *inflight.Machine, remotes *remote.Machine, t Timeouts) *Machine {
 	return &Machine{c: c, role: role, incarnations: incarnations, members: members, flights: flights, remotes: remotes,
 		timeouts: t, requests: make(map[string]*request), backoffs: make(map[string]*backoff),
-		attempts: make(map[string]*attempt)}
+		overlaps: make(map[string]overlap)}
 }
 
 // Step takes an input and returns what follows from it.

@@ -48,11 +48,8 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 		Delay: time.Duration(req.Delay) * time.Millisecond}
 	if action == "on" {
 		req.Config = cib.VersionOf(m.c.Config).String()
-	} else {
-		if boot := m.computeBootDelay(a.Node); boot > asked.Delay {
-			req.Delay, asked.Delay, asked.IsBootDelay = boot.Milliseconds(), boot, true
-		}
-		m.attempts[a.Node] = &attempt{incarnation: r.incarnation, began: now}
+	} else if boot := m.computeBootDelay(a.Node); boot > asked.Delay {
+		req.Delay, asked.Delay, asked.IsBootDelay = boot.Milliseconds(), boot, true
 	}
 	m.requests[req.ID] = r
 	m.out.Add(inflight.Track{Action: inflight.Action{Node: a.Node, Task: a.Task, Work: transition.WorkOf(a),

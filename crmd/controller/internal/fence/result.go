@@ -26,9 +26,7 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 		return
 	}
 	delete(m.requests, in.ID)
-	if last := m.attempts[r.target]; last != nil && last.incarnation == r.incarnation {
-		last.ended = now
-	}
+	m.recordOverlap(now, r.target, result)
 	action, ok := m.flights.Get(r.key), hasSucceeded(result)
 	m.out.Add(inflight.Untrack{Key: r.key})
 	switch {
