@@ -1,6 +1,9 @@
 package api
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // RingID names one view. Rep is the lowest node id in it; Seq rises with every view of the cluster, so a
 // later view always has a larger Seq.
@@ -136,6 +139,15 @@ type ConfiguredNode struct {
 
 // Has reports whether the node is a member.
 func (v *View) Has(id NodeID) bool { return v.Member(id) != nil }
+
+// HasDeviceVote reports whether the quorum device votes for a member. The flag "alive" only says that the member's
+// client runs, also while the server is unreachable.
+func (v *View) HasDeviceVote(m Member) bool {
+	if m.Device == "" {
+		return v.Quorum.Device.Cast
+	}
+	return v.Quorum.Device.Votes > 0 && strings.HasPrefix(m.Device, "A,V")
+}
 
 // ListMemberNames returns the names of the members.
 func (v *View) ListMemberNames() []string {

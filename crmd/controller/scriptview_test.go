@@ -34,6 +34,12 @@ func (w *world) view(f []string) api.View {
 			if isIn("rebooted") {
 				member.Boot = uint32(incarnations[n])
 			}
+			if arg(f, "device", "") != "" { // the members for which the quorum device votes
+				v.Quorum.Device.Votes, member.Device = 1, "A,NV,NMW"
+			}
+			if isIn("device") {
+				member.Device = "A,V,NMW"
+			}
 			v.Members = append(v.Members, member)
 		case isIn("lost"):
 			gone.How, gone.Reason = api.DepartureLost, "silent"

@@ -48,11 +48,5 @@ func PredictQuorum(f *api.ReadinessFacts, lost ...string) Quorum {
 	return q
 }
 
-// HasDeviceVote reports whether the quorum device votes for a member. The flag "alive" only says that the member's
-// client runs, also while the server is unreachable.
-func HasDeviceVote(v *api.View, m api.Member) bool {
-	if m.Device == "" {
-		return v.Quorum.Device.Cast
-	}
-	return v.Quorum.Device.Votes > 0 && strings.HasPrefix(m.Device, "A,V")
-}
+// HasDeviceVote is api.View.HasDeviceVote.
+func HasDeviceVote(v *api.View, m api.Member) bool { return v.HasDeviceVote(m) }

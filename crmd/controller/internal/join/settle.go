@@ -116,8 +116,8 @@ func (m *Machine) HasUnheard() bool {
 	return len(m.ListSilent()) > 0
 }
 
-// minorityFactor lengthens the grace period of an acting DC that reaches fewer than half of the members. It is probably
-// the one that is cut off, and the others have to fence first.
+// minorityFactor lengthens the grace period of an acting DC that reaches fewer votes than it misses. It is probably the
+// one that is cut off, and the others have to fence first.
 const minorityFactor = 3
 
 // stallFactor lengthens the grace period of a crmd that times out instead of refusing connections. It may be slow or
@@ -126,19 +126,28 @@ const stallFactor = 2
 
 // grace is how long a member's crmd may be silent.
 func (m *Machine) grace(silent *Member) time.Duration {
-	grace, reached := m.timeouts.Grace, 0
+	grace := m.timeouts.Grace
 	if silent.isStalled && m.mayFail(silent) {
 		grace *= stallFactor
 	}
-	for _, x := range m.members {
-		if x.phase == ready {
-			reached++
-		}
-	}
-	if m.role.IsActing() && 2*reached < len(m.members) {
+	if m.role.IsActing() && countVotes(&m.c.View, m.members, true) < countVotes(&m.c.View, m.members, false) {
 		return minorityFactor * grace
 	}
 	return grace
+}
+
+// countVotes sums the votes of the members that are ready, or of the others. The quorum device counts if it votes for
+// one of them: a side without it would lose quorum by its own fence.
+func countVotes(v *api.View, members map[string]*Member, isReady bool) int {
+	votes, device := 0, 0
+	for _, x := range members {
+		if (x.phase == ready) == isReady {
+			if votes += x.Votes; v.HasDeviceVote(x.Member) {
+				device = v.Quorum.Device.Votes
+			}
+		}
+	}
+	return votes + device
 }
 
 // IsSettled reports whether a plan could be made since this node became the DC.
