@@ -29,6 +29,7 @@ func (m *Machine) routeRole(o effect.Output) bool {
 		m.takeOffice()
 	case election.ModeChanged:
 		tell[proposal.Input](m, m.writes, proposal.ModeChanged{})
+		tell[join.Input](m, m.members, join.ModeChanged{})
 	case election.NewGeneration:
 		tell[join.Input](m, m.members, join.Rejoin{})
 		tell[remote.Input](m, m.remotes, remote.Rejoin{})

@@ -31,6 +31,8 @@ type (
 	Absent struct{ Node api.ConfiguredNode }
 	// Rejoin has every member join again, under a new generation.
 	Rejoin struct{}
+	// ModeChanged follows when an acting DC is elected, or an elected one begins to act.
+	ModeChanged struct{}
 	// Refused is a failed Request.
 	Refused struct {
 		Node string
@@ -107,6 +109,7 @@ func (ViewChanged) input()  {}
 func (Departed) input()     {}
 func (Absent) input()       {}
 func (Rejoin) input()       {}
+func (ModeChanged) input()  {}
 func (Refused) input()      {}
 func (Answered) input()     {}
 func (Joined) input()       {}

@@ -132,6 +132,12 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		m.markAbsent(in.Node)
 	case Rejoin:
 		m.rejoinAll(now, now)
+	case ModeChanged:
+		for _, x := range m.members {
+			if x.phase == joining && !m.role.IsActing() { // whatever has cut this node off has just ended
+				x.since = now
+			}
+		}
 	case Refused:
 		m.takeRefusal(now, in)
 	case Answered:
