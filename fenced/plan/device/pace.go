@@ -18,6 +18,9 @@ const (
 	answersOfAShot = 3
 	// effectMargin is for the machine, whose power lasts a moment, and for the agent's start on a busy node.
 	effectMargin = 500 * time.Millisecond
+	// switchTime is the least for an external agent, whose device may be a BMC. That answers at once, and so does the
+	// fence of a machine that is already off. Neither shows how long it takes to switch.
+	switchTime = 2 * time.Second
 )
 
 // Pace is how fast a device has been from this node: durations in ms, latest last.
@@ -25,7 +28,7 @@ type Pace struct {
 	Device string `json:"device"`
 	// Of is the digest of the definition that the durations are about.
 	Of string `json:"of"`
-	// Answers are those of status, monitor and list; Cuts of off, which ends when the target has no power.
+	// Answers are those of status, monitor and list; Cuts of off and reboot, which outlast the target's power.
 	Answers []int64 `json:"answers,omitempty"`
 	Cuts    []int64 `json:"cuts,omitempty"`
 }
@@ -80,7 +83,7 @@ func (e *Executor) measure(now time.Time, j *job, r Result) {
 		*list = (*list)[max(0, len(*list)-paceKept):]
 	}
 	switch action := j.steps[j.at].action; {
-	case r.ok() && action == Off && j.def.actions[Off].name == Off:
+	case r.ok() && (action == Off || action == Reboot) && j.def.actions[action].name == action:
 		note(&d.pace.Cuts)
 	case r.ok() && (action == Monitor || action == List), action == Status && (r.ok() || r.RC == 2):
 		note(&d.pace.Answers)
@@ -96,16 +99,14 @@ func (d *device) effect(caps *Capabilities) (t time.Duration, measured bool) {
 	if len(d.pace.Answers) >= leastAnswers {
 		t = answersOfAShot * time.Duration(slices.Max(d.pace.Answers)) * time.Millisecond
 	}
-	switch {
-	case len(d.pace.Cuts) > 0:
-		return max(t, time.Duration(slices.Max(d.pace.Cuts))*time.Millisecond) + effectMargin, true
-	case t == 0:
-		return assumed, false
-	case caps.Proves:
-		// A card answers at once and takes its time to switch, which only a fence shows.
-		return max(t, assumed), false
+	if len(d.pace.Cuts) > 0 {
+		t = max(t, time.Duration(slices.Max(d.pace.Cuts))*time.Millisecond)
 	}
-	return t + effectMargin, true
+	least := switchTime
+	if t == 0 || caps.Proves {
+		least = assumed
+	}
+	return max(t+effectMargin, least), t+effectMargin > least
 }
 
 // Effect is how long a device takes from an order until its target can do no more, and whether that was measured here. It is 0 for an unknown

@@ -28,7 +28,11 @@ func TestPace_IsKeptOverARestartForTheSameDevice(t *testing.T) {
 		t.Errorf("before any answer: %v, %v", got, measured)
 	}
 	answers(t, e, leastAnswers, 100*time.Millisecond)
-	want := 300*time.Millisecond + effectMargin
+	if got, measured := e.Effect("d1"); got != switchTime || measured {
+		t.Errorf("after fast answers: %v, %v", got, measured)
+	}
+	answers(t, e, 1, time.Second)
+	want := 3*time.Second + effectMargin
 	if got, measured := e.Effect("d1"); got != want || !measured {
 		t.Errorf("after some answers: %v, %v, want %v", got, measured, want)
 	}
@@ -55,7 +59,23 @@ func TestPace_FollowsADeviceThatBecomesSlow(t *testing.T) {
 		t.Errorf("one slow answer among many: %v", got)
 	}
 	answers(t, e, paceKept, 50*time.Millisecond)
-	if got, _ := e.Effect("d1"); got > time.Second {
+	if got, _ := e.Effect("d1"); got != switchTime {
 		t.Errorf("fast again for long: %v", got)
+	}
+}
+
+func TestPace_ASlowRebootCountsAndAFastOneDoesNot(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{
+		100 * time.Millisecond: switchTime, 8 * time.Second: 8*time.Second + effectMargin} {
+		e := ready(t)
+		e.agents["/fence_x"].caps.Notice = 5000
+		answers(t, e, leastAnswers, 10*time.Millisecond)
+		o := order(0)
+		o.Order.HeadStart = false
+		c, _ := find[Call](e.Step(start, o))
+		e.Step(start.Add(took), Returned{Call: c.ID})
+		if got, _ := e.Effect("d1"); c.Action != Reboot || got != want {
+			t.Errorf("after a %s of %v: %v, want %v", c.Action, took, got, want)
+		}
 	}
 }
