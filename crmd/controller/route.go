@@ -96,9 +96,11 @@ func (m *Machine) routeFencing(o effect.Output) bool {
 		if m.remotes.Has(o.Node) {
 			break
 		}
-		tell[attribute.Input](m, m.attributes, attribute.Forget{Node: o.Node})
+		if !o.HasRebooted { // the attributes would be those of the new boot
+			tell[attribute.Input](m, m.attributes, attribute.Forget{Node: o.Node})
+		}
 		tell[ophistory.Input](m, m.histories, ophistory.Added{Node: o.Node})
-		tell[join.Input](m, m.members, join.Fenced{Node: o.Node})
+		tell[join.Input](m, m.members, join.Fenced{Node: o.Node, HasRebooted: o.HasRebooted})
 		if o.ID != 0 {
 			tell[incarnation.Input](m, m.incarnations, incarnation.Ended{Node: o.Node, Incarnation: o.Incarnation})
 			m.emit(Proven{ID: o.ID, Incarnation: o.Incarnation})

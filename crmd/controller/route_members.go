@@ -23,7 +23,8 @@ import (
 
 func (m *Machine) routeView(v api.View) {
 	old := m.cluster.View
-	m.cluster.View, m.hadQuorum = v, m.hadQuorum || v.Quorum.Quorate
+	m.cluster.SetView(v)
+	m.hadQuorum = m.hadQuorum || v.Quorum.Quorate
 	tell[election.Input](m, m.role, election.ViewChanged{Old: old})
 	tell[join.Input](m, m.members, join.LogView{Old: old})
 	tell[incarnation.Input](m, m.incarnations, incarnation.ViewChanged{})
@@ -118,6 +119,7 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	m.adoptTickets(node, in.Tickets)
 	tell[plan.Input](m, m.plans, plan.Joined{Node: node})
 	tell[join.Input](m, m.members, join.Joined{Node: node, Answer: a})
+	tell[fence.Input](m, m.fences, fence.Joined{Node: node})
 	if isRemote {
 		m.renewals.TakeJoin(m.now, node, a.Leases)
 	} else {

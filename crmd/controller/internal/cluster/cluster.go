@@ -43,7 +43,26 @@ type State struct {
 	// Transition is the number of the last transition. Package plan counts it.
 	Transition int
 
-	view *effective.Config // of Config; see Effective
+	view     *effective.Config     // of Config; see Effective
+	lastSeen map[string]api.Member // by name
+}
+
+// SetView replaces the view, and remembers its members.
+func (s *State) SetView(v api.View) {
+	if s.View = v; s.lastSeen == nil {
+		s.lastSeen = make(map[string]api.Member)
+	}
+	for _, x := range v.Members {
+		s.lastSeen[x.Name] = x
+	}
+}
+
+// FindBoot returns the boot ID of the incarnation in which a node was last seen, 0 if it is unknown.
+func (s *State) FindBoot(name string) uint32 {
+	if _, incarnation := s.Incarnation(name); s.lastSeen[name].Incarnation == incarnation {
+		return s.lastSeen[name].Boot
+	}
+	return 0
 }
 
 // Raft is the state of the replicated log.

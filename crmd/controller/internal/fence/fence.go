@@ -52,6 +52,8 @@ type (
 	Observed struct{ Event api.FenceEvent }
 	// Inherited is a confirmed fence that this node has not asked for as the DC.
 	Inherited struct{ Event api.FenceEvent }
+	// Joined says that a node's crmd has joined this DC.
+	Joined struct{ Node string }
 	// Reconfigured follows a change of the configuration. With other devices, failed fences are retried at once.
 	Reconfigured struct{ Old *cibxml.Element }
 	// Resigned forgets the failed attempts. Requests stay open, and their results still count.
@@ -63,6 +65,7 @@ func (Begin) input()        {}
 func (Result) input()       {}
 func (Observed) input()     {}
 func (Inherited) input()    {}
+func (Joined) input()       {}
 func (Reconfigured) input() {}
 func (Resigned) input()     {}
 
@@ -71,11 +74,13 @@ type (
 	Request struct{ api.FenceRequest }
 	// Succeeded is the entry that the fencing history will have for a Request.
 	Succeeded struct{ Event api.FenceEvent }
-	// Confirmed says that the incarnation in which a node was last seen has ended. ID is 0 for an unknown node.
+	// Confirmed says that the last incarnation that may have run resources has ended. ID is 0 for an unknown node.
 	Confirmed struct {
 		Node        string
 		ID          api.NodeID
 		Incarnation api.Incarnation
+		// HasRebooted is set if the node is a member again, but has not joined since.
+		HasRebooted bool
 	}
 )
 
@@ -89,6 +94,8 @@ type request struct {
 	target, action string
 	incarnation    api.Incarnation // that is to end or, for unfencing, to get access
 	wasAbsent      bool            // the target was no member at the time
+	// boot is the ID of that incarnation's boot. It is 0 if unknown, or if a later one may have run resources.
+	boot uint32
 	// The digests of the devices with which the node is unfenced.
 	digestsAll, digestsSecure string
 }
@@ -147,8 +154,17 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		if len(m.backoffs) > 0 && fencerepair.Digest(in.Old) != fencerepair.Digest(m.c.Config) {
 			clear(m.backoffs)
 		}
+	case Joined:
+		for _, r := range m.requests {
+			if r.target == in.Node {
+				r.boot = 0
+			}
+		}
 	case Resigned:
 		clear(m.backoffs)
+		for _, r := range m.requests {
+			r.boot = 0
+		}
 	}
 	return m.out.Take()
 }

@@ -6,6 +6,23 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 )
 
+// coversNewBoot reports whether a request's confirmation will hold although its target is a member again: the machine
+// has rebooted, and has not joined since. With sbd, a boot can be faster than every confirmation.
+func (m *Machine) coversNewBoot(r *request) bool {
+	x := m.members.Member(r.target)
+	return r.action != "on" && r.boot != 0 && x != nil && !x.HasJoined && x.Boot != 0 && x.Boot != r.boot
+}
+
+// awaitsConfirmation reports whether a fence in flight makes another one of the node needless.
+func (m *Machine) awaitsConfirmation(node string) bool {
+	for _, r := range m.requests {
+		if r.target == node && m.coversNewBoot(r) {
+			return true
+		}
+	}
+	return false
+}
+
 // overlap is a fence during which its target has booted and joined.
 type overlap struct {
 	incarnation api.Incarnation // the new one

@@ -26,6 +26,11 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 		m.out.Add(effect.Done{Action: a.ID})
 		return
 	}
+	if action != "on" && m.awaitsConfirmation(a.Node) {
+		m.backoffs[a.Node] = &backoff{until: now.Add(m.timeouts.MaxBackoff), reason: "its fence is not confirmed yet"}
+		m.out.Add(effect.Done{Action: a.ID})
+		return
+	}
 	if b := m.backoffs[a.Node]; b != nil && b.failures > 0 && now.Before(b.until) {
 		m.out.Add(effect.Done{Action: a.ID})
 		return
@@ -33,7 +38,7 @@ func (m *Machine) begin(now time.Time, a *graph.Action) {
 	m.serial++
 	r := &request{key: m.c.TransitionKey(a).String(), target: a.Node, action: action,
 		digestsAll: a.Meta("digests_all"), digestsSecure: a.Meta("digests_secure")}
-	r.wasAbsent = m.c.Member(a.Node) == nil
+	r.wasAbsent, r.boot = m.c.Member(a.Node) == nil, m.c.FindBoot(a.Node)
 	if why := m.explainNoUnfencing(a.Node); action == "on" && why != "" {
 		m.backOff(now, r, api.FenceResult{Status: int(lrm.Error), Reason: why})
 		m.out.Add(effect.Done{Action: a.ID})

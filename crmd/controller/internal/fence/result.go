@@ -37,7 +37,7 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 			Client: m.clientName(), Incarnation: r.incarnation, Result: result}})
 		m.out.Notef("fence-done", r.target, "%s of %s was confirmed by %s after %d ms",
 			r.action, r.target, result.Delegate, result.Done-result.Started)
-		m.confirm(r.target, r.action, r.incarnation)
+		m.confirm(r.target, r.action, r.incarnation, m.coversNewBoot(r))
 	case r.action != "on" && m.c.Member(r.target) != nil && (r.wasAbsent || m.hasRestarted(r)):
 		m.out.Record(incident.FenceEnded{Target: r.target, Action: r.action, Reason: result.Reason, HasRejoined: true})
 		m.out.Notef("fence-obsolete", r.target, "%s of %s is no longer needed: it has rejoined", r.action, r.target)
@@ -46,7 +46,7 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	}
 	if action.BelongsTo(m.c.Transition) {
 		m.out.Add(effect.Done{Action: action.ID, OK: ok})
-	} else if !m.hasRestarted(r) {
+	} else if !m.hasRestarted(r) || m.coversNewBoot(r) {
 		m.out.Replan("Fencing of " + r.target + " ended")
 	}
 	if ok && r.action == "on" {
@@ -54,15 +54,15 @@ func (m *Machine) takeResult(now time.Time, in Result) {
 	}
 }
 
-func (m *Machine) confirm(target, action string, incarnation api.Incarnation) {
+func (m *Machine) confirm(target, action string, incarnation api.Incarnation, coversNewBoot bool) {
 	delete(m.backoffs, target)
 	switch id, last := m.c.Incarnation(target); {
 	case action == "on":
-	case last != incarnation: // a message on a shared disk counts only after msgwait
+	case last != incarnation && !coversNewBoot: // a message on a shared disk counts only after msgwait
 		m.out.Notef("fence-late", target,
 			"%s has restarted since it was fenced; that fence action does not affect its current resources", target)
 	default:
-		m.out.Add(Confirmed{target, id, incarnation})
+		m.out.Add(Confirmed{target, id, incarnation, coversNewBoot})
 	}
 }
 
@@ -127,6 +127,6 @@ func (m *Machine) inherit(ev api.FenceEvent) {
 	m.out.Record(incident.FenceEnded{Target: ev.Target, Action: ev.Action, By: ev.Result.Delegate, OK: true,
 		Asker: ev.Client, Took: durationOf(ev.Result)})
 	_, last := m.c.Incarnation(ev.Target)
-	m.confirm(ev.Target, ev.Action, cmp.Or(ev.Incarnation, last))
+	m.confirm(ev.Target, ev.Action, cmp.Or(ev.Incarnation, last), false)
 	m.out.Replan("Fencing requested from outside: " + ev.Target)
 }

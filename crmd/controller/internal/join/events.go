@@ -57,8 +57,12 @@ type (
 	Reported struct{ Updates api.Updates }
 	// Disconnected says that the connection to a member's crmd has broken. Session "" is any.
 	Disconnected struct{ Node, Session, Reason string }
-	// Fenced says that the present incarnation of a node was fenced.
-	Fenced struct{ Node string }
+	// Fenced says that the last incarnation of a node that may have run resources was fenced. With HasRebooted, a
+	// later one is a member that has not joined.
+	Fenced struct {
+		Node        string
+		HasRebooted bool
+	}
 	// VoteRemoved says that a member without a raft log is being removed from the voters.
 	VoteRemoved struct{ Node string }
 	// Remembered are the members that were online before this crmd started.

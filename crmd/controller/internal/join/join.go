@@ -149,8 +149,14 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Disconnected:
 		m.markDisconnected(now, in)
 	case Fenced:
-		m.c.EditStatus(in.Node).MarkFenced()
-		m.out.Add(effect.NodeLost(in))
+		if n := m.c.EditStatus(in.Node); in.HasRebooted {
+			n.MarkFencedAndBack()
+			m.members[in.Node].phase = joining
+			m.out.Replan("Fencing of " + in.Node + " ended")
+		} else {
+			n.MarkFenced()
+		}
+		m.out.Add(effect.NodeLost{Node: in.Node})
 		m.expel(m.members[in.Node])
 	case VoteRemoved:
 		m.members[in.Node].LostLog = false

@@ -129,6 +129,12 @@ func (n *Node) MarkFenced() {
 	n.DropContents()
 }
 
+// MarkFencedAndBack records a fence after which the node has booted, and is pending.
+func (n *Node) MarkFencedAndBack() {
+	n.Update(State{Present, Offline, Down, Down, "fenced"})
+	n.SetResources(nil)
+}
+
 // DropContents deletes the attributes and the operation history.
 func (n *Node) DropContents() {
 	if len(n.XML().Children) > 0 {
