@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -30,6 +31,8 @@ type incidents struct {
 	burst    saveBurst
 	kept     map[string]bool // inputs of the scheduler that were read; only the loop touches it
 	log      *slog.Logger
+
+	isRecheckScheduled atomic.Bool
 }
 
 // resume tells the machine of the incidents that were not over when the last crmd ended. It reads files, so it is
@@ -61,6 +64,7 @@ func (i *incidents) happened(now time.Time, ev incident.Event) {
 			ev = x
 		}
 	case incident.Idle:
+		x.AwaitsVerdict = true
 		i.settle(now, x)
 		return
 	case incident.Planned:

@@ -11,19 +11,49 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/incident"
 	"github.com/holdfast-ha/holdfast/internal/atomicfile"
+	"github.com/holdfast-ha/holdfast/internal/dbstatus"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/internal/verdict"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
-// settle ends the recoveries once the services are judged. That reads the whole CIB, so it is a task. Only the loop
-// calls it.
-func (i *incidents) settle(now time.Time, idle incident.Idle) {
-	idle.AwaitsVerdict = true
-	if i.step(now, idle); !i.machine.AwaitsVerdict() {
+// recheckInterval is how often a database is judged again while its commits hang and an incident waits for it.
+const recheckInterval = time.Second
+
+// settle ends the recoveries that an Idle or a Recheck sets aside, once the services are judged. That reads the whole
+// CIB, so it is a task. Only the loop calls it.
+func (i *incidents) settle(now time.Time, ev incident.Event) {
+	if i.step(now, ev); !i.machine.AwaitsVerdict() {
 		return
 	}
 	in := verdict.Input{Doc: i.control.machine.Document(), Now: now, Explain: true}
-	i.tasks.spawn(func(context.Context) { i.report(incident.Judged{At: now, Verdict: verdict.Judge(in)}) })
+	i.tasks.spawn(func(ctx context.Context) {
+		blocked := i.listBlockedDatabases(ctx, in)
+		i.report(incident.Judged{At: now, Verdict: verdict.Judge(in), Blocked: blocked})
+		if len(blocked) == 0 || i.isRecheckScheduled.Swap(true) {
+			return
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(recheckInterval):
+			i.isRecheckScheduled.Store(false)
+			_ = i.calls.Post(func(now time.Time) { i.settle(now, incident.Recheck{}) }) // fails when the daemon ends
+		}
+	})
+}
+
+func (i *incidents) listBlockedDatabases(ctx context.Context, in verdict.Input) (ids []string) {
+	if in.Doc == nil {
+		return nil
+	}
+	query := func(name string) []api.AttrValue { return i.control.queryAttribute(ctx, name) }
+	for _, d := range dbstatus.Read(effective.New(in.Doc, in.Now), query) {
+		if d.GetCommits() == arbitration.CommitsBlocked {
+			ids = append(ids, d.ID)
+		}
+	}
+	return ids
 }
 
 // trackOrder keeps a fence that somebody has asked for from being mistaken for a failure of the node or the network.

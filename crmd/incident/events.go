@@ -151,7 +151,12 @@ type Idle struct {
 type Judged struct {
 	At      time.Time
 	Verdict verdict.Verdict
+	// Blocked lists the databases that run, but whose commits wait for a replica.
+	Blocked []string
 }
+
+// Recheck asks for another Judged for the records that wait for their services. Commits resume without a transition.
+type Recheck struct{}
 
 // FenceOrdered is the progress of a fence that a person or a program has asked for. Every node gets it.
 type FenceOrdered struct{ Event api.FenceEvent }
@@ -201,6 +206,7 @@ func (Idle) event()           {}
 func (Judged) event()         {}
 func (FenceOrdered) event()   {}
 func (Rebooted) event()       {}
+func (Recheck) event()        {}
 func (Alarmed) event()        {}
 func (Throttled) event()      {}
 func (MonitorHeld) event()    {}

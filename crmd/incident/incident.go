@@ -105,6 +105,8 @@ func (m *Machine) Step(now time.Time, ev Event) []Output {
 		m.recordReboot(now)
 	case FenceOrdered:
 		m.trackOrder(now, ev.Event)
+	case Recheck:
+		m.settle(now, func(r *record) bool { return r.awaitsServices })
 	case Judged:
 		m.judge(now, ev)
 	case Alarmed:
@@ -156,7 +158,12 @@ func (m *Machine) cluster(now time.Time, ev Event) {
 	case Unrecovered:
 		m.keepOpen(now, ev)
 	case Idle:
-		if m.settle(now, ev.IsFencingDone); !ev.AwaitsVerdict {
+		m.settle(now, func(r *record) bool {
+			isDone := r.recovers() && (r.State != api.IncidentBlocked || ev.IsFencingDone) && !r.isUnrecovered
+			r.isUnrecovered = false
+			return isDone
+		})
+		if !ev.AwaitsVerdict {
 			m.judge(now, Judged{At: now})
 		}
 	}

@@ -10,10 +10,9 @@ import (
 )
 
 // settle sets aside the recoveries for which the cluster has done what it could.
-func (m *Machine) settle(now time.Time, isFencingDone bool) {
+func (m *Machine) settle(now time.Time, isDone func(*record) bool) {
 	m.open = slices.DeleteFunc(m.open, func(r *record) bool {
-		if !r.recovers() || r.State == api.IncidentBlocked && !isFencingDone || r.isUnrecovered {
-			r.isUnrecovered = false
+		if !isDone(r) {
 			return false
 		}
 		r.settledAt, m.settled = now, append(m.settled, r)
@@ -34,7 +33,7 @@ func (m *Machine) judge(now time.Time, ev Judged) {
 		if r.settledAt.After(ev.At) {
 			return false
 		}
-		state, isFinal := r.findOutcome(&ev.Verdict, services)
+		state, isFinal := r.findOutcome(&ev, services)
 		// An agent chooses a new primary at its next monitor, which comes after the transition.
 		if !isFinal && m.leads && r.Kind != api.IncidentChange && !r.Isolated && len(m.open) < maxOpen {
 			if !r.awaitsServices {
@@ -50,8 +49,8 @@ func (m *Machine) judge(now time.Time, ev Judged) {
 
 // findOutcome returns the state in which a recovery ends, and sets its outages. It is recovered only if each of its
 // services is observed to be as configured.
-func (r *record) findOutcome(v *verdict.Verdict, services map[string]*verdict.Service) (state string, isFinal bool) {
-	ids := r.Resources
+func (r *record) findOutcome(ev *Judged, services map[string]*verdict.Service) (state string, isFinal bool) {
+	v, ids := &ev.Verdict, r.Resources
 	if len(ids) >= maxResources { // the list is incomplete
 		ids = nil
 		for _, s := range v.Services {
@@ -63,9 +62,11 @@ func (r *record) findOutcome(v *verdict.Verdict, services map[string]*verdict.Se
 	for _, id := range ids {
 		s := services[base(id)]
 		isSubject := base(id) == r.Subject && (r.Kind == api.IncidentResource || r.Kind == api.IncidentMultiple)
-		outage := ""
+		if s == nil || s.Auxiliary && !isSubject {
+			continue
+		}
+		outage, why := "", s.Why
 		switch {
-		case s == nil || s.Auxiliary && !isSubject:
 		case s.State == verdict.Unknown && r.Kind != api.IncidentChange:
 			isUnknown, outage = true, "the state of "+s.ID+" is unknown"
 		case s.State == verdict.Down && (s.Unpromoted || s.Cause == account.Coming):
@@ -74,9 +75,11 @@ func (r *record) findOutcome(v *verdict.Verdict, services map[string]*verdict.Se
 			isFailed, outage = true, s.ID+" does not run"
 		case s.State == verdict.Duplicated, s.State == verdict.Lingering && isSubject:
 			isFailed, outage = true, s.ID+" is not as configured"
+		case slices.Contains(ev.Blocked, s.ID) && r.Kind != api.IncidentChange:
+			isAwaited, outage, why = true, s.ID+" is not available", "too few replicas confirm its commits"
 		}
-		if outage != "" && !slices.Contains(r.outages, outage+" ("+s.Why+")") {
-			r.outages = append(r.outages, outage+" ("+s.Why+")")
+		if outage != "" && !slices.Contains(r.outages, outage+" ("+why+")") {
+			r.outages = append(r.outages, outage+" ("+why+")")
 		}
 	}
 	switch {

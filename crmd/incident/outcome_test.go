@@ -60,6 +60,38 @@ func TestOutcome_WaitsForALatePromotion(t *testing.T) {
 	}
 }
 
+func TestOutcome_WaitsForCommitsToResume(t *testing.T) {
+	running := verdict.Verdict{Services: []verdict.Service{{ID: "db", State: verdict.Running}}}
+	for _, want := range []string{api.IncidentRecovered, api.IncidentFailed} {
+		s := newScript(t, "n2", true)
+		began := s.now
+		s.step(Lost{Node: "n1", Resources: []string{"db"}}, Idle{AwaitsVerdict: true})
+		for s.m.AwaitsVerdict() {
+			ev := Judged{At: s.now, Verdict: running}
+			if want == api.IncidentFailed || s.now.Sub(began) < 10*time.Second {
+				ev.Blocked = []string{"db"}
+			}
+			s.step(ev)
+			s.now = s.now.Add(time.Second)
+			if s.step(Wake{}, Recheck{}); s.now.Sub(began) > 2*quiet {
+				t.Fatal("the incident does not end")
+			}
+		}
+		in := s.only(api.IncidentLoss)
+		if in.State != want || strings.Contains(in.Result, "commits") != (want == api.IncidentFailed) ||
+			in.Ended < began.Add(10*time.Second).UnixMilli() && want == api.IncidentRecovered {
+			t.Errorf("it is %s after %v, want %s: %s", in.State, time.UnixMilli(in.Ended).Sub(began), want, in.Result)
+		}
+	}
+}
+
+func TestOutcome_ARecheckEndsNoRecoveryInProgress(t *testing.T) {
+	s := newScript(t, "n2", true)
+	if s.step(Lost{Node: "n1", Resources: []string{"db"}}, Recheck{}); s.m.AwaitsVerdict() {
+		t.Error("the incident was set aside before its transition had ended")
+	}
+}
+
 func TestOutcome_AnOlderVerdictEndsNoLaterIncident(t *testing.T) {
 	s := newScript(t, "n2", true)
 	before := s.now
