@@ -166,7 +166,7 @@ const (
 	LossUnannounced    EvidenceCode = "left-uncleanly"   // its corosyncd left before the resources were stopped
 	LossOneWay         EvidenceCode = "one-way"          // it was still heard, but not by everybody, or did not hear
 	LossRemoteDaemon   EvidenceCode = "remote-daemon"    // a remote node's machine answered, but not holdfast-remote
-	LossReportedDown   EvidenceCode = "reported-down"    // its fence device, a kdump notice or a new boot ended the wait
+	LossReportedDown   EvidenceCode = "reported-down"    // its fence device or a kdump notice ended the wait
 	LossRestarted      EvidenceCode = "restarted"        // it is back with a new incarnation
 )
 

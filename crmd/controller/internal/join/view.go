@@ -87,7 +87,7 @@ func (m *Machine) addNewMembers(now time.Time, old api.View) {
 			known.Incarnation != x.Incarnation && (isNew || m.hasEnded(known)) {
 			m.add(now, x)
 		} else {
-			known.Member = x // a corosyncd that has restarted within the token is still the same member
+			known.Member = x // a corosyncd that has restarted in time is still the same member
 			if known.phase == joining && hasResumed(old, m.c.View, x.ID) {
 				known.since = now // its crmd could not answer so far
 			}
