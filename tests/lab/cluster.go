@@ -41,7 +41,9 @@ type Options struct {
 	StateSize int64
 	// Volume is one more file system of each node; nil for none.
 	Volume *Volume
-	Log    *slog.Logger // nil discards the log
+	// Volatile are file systems of each node that lose their unsynced writes whenever it loses power.
+	Volatile []Volume
+	Log      *slog.Logger // nil discards the log
 }
 
 // Cluster is a set of nodes with their network and their power switch. Its methods are safe for concurrent use.

@@ -43,6 +43,8 @@ type Node struct {
 	machine room.Machine
 	mounted []string // mounts in the room that belong to this node
 	volume  *volume  // nil for none
+	// volatile are the mounts in the room that lose their unsynced writes with the node's power.
+	volatile []string
 
 	mu    sync.Mutex
 	life  *life // the present run; nil while the node is off
@@ -58,6 +60,8 @@ type life struct {
 	orders *os.File      // process 1 ends when this is closed
 	dead   chan struct{} // closed when all processes are dead
 	over   chan struct{} // closed when its network is gone too
+	// diskErr, valid after over, says why the volatile file systems are not mounted again.
+	diskErr error
 }
 
 func (c *Cluster) newNode(id int, o Options) (*Node, error) {
@@ -94,6 +98,11 @@ func (c *Cluster) newNode(id int, o Options) (*Node, error) {
 	}
 	if o.Volume != nil {
 		if err := n.attach(*o.Volume); err != nil {
+			return nil, err
+		}
+	}
+	for _, v := range o.Volatile {
+		if err := n.attachVolatile(v); err != nil {
 			return nil, err
 		}
 	}
@@ -169,7 +178,9 @@ func (n *Node) PowerOn(ctx context.Context) error {
 		return nil
 	}
 	if n.last != nil {
-		<-n.last.over
+		if <-n.last.over; n.last.diskErr != nil {
+			return fmt.Errorf("power on %s: %w", n.Name, n.last.diskErr)
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -271,6 +282,9 @@ func (n *Node) mourn(l *life) {
 	close(l.dead)
 	n.cluster.log.Info("power off", "node", n.Name, "boot", l.boot, "state", l.cmd.ProcessState.String())
 	l.orders.Close()
+	for _, dir := range n.volatile {
+		l.diskErr = errors.Join(l.diskErr, dropUnsyncedWrites(dir))
+	}
 	if err := n.cluster.Net.Unplug(n.ID); err != nil {
 		n.cluster.log.Error("unplug", "node", n.Name, "err", err)
 	}

@@ -28,26 +28,30 @@ var Volumes = sync.OnceValue(func() error {
 	}
 	defer os.RemoveAll(dir)
 	at := filepath.Join(dir, "at")
-	if err := makeVolume(filepath.Join(dir, "image"), at, 8<<20); err != nil {
+	if err := makeVolume(filepath.Join(dir, "image"), at, 8<<20, ""); err != nil {
 		return err
 	}
 	return unix.Unmount(at, unix.MNT_DETACH)
 })
 
 // makeVolume makes a file system in a file and mounts it.
-func makeVolume(file, at string, size int64) error {
+func makeVolume(file, at string, size int64, options string) error {
 	if err := errors.Join(os.Mkdir(at, 0o755), os.WriteFile(file, nil, 0o600), os.Truncate(file, size)); err != nil {
 		return err
 	}
 	if out, err := exec.Command("mkfs.ext4", "-qF", file).CombinedOutput(); err != nil {
 		return fmt.Errorf("mkfs.ext4: %w: %s", err, out)
 	}
+	return mountImage(file, at, options)
+}
+
+func mountImage(file, at, options string) error {
 	device, err := blockdev.Attach(file, 0)
 	if err != nil {
 		return err
 	}
 	defer device.Close() // the mount keeps it
-	if err := unix.Mount(device.Name(), at, "ext4", 0, ""); err != nil {
+	if err := unix.Mount(device.Name(), at, "ext4", 0, options); err != nil {
 		return fmt.Errorf("mount %s: %w", device.Name(), err)
 	}
 	return nil
@@ -64,7 +68,7 @@ type volume struct {
 // attach makes the volume and binds it into the node.
 func (n *Node) attach(v Volume) error {
 	dir := filepath.Join(n.dir, "volume")
-	if err := makeVolume(dir+".img", dir, v.Size); err != nil {
+	if err := makeVolume(dir+".img", dir, v.Size, ""); err != nil {
 		return fmt.Errorf("the volume of %s: %w", n.Name, err)
 	}
 	n.mounted = append(n.mounted, dir)

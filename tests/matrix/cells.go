@@ -59,6 +59,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.state.volume && c.event.has(dataVolume): // a node has one volume
 		return false
+	case c.state.volatile && c.event.has(snapshots|dataVolume): // they need the disks for themselves
+		return false
 	case strings.HasPrefix(c.state.name, "clock") && (peer || c.event.family == "clock"):
 		return false
 	case (hasBrokenLink || breaksLink) && c.cluster.links < 2, hasBrokenLink && breaksLink,

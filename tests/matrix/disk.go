@@ -6,6 +6,7 @@ import (
 	"os/exec"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/postgres"
 )
 
 const (
@@ -49,6 +50,13 @@ func (r *rig) freezeVolume(n *lab.Node) {
 	r.must(err)
 	r.t.Cleanup(release)
 	r.must(n.HangVolume())
+}
+
+// syncSetup syncs only what the test has written: the daemons get no help.
+func syncSetup(r *rig) {
+	if r.hasDatabase {
+		r.mustRun(r.owner, "sync "+postgres.Data+"/postgresql.conf "+postgres.Data+"/pg_hba.conf")
+	}
 }
 
 // takeSnapshots copies the state of each node of an idle cluster.

@@ -46,6 +46,10 @@ func (r *rig) createMachines(c cell) {
 	} else if c.event.has(dataVolume) {
 		machines.Volume = &lab.Volume{At: filepath.Dir(postgres.Data), Size: dataVolumeSize}
 	}
+	if c.state.volatile {
+		machines.Volatile = []lab.Volume{{At: r.stack.stateDir, Size: volumeSize},
+			{At: filepath.Dir(postgres.Data), Size: dataVolumeSize}}
+	}
 	if r.stack.peer {
 		made, err := pacemaker.New(pacemaker.Options{Options: machines, Beside: addWorkload, Before: hideLoad})
 		r.must(err)

@@ -25,6 +25,8 @@ type state struct {
 	hold time.Duration
 	// volume puts the daemons' state on a file system of its own.
 	volume bool
+	// volatile puts the daemons' state and the database on file systems that lose their unsynced writes with the power.
+	volatile bool
 	// database states need PostgreSQL.
 	database bool
 	// vm states need a virtual machine.
@@ -79,6 +81,7 @@ var states = []state{
 	{name: "disk-readonly-dc", enter: func(r *rig) { r.writeProtectDisk(r.dc) }, volume: true},
 	{name: "disk-hung", enter: func(r *rig) { r.hangDisk(r.owner) }, volume: true},
 	{name: "disk-hung-dc", enter: func(r *rig) { r.hangDisk(r.dc) }, volume: true},
+	{name: "write-cache", enter: syncSetup, volatile: true},
 	{name: "run-full", enter: func(r *rig) { fillRunDirectories(r); r.moveServices(r.dc) }},
 	{name: "disk-run-full", enter: func(r *rig) { fillAllStorage(r, r.owner) }, volume: true},
 	{name: "disk-run-full-dc", enter: func(r *rig) { fillAllStorage(r, r.dc) }, volume: true},
