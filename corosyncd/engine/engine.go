@@ -133,7 +133,8 @@ type link struct {
 	seq      uint64 // last received
 	stamp    uint64 // the peer's Sent in it
 	received time.Time
-	echoed   uint64 // this node's Sent that the peer has received last
+	echoed   uint64    // this node's Sent that the peer has received last
+	lastEcho time.Time // when echoed has changed
 	mtu      pathMTU
 	// addressee and addresseeEcho are ToIncarnation and EchoSent of the last heartbeat.
 	addressee     api.Incarnation

@@ -101,7 +101,9 @@ func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 	e.trackPath(now, i, b.Incarnation)
 	rtt := time.Duration(0)
 	if b.EchoSent != 0 && b.EchoSent <= e.stamp(now) {
-		p.links[in.Link].echoed = b.EchoSent
+		if l := &p.links[in.Link]; l.echoed != b.EchoSent {
+			l.echoed, l.lastEcho = b.EchoSent, now
+		}
 		rtt = max(time.Duration(e.stamp(now)-b.EchoSent-uint64(b.EchoHeld))*time.Microsecond, 0)
 		if rtt > time.Hour { // an impossible echo
 			rtt = 0

@@ -138,11 +138,10 @@ func (e *Engine) discover(now time.Time) {
 			continue
 		}
 		isLossy := e.ratePath(now, i) != member.HealthyPath
-		states := e.detector.Links(e.cfg.Nodes[i].ID)
 		for k := range e.peers[i].links {
 			m := &e.peers[i].links[k].mtu
-			// A probe that a stalled peer does not answer is not too large.
-			if k >= len(states) || !states[k].Up || now.Sub(states[k].Heard) > 2*e.cfg.Timing.Interval {
+			// A lost probe is only too large if small packets arrive meanwhile.
+			if now.Sub(e.peers[i].links[k].lastEcho) > 2*e.cfg.Timing.Interval {
 				continue
 			}
 			size, found := m.step(now, e.cfg.link(k).MaxPacket, e.cfg.Timing.Interval, isLossy)

@@ -74,3 +74,16 @@ func TestPathMTU_IsNotLoweredByLossOrLatency(t *testing.T) {
 		}
 	}
 }
+
+// The peer is heard all the time, but no packet of any size reaches it.
+func TestPathMTU_IsNotLoweredByAOneWayOutage(t *testing.T) {
+	for outage := time.Second; outage < 12*time.Second; outage += 700 * time.Millisecond {
+		w := formed(t, Options{Nodes: 3, Seed: 3, MaxPacket: 1472, Suspicion: grace})
+		w.Run(5*time.Second + outage) // varies the phase of the probes
+		w.Cut(1, 0)
+		w.At(outage, w.Heal)
+		if w.RunUntil(w.Now.Add(time.Minute), func() bool { return w.Nodes[1].Engine.Links()[0].PathMTU != 0 }) {
+			t.Errorf("an outage of %v lowered the MTU to %d", outage, w.Nodes[1].Engine.Links()[0].PathMTU)
+		}
+	}
+}
