@@ -180,6 +180,15 @@ func TestLoss_WithoutQuorumIsToldAsIsolation(t *testing.T) {
 	}
 }
 
+// A node that is cut off becomes an acting DC only after it has lost quorum, so it gets no Quorum event.
+func TestLoss_AfterQuorumWasLostIsToldAsIsolation(t *testing.T) {
+	s := newScript(t, "n3", true)
+	s.step(Lost{Node: "n1", Reason: "silent", Resources: []string{"db"}, IsInquorate: true}, Idle{})
+	if in := s.only(api.IncidentLoss); !in.Isolated || in.Cause.Name != "isolated" || in.State != api.IncidentOver {
+		t.Errorf("isolated %t, cause %q, state %q", in.Isolated, in.Cause.Name, in.State)
+	}
+}
+
 func TestOffice_TheNextDCGoesOnWithWhatTheLastBegan(t *testing.T) {
 	first := newScript(t, "n2", true)
 	first.step(loss()[:2]...)

@@ -144,9 +144,10 @@ func diagnoseLiveNode(in *api.Incident) bool {
 	case findCode(in, api.LossUnannounced) != nil, findCode(in, api.LossDaemonDown) != nil:
 		in.Cause = api.Cause{Name: string(api.LossDaemonDown), Confidence: api.Certain,
 			Text: "corosyncd on " + node + " exited while the machine kept running, and before its resources were stopped"}
-		if findCode(in, api.LossDaemonDown) != nil { // a firewall that rejects packets gives the same answer
+		if findCode(in, api.LossDaemonDown) != nil {
 			in.Cause.Confidence = api.Likely
-			in.Cause.Because = []string{"the machine answered that the heartbeat port is closed; a firewall that rejects packets does that too"}
+			in.Cause.Because = []string{"the machine answered that the heartbeat port is closed; " +
+				"so does one that is still booting after a reset, and a firewall that rejects packets"}
 		}
 		in.Advice = []string{"Read the log of corosyncd on " + node + ": journalctl -u holdfast-corosyncd. Stop a node with hcs cluster stop."}
 	case in.Isolated:

@@ -48,6 +48,9 @@ func (m *Machine) nodeLost(now time.Time, ev Lost) {
 		ev.Code = "" // what follows the fence is its effect, and no cause
 	}
 	m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: ev.Code, Text: ev.Node + " lost: " + ev.Reason})
+	if ev.IsInquorate {
+		m.markIsolated(r)
+	}
 	r.add(ev.Resources...)
 	m.digests(now, r, ev.Node, ev.Digests)
 	m.alarmsOf(now, r, ev.Node)
@@ -202,8 +205,12 @@ func (m *Machine) quorum(now time.Time, ev Quorum) {
 		if x.Kind == api.IncidentLoss {
 			m.note(now, x, text)
 			if x.Isolated = !ev.Quorate; x.Isolated {
-				x.Headline = fmt.Sprintf("%s lost contact with %s, and lost quorum", m.node, x.Subject)
+				m.markIsolated(x)
 			}
 		}
 	}
+}
+
+func (m *Machine) markIsolated(r *record) {
+	r.Isolated, r.Headline = true, fmt.Sprintf("%s lost contact with %s, and lost quorum", m.node, r.Subject)
 }
