@@ -124,9 +124,21 @@ func (in inspection) gather(ctx context.Context, node string) (e mapping.Evidenc
 	}
 	e.Result = in.ask(ctx, device.Status, node, v)
 	if e.ReadsOff(in.device) && native.Sleep(ctx, offConfirmation) == nil {
-		e.Result = in.ask(ctx, device.Status, node, v)
+		e.Result = in.confirmOff(ctx, node, v, e.Result)
 	}
 	return e, in.liveIncarnation(ctx, node) == incarnation
+}
+
+// confirmOff reads the status a second time. If the first reading may have been a crash, the agent has to pass a
+// monitor in between. Ignoring such readings would let an agent that writes to stderr fence the wrong outlet.
+func (in inspection) confirmOff(ctx context.Context, node string, v device.Verification,
+	first device.Result) device.Result {
+	if first.MayHaveCrashed {
+		if r := in.ask(ctx, device.Monitor, "", v); r.Status != lrm.Done && r.Status != lrm.NotSupported {
+			return r
+		}
+	}
+	return in.ask(ctx, device.Status, node, v)
 }
 
 func (in inspection) ask(ctx context.Context, action, node string, v device.Verification) device.Result {

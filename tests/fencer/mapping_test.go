@@ -101,6 +101,9 @@ var mistakes = map[string]mistake{
 		s.write(filepath.Join(s.Dir, "off.pdu.7"), "")
 		s.device("d", "fence_test", s.outlets("pcmk_host_map=n3:7")...)
 	}},
+	"PDU: an agent that writes to stderr when it reads off": {false, "reads off while n3 is running", func(s *site) {
+		s.device("d", "fence_test", s.outlets(forN3, "status=abort")...)
+	}},
 
 	"SBD: a disk that the watcher does not read": {false, "but its running sbd watcher reads", func(s *site) {
 		s.watch("n3", s.sbdDisk())
@@ -326,6 +329,18 @@ func TestNodeThatHasJustDied_DoesNotDisproveItsDevice(t *testing.T) {
 	if m, alarm := s.mapping("n1", "d"); m.State == api.MappingWrong || alarm != "" {
 		t.Errorf("the mapping is %+v, with the alarm %q", m, alarm)
 	}
+	if r := s.loseAndFence(); !r.Proven() {
+		t.Errorf("the fence fails: %s", r.Reason)
+	}
+}
+
+// A shell that cannot fork exits with the status that means off. A lost node could never clear such a finding.
+func TestAgentThatCrashes_DoesNotDisproveItsDevice(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, false)
+	s.device("d", "fence_test", s.outlets(forN3, "status=abort", "monitor=abort")...)
+	s.apply()
+	s.await("d", api.MappingUnverified, "Cannot fork")
 	if r := s.loseAndFence(); !r.Proven() {
 		t.Errorf("the fence fails: %s", r.Reason)
 	}

@@ -5,7 +5,7 @@ var agents = []string{"fence_test", "fence_all", "fence_noreboot", "fence_nostat
 	"fence_mad", "fence_empty", "fence_loud", "fence_crash", "fence_orphan", "fence_slowmeta", "fence_dummy"}
 
 // AgentScript is a fence agent whose power switches are files, one for each device and outlet. Parameters make it
-// misbehave, for all targets or for one: ACTION=fail, lie, hang, flood, fork, kill or a time to take.
+// misbehave, for all targets or for one: ACTION=fail, lie, abort, hang, flood, fork, kill or a time to take.
 const AgentScript = `#!/bin/sh
 me=${0##*/}
 while IFS='=' read -r name value; do
@@ -46,6 +46,7 @@ if [ -n "$once" ]; then [ -e $dir/once.$dev ] && how= || : > $dir/once.$dev; fi
 case $how in
 fail) echo "the plug is pulled" >&2; exit 1 ;;
 lie) exit 0 ;;
+abort) echo "Cannot fork" >&2; exit 2 ;;
 hang) exec sleep 300 ;;
 deaf) trap '' TERM; sleep 300 & while :; do wait; done ;;
 flood) yes "a line of noise" | head -c 8000000; yes "and of errors" | head -c 8000000 >&2; exit 1 ;;
