@@ -116,7 +116,7 @@ type Incident struct {
 	HeldFor int64 `json:"held_for,omitempty"`
 	// Dropped counts actions and notes that did not fit.
 	Dropped int `json:"dropped,omitempty"`
-	// Isolated tells that the writer had no quorum then: the records of the nodes that had it say more.
+	// Isolated tells that the writer had no quorum then, or lost a fence race: the other side's records say more.
 	Isolated bool `json:"isolated,omitempty"`
 }
 
@@ -168,6 +168,7 @@ const (
 	LossRemoteDaemon   EvidenceCode = "remote-daemon"    // a remote node's machine answered, but not holdfast-remote
 	LossReportedDown   EvidenceCode = "reported-down"    // its fence device or a kdump notice ended the wait
 	LossRestarted      EvidenceCode = "restarted"        // it is back with a new incarnation
+	LossFenceRace      EvidenceCode = "fence-race"       // it kept running, and fenced the node that had lost it
 )
 
 // IncidentDecision is a plan of the scheduler.

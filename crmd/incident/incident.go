@@ -48,6 +48,8 @@ type Machine struct {
 	// lost are the last losses of nodes, by node: when a node is back its own records may explain them.
 	lost  map[string]*record
 	dirty []*record
+	// fenced is filled from this node's records and from those of others.
+	fenced fencedLosses
 	// answers are those of crmds of nodes that were lost, which may come before the record of the loss.
 	answers map[string]answer
 	mode    string // of this node's throttle
@@ -87,7 +89,7 @@ type record struct {
 // New makes a machine for a node.
 func New(node string) *Machine {
 	return &Machine{node: node, lost: make(map[string]*record), answers: make(map[string]answer), mode: "negligible",
-		orders: make(map[string]*order), changes: make(map[string]*record)}
+		orders: make(map[string]*order), changes: make(map[string]*record), fenced: make(fencedLosses)}
 }
 
 // Step takes an event and returns the records that have changed.
@@ -99,6 +101,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Output {
 		if in := ev.Incident; in.Subject == m.node && (in.Kind == api.IncidentLoss || in.Kind == api.IncidentFence) {
 			m.isRebooted = false
 		}
+		m.fenced.add(&ev.Incident)
 		m.stored(now, ev.Incident)
 		m.recordUnseenFence(now, m.matchOrder(&ev.Incident))
 	case Rebooted:
@@ -125,6 +128,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Output {
 			m.cluster(now, ev)
 		}
 	}
+	m.markLostRaces(now)
 	m.explainPause(now)
 	m.tend(now)
 	return m.outputs()
@@ -213,6 +217,7 @@ func (m *Machine) outputs() []Output {
 		r.Seq++
 		diagnose(&r.Incident)
 		m.matchOrder(&r.Incident)
+		m.fenced.add(&r.Incident)
 		out = append(out, Output{clone(r.Incident)})
 		for i := range m.foreign { // a DC that hands over has just put it there
 			if m.foreign[i].ID == r.ID {

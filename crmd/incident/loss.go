@@ -121,7 +121,10 @@ func diagnoseLiveNode(in *api.Incident) bool {
 	fenced := slices.IndexFunc(in.Evidence, func(e api.IncidentEvidence) bool { return strings.HasPrefix(e.Text, shotFor) })
 	pathAdvice := []string{"Check routes, firewall rules, VLANs and switch ports between these two nodes.",
 		"Give the cluster a second link on separate hardware."}
-	switch {
+	switch race := findCode(in, api.LossFenceRace); {
+	case race != nil:
+		in.Cause = api.Cause{Name: "isolated", Confidence: api.Certain, Text: race.Text}
+		in.Advice = []string{fmt.Sprintf("hcs explain %s shows what %s has recorded.", findAuthor(in), node)}
 	case fenced >= 0:
 		e := in.Evidence[fenced]
 		in.Cause = api.Cause{Name: string(e.Code), Confidence: api.Certain,
