@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/plan"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/proposal"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/remote"
+	"github.com/holdfast-ha/holdfast/crmd/incident"
 )
 
 // route passes an output of a part on. Each of the functions that it calls knows the outputs of one concern.
@@ -32,6 +33,10 @@ func (m *Machine) routeCommon(o effect.Output) bool {
 	case effect.Note:
 		m.emit(Note{Kind: o.Kind, Subject: o.Subject, Text: o.Text, Loud: o.Warning})
 	case effect.Incident:
+		if loss, ok := o.Event.(incident.Lost); ok {
+			loss.IsInquorate = !m.cluster.MayRecover()
+			o.Event = loss
+		}
 		m.emit(Happened(o))
 	case effect.Replan:
 		tell[plan.Input](m, m.plans, plan.Replan(o))

@@ -22,7 +22,7 @@ type Lost struct {
 	Digests      []api.Digest
 	// Fenced tells that the node was still heard when it was fenced.
 	Fenced bool
-	// IsInquorate tells that this node has no quorum, which it may have lost before it became the DC.
+	// IsInquorate tells that this node lacks the quorum to recover, perhaps since before it became the DC.
 	IsInquorate bool
 	// BrokenPath is set if the node still answered through another one.
 	BrokenPath api.BrokenPath

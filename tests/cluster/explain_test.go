@@ -200,3 +200,29 @@ func explainFault(seed uint64, f knownFault) (in *api.Incident, where string) {
 	c.net.Run(2 * reaction)
 	return records.explain(subject, since), where
 }
+
+// A node that is cut off loses the remote nodes later than the members, when its quorum is already gone.
+func TestExplain_ACutOffNodeRecordsEachLossAsIsolation(t *testing.T) {
+	h := history{seed: findFullSite()}
+	s, _ := h.site()
+	c := newCluster(h.seed, s, nil)
+	records := newRecorder(c)
+	c.form()
+	n := c.leader().n
+	c.supply.brokenUntil = c.now().Add(time.Hour)
+	c.disturb(c.apart(1<<n.index), time.Hour)
+	c.remotes.all[0].cutPath(n, time.Hour)
+	c.net.Run(2 * reaction)
+	var lost []string
+	for _, in := range records.list(n) {
+		if in.Kind != api.IncidentLoss || in.Owner != n.name {
+			continue
+		}
+		if lost = append(lost, in.Subject); !in.Isolated {
+			t.Errorf("%s blames %s: %s", n.name, in.Subject, in.Headline)
+		}
+	}
+	if !slices.Contains(lost, "far1") {
+		t.Errorf("%s has lost %v, but not the remote node", n.name, lost)
+	}
+}

@@ -38,7 +38,7 @@ func (m *Machine) markDeparted(d api.Departed) {
 		markLost(n, was.Expected == "" || returned || d.How == api.DepartureLost && isUnaccountedFor(was))
 		m.out.Trigger(api.CauseNodeLost, d.Name, d.Name+" was lost")
 		m.out.Record(incident.Lost{Node: d.Name, Reason: d.Reason, LastHeard: d.LastHeard, Resources: n.ListActive(),
-			BrokenPath: d.BrokenPath, Code: classifyLoss(d), IsInquorate: !m.c.View.Quorum.Quorate})
+			BrokenPath: d.BrokenPath, Code: classifyLoss(d)})
 	}
 	m.out.Add(effect.NodeLost{Node: d.Name})
 	if !m.c.IsFencingEnabled() {
