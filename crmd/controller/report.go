@@ -133,7 +133,7 @@ func (m *Machine) State() string {
 		return "S_TRANSITION_ENGINE"
 	case m.plans.IsPlanning():
 		return "S_POLICY_ENGINE"
-	case m.plans.AwaitsRemoteNodes():
+	case m.plans.AwaitsRemoteNodes() || m.members.HasStartingMember():
 		return "S_INTEGRATION"
 	case m.flights.Has(func(a *inflight.Action) bool { return a.ChangesState() && m.members.Member(a.Node).IsReady() }):
 		return "S_TRANSITION_ENGINE" // the last plan has no use for the result, for example in maintenance

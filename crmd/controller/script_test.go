@@ -131,6 +131,11 @@ func (w *world) verb(f []string) []Output {
 		i, _ := strconv.ParseUint(arg(f, "index", "1"), 10, 64)
 		return w.m.Step(w.now,
 			PeerProgress{Node: f[1], Progress: Progress{1, 1, i}, Volatile: arg(f, "volatile", "") != ""})
+	case "expect-state": // expect-state STATE
+		if got := w.m.State(); got != f[1] {
+			w.t.Errorf("after %v the state is %s, want %s", w.now.Sub(w.start), got, f[1])
+		}
+		return nil
 	case "give-up":
 		return w.m.Step(w.now, GivenUp{f[1:]})
 	case "enlisted": // enlisted NODE... [session=S] [unseen=RSC...] [repeats=NAME:VALUE]

@@ -85,16 +85,20 @@ func (m *Machine) ListSilent() []string {
 	})
 }
 
-// isStarting reports whether a new member is still within the time that a plan waits for its first answer.
-func (m *Machine) isStarting(x *Member) bool {
-	return m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan))
+// HasStartingMember reports whether a new member is still within the time that a plan waits for its first answer.
+func (m *Machine) HasStartingMember() bool {
+	for _, x := range m.members {
+		if m.isNew(x) && m.c.Now.Before(x.since.Add(m.timeouts.Plan)) {
+			return true
+		}
+	}
+	return false
 }
 
 // IsStatusCurrent is false while a newer status may be about to replace this DC's: that of another DC, which its own
 // node follows, or the tickets of a member that is joining.
 func (m *Machine) IsStatusCurrent() bool {
-	return m.Member(m.c.Node).IsReady() &&
-		!slices.ContainsFunc(m.Names(), func(name string) bool { return m.isStarting(m.members[name]) })
+	return m.Member(m.c.Node).IsReady() && !m.HasStartingMember()
 }
 
 // AwaitsHistory reports whether a member's operation history may be about to arrive. One that may be running resources
@@ -109,11 +113,11 @@ func (m *Machine) AwaitsHistory() bool {
 // HasUnheard reports whether a member has yet to answer or be fenced.
 func (m *Machine) HasUnheard() bool {
 	for _, x := range m.members {
-		if m.isStarting(x) || m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
+		if m.isBack(x) || !x.IsReady() && m.isOnline(x.Member) {
 			return true
 		}
 	}
-	return len(m.ListSilent()) > 0
+	return m.HasStartingMember() || len(m.ListSilent()) > 0
 }
 
 // minorityFactor lengthens the grace period of an acting DC that reaches fewer votes than it misses. It is probably the
