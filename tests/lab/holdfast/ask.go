@@ -125,14 +125,25 @@ func (c *Cluster) WaitIdle(ctx context.Context) (*lab.Node, error) {
 				return false, fmt.Errorf("%s has the CIB %s, and another node %s", n.Name, s.CIBVersion, version)
 			}
 			dc, version = s.DC, s.CIBVersion
-			idle = idle || s.State == "S_IDLE"
+			idle = idle || s.State == "S_IDLE" && c.hasPoweredNodes(&s.View)
 		}
-		return idle, errors.New("the DC is not idle")
+		return idle, errors.New("the DC is not idle, or a node is not in its view")
 	})
 	if err != nil {
 		return nil, err
 	}
 	return c.Node(dc), nil
+}
+
+// hasPoweredNodes reports whether a view contains every node that is on. After a partition, a node can see the DC
+// before the DC sees that node.
+func (c *Cluster) hasPoweredNodes(v *api.View) bool {
+	for _, n := range c.Nodes() {
+		if n.Powered() && !slices.ContainsFunc(v.Members, func(m api.Member) bool { return m.Name == n.Name }) {
+			return false
+		}
+	}
+	return true
 }
 
 // WaitInspected waits until a fence device has answered every other node about a target. From then on, they notice its
