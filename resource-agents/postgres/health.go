@@ -41,6 +41,23 @@ func (x peers) publishHealth(ctx context.Context, h arbitration.Health) {
 	}
 }
 
+// expireStreamReport runs before a promotion. If the former primary's node is promoted again, this replica's last
+// report describes the outage, and must not be taken for the state of its next connection. It leaves x.reports alone,
+// so that it can run beside the lock.
+func (x peers) expireStreamReport(ctx context.Context, next string) {
+	name := arbitration.HealthAttribute(x.rsc)
+	list, err := x.stack.attributes(ctx, name)
+	for _, a := range list {
+		if h, ok := arbitration.ParseHealth(a.value); ok && a.node == x.node && h.Source == next {
+			h.Source = ""
+			err = x.stack.publish(ctx, x.node, name, h.Text(), true)
+		}
+	}
+	if err != nil {
+		x.call.Logf("cannot expire the report on the replication stream: %v", err)
+	}
+}
+
 // baseHealth is the part of a report that needs no running server.
 func (x inspector) baseHealth(position uint64) arbitration.Health {
 	h := arbitration.Health{System: x.dir().system(), Kind: x.kind(x.node), Position: position}

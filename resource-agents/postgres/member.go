@@ -147,6 +147,7 @@ func (x election) lockNow(ctx context.Context, next string) error {
 			mayStream = x.isPostgres() && next != x.node && x.wal().mayStreamFromCandidate(ctx, next)
 			return nil
 		},
+		func() error { x.peers().expireStreamReport(ctx, next); return nil },
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err })
 	if err != nil {

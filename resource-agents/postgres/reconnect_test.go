@@ -173,3 +173,24 @@ func TestReconnect_IsReportedAsUncheckedAfterAStartByHand(t *testing.T) {
 		t.Errorf("after hcs database restart: %q", c.health(nodeB).Notes)
 	}
 }
+
+func TestPromotion_OfTheSameNodeKeepsAReplicaThatReportedTheOutage(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.awaitMembers(nodeA, nodeB)
+	crash := func(ctx context.Context, x *instance) error { return x.process().halt(ctx, 0) }
+	if err := c.call(nodeA, "kill", crash); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitUnmonitored("the replica reports the outage", func() bool {
+		return strings.Contains(c.must(nodeB, "monitor"), "does not stream from "+nodeA)
+	})
+	c.must(nodeA, "stop")
+	c.must(nodeA, "start")
+	c.promote(nodeA)
+	c.ask(nodeA, "insert into t values (1)")
+
+	c.awaitUnmonitored("the replica is synchronous before its own next monitor", func() bool {
+		c.must(nodeA, "monitor")
+		return slices.Contains(c.record().Members, nodeB)
+	})
+}
