@@ -118,15 +118,29 @@ func outlive(t *testing.T, nodes, rounds int) {
 		slices.Sort(all)
 		t.Logf("%s: from the fault to the next write %.1f s (median of %d), at most %.1f s", name, all[len(all)/2].Seconds(), len(all), all[len(all)-1].Seconds())
 	}
-	out, err := w.primary().Exec(w.Ctx, "hcs", "database", "status")
-	w.Must(err)
-	t.Logf("\n%s", out)
-	if strings.Count(out, " yes ") != nodes || strings.Count(out, " primary ") != 1 {
-		t.Errorf("not every server is shown as synchronous, and one as the primary")
+	w.checkServing()
+}
+
+// checkServing expects a status in which every server is synchronous and one is the primary, and a read address that
+// answers. That address returns to a replica at the replica's first monitor after a fault, so it may be moving.
+func (w *world) checkServing() {
+	w.T.Helper()
+	var primaries, synchronous []string
+	for _, server := range w.readStatus(w.primary()) {
+		if server.Role == "primary" {
+			primaries = append(primaries, server.Node)
+		}
+		if server.Synchronous {
+			synchronous = append(synchronous, server.Node)
+		}
 	}
-	if out, err := postgres.Ask(w.Ctx, w.Net.Float(1).String(), "select count(*) from noted"); err != nil {
-		t.Errorf("the address for reading: %s (%v)", out, err)
+	if len(primaries) != 1 || len(synchronous) != len(w.Nodes()) {
+		w.T.Errorf("the status shows %v as primary and %v as synchronous; want one and all", primaries, synchronous)
 	}
+	w.Until("the read address answers", func(ctx context.Context) (bool, error) {
+		_, err := postgres.Ask(ctx, w.Net.Float(1).String(), "select count(*) from noted")
+		return err == nil, err
+	})
 }
 
 // inject causes a fault, and returns for how long no write was acknowledged. If the status has said that a failover is
@@ -167,14 +181,20 @@ func (w *world) repair() {
 	w.whole(len(w.Nodes()))
 }
 
-// canFailOver returns the answer of hcs database status, and the reason for a no.
-func (w *world) canFailOver(n *lab.Node) (bool, error) {
+// readStatus returns the output of hcs database status on a node.
+func (w *world) readStatus(n *lab.Node) (servers []database.Server) {
+	w.T.Helper()
 	out, err := n.Exec(w.Ctx, "hcs", "database", "status", "db", "--json")
 	w.Must(err)
-	var servers []database.Server
 	w.Must(json.Unmarshal([]byte(out), &servers))
+	return servers
+}
+
+// canFailOver returns the answer of hcs database status, and the reason for a no.
+func (w *world) canFailOver(n *lab.Node) (bool, error) {
+	servers := w.readStatus(n)
 	if len(servers) == 0 || servers[0].Failover == nil {
-		w.T.Fatalf("the status does not say whether a failover is possible:\n%s", out)
+		w.T.Fatalf("the status does not say whether a failover is possible: %+v", servers)
 	}
 	if answer := servers[0].Failover; !answer.Possible {
 		return false, fmt.Errorf("no failover is possible: %s", answer.Reason)

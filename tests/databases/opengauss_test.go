@@ -63,12 +63,7 @@ func TestOpenGauss_NoAcknowledgedWriteIsLost(t *testing.T) {
 	w.dieAhead(writers)
 	w.checkRestoredPrimaryWaits(writers)
 	writers.check()
-	if status := w.hcs(old, "database", "status"); strings.Count(status, " primary ") != 1 {
-		t.Errorf("not one server is shown as the primary:\n%s", status)
-	}
-	if _, err := postgres.Ask(w.Ctx, w.Net.Float(1).String(), "select count(*) from noted"); err != nil {
-		t.Errorf("the address for reading: %v", err)
-	}
+	w.checkServing()
 }
 
 // checkRestoredPrimaryWaits puts the primary back to a cold copy, and starts it before the others.
