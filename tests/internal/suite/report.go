@@ -161,22 +161,20 @@ func findSkipMessage(output []string) string {
 	return cmp.Or(found, "no reason given")
 }
 
-// quotedLines is how much of a failed test's output the summary repeats.
-const quotedLines = 6
+// quotedLines is how much of a failed test's output the summary repeats. CI keeps only the tail of a run.
+const quotedLines = 24
 
-// quoteMessages returns the first messages of a test. The logs of a cluster follow them, and CI keeps only the tail.
+// quoteMessages returns the first two lines of each of a test's last messages. "go test" does not mark the one that
+// reports the failure: progress messages precede it, and the transcripts of cleanup functions follow it.
 func quoteMessages(output []string) string {
-	first := slices.IndexFunc(output, logLine.MatchString)
-	if first < 0 {
-		return ""
-	}
-	var text strings.Builder
-	for _, line := range output[first:min(first+quotedLines, len(output))] {
-		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "--- ") {
-			fmt.Fprintf(&text, "\n      %.300s", line)
+	var quotes []string
+	for i, line := range output {
+		isSecondLine := i > 0 && logLine.MatchString(output[i-1]) && strings.HasPrefix(line, continuationIndent)
+		if isSecondLine || logLine.MatchString(line) {
+			quotes = append(quotes, fmt.Sprintf("\n      %.300s", strings.TrimSpace(line)))
 		}
 	}
-	return text.String()
+	return strings.Join(quotes[max(0, len(quotes)-quotedLines):], "")
 }
 
 // requireRun records a failure for each test that did not run. "go test -run" passes when a name matches nothing.

@@ -38,6 +38,11 @@ func TestReport_CountsWhatGoTestDid(t *testing.T) {
 			defer t.Log("a transcript\nof two lines")
 			t.Skip("pcs is not installed")
 		}`
+		failsLate = `func TestFail(t *testing.T) {
+			t.Cleanup(func() { t.Log("transcript\nof\nthree lines"); println("console") })
+			for i := 0; i < 99; i++ { t.Log("progress") }
+			t.Fatal("wrong answer")
+		}`
 	)
 	listed := allowlist{{Message: "pcs is not", Packages: []string{"p"}}}
 	for _, c := range []struct {
@@ -58,6 +63,9 @@ func TestReport_CountsWhatGoTestDid(t *testing.T) {
 			want: "p TestGone: did not run", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "failure", tests: passes + `func TestFail(t *testing.T) { t.Error("wrong answer") }`,
 			want: "p TestFail\n      p_test.go:4: wrong answer", last: "1 passed, 1 failed, 0 skipped"},
+		{name: "failure between progress messages and logs", tests: passes + failsLate,
+			want: "\n      p_test.go:7: wrong answer\n      p_test.go:5: transcript\n      of\n\n",
+			last: "1 passed, 1 failed, 0 skipped"},
 		{name: "crash", tests: passes + `func TestCrash(t *testing.T) { go panic("boom"); select {} }`,
 			want: "panic: boom", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "compile error", tests: "func TestBroken(t *testing.T) { missing() }",
