@@ -96,6 +96,7 @@ func (m *Machine) routeFencing(o effect.Output) bool {
 	case fence.Succeeded:
 		m.routeFenceHistory(o.Event)
 	case fence.Confirmed:
+		tell[plan.Input](m, m.plans, plan.Fenced{Node: o.Node})
 		tell[migration.Input](m, m.migrations, migration.Fenced{Node: o.Node})
 		tell[remote.Input](m, m.remotes, remote.Fenced{Node: o.Node})
 		if m.remotes.Has(o.Node) {

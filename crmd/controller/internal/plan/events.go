@@ -62,6 +62,8 @@ type (
 	NodeLost struct{ Node string }
 	// NodeLeft is a clean shutdown. It aborts only a transition that needs the node.
 	NodeLeft struct{ Node string }
+	// Fenced says that the fence of a node is confirmed.
+	Fenced struct{ Node string }
 	// Joined says that a node takes actions again.
 	Joined struct{ Node string }
 	// ReportIdle tells the incident log if there is nothing left to do.
@@ -106,6 +108,7 @@ func (Result) input()     {}
 func (Prolonged) input()  {}
 func (NodeLost) input()   {}
 func (NodeLeft) input()   {}
+func (Fenced) input()     {}
 func (Joined) input()     {}
 func (ReportIdle) input() {}
 func (Finished) input()   {}

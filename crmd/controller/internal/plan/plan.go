@@ -127,6 +127,11 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 		} else {
 			m.replan("Node left: " + in.Node)
 		}
+	case Fenced:
+		if m.run.busy { // its plan would fence the node again, so it is discarded even after maxStale others
+			m.run.stale = 0
+			m.replan("Fencing of " + in.Node + " ended")
+		}
 	case Joined:
 		if m.current.shutsDown(in.Node) { // the last plan could not tell it to
 			m.replan("Node join: " + in.Node)
