@@ -18,7 +18,7 @@ type Checkpoint struct {
 	Grace time.Duration                  `json:"grace,omitempty"`
 }
 
-// Checkpoint returns nil unless this node is quorate.
+// Checkpoint returns nil unless this node is quorate and past wait_for_all.
 func (e *Engine) Checkpoint() *Checkpoint {
 	q, isQuorate := e.quorum.Checkpoint()
 	if !isQuorate {

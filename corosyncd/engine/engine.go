@@ -112,9 +112,10 @@ type Engine struct {
 type peer struct {
 	incarnation api.Incarnation // highest admitted
 	info        quorum.Info
-	asking      bool      // wants an answer at once
-	confirmed   bool      // has answered since this node's pause
-	answered    time.Time // last prompt answer
+	ring        api.RingID // in which it has sent info
+	asking      bool       // wants an answer at once
+	confirmed   bool       // has answered since this node's pause
+	answered    time.Time  // last prompt answer
 	links       []link
 	beat        Output // boxed once, so that heartbeats do not allocate
 	differs     differs

@@ -115,7 +115,8 @@ func (e *Engine) hear(now time.Time, i int, p *peer, in *Packet) {
 	}
 	e.detectorSaid(now, e.detector.Step(now, &e.heard))
 	info := quorum.Info{Node: in.Sender, Votes: int(b.Votes), Expected: int(b.Expected), Flags: quorum.Flags(b.QuorumFlags), Changing: e.changing(now, p, b)}
-	if info.Here = b.Ring == e.member.Ring(); !info.Here {
+	p.ring = b.Ring
+	if info.Here = p.ring == e.member.Ring(); !info.Here {
 		info.Flags &^= quorum.FlagCast // the device has said that about another view
 	}
 	if info != p.info {

@@ -65,6 +65,12 @@ func (e *Engine) adopt(now time.Time) {
 	}
 	e.hold(now)
 	e.quorumSaid(now, e.quorum.Step(now, v))
+	for i := range view.All() {
+		if p := &e.peers[i]; p.ring == e.member.Ring() { // it has adopted the view first
+			p.info.Here = true
+			e.quorumSaid(now, e.quorum.Step(now, p.info))
+		}
+	}
 	e.publish(now)
 	e.membership(now, member.Quorate{Yes: e.mayAct()})
 }

@@ -28,9 +28,9 @@ func (c *Config) describeRules() string {
 	return fmt.Sprint(c.Self, c.Nodes, c.Expected, c.TwoNode, c.Device.Votes)
 }
 
-// Checkpoint returns the state for Resume, and whether this node is quorate.
+// Checkpoint returns the state for Resume, and whether this node is quorate and past wait_for_all.
 func (m *Machine) Checkpoint() (Checkpoint, bool) {
-	if !m.quorate {
+	if !m.quorate || m.waiting {
 		return Checkpoint{}, false
 	}
 	peers := map[api.NodeID]int{}

@@ -104,8 +104,17 @@ func (m *Machine) judge() {
 	}
 	if m.cfg.WaitForAll {
 		// Losing quorum arms it again: the rest may have gone on.
-		m.waiting = !m.quorate && (m.waiting || !m.cfg.WaitOnce)
+		m.waiting = !m.quorate && !m.cfg.WaitOnce || m.waiting && !(m.quorate && m.isViewConfirmed())
 	}
+}
+
+// isViewConfirmed reports whether every member has been heard in the present view. Until then, a member may never
+// adopt it, and would then continue without this node and without fencing it.
+func (m *Machine) isViewConfirmed() bool {
+	return !slices.ContainsFunc(m.members, func(id api.NodeID) bool {
+		n := m.node(id)
+		return id != m.cfg.Self && (n == nil || !n.here)
+	})
 }
 
 // evenSplit reports whether this partition is one of two halves. votequorum rounds an odd number of votes down,
@@ -163,7 +172,7 @@ func (m *Machine) join(n *node) bool {
 	}
 	m.mandate = true
 	m.expected = n.expected
-	if m.cfg.WaitForAll && n.flags&FlagWaiting == 0 {
+	if n.here && n.flags&FlagWaiting == 0 {
 		m.waiting = false
 	}
 	return true

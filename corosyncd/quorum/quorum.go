@@ -151,7 +151,7 @@ func (Wake) input()        {}
 // Output is what the machine decided.
 type Output interface{ output() }
 
-// Verdict is a change of the verdict or its figures; Machine.Verdict has it.
+// Verdict is a change of Machine.Verdict or of Machine.Waiting.
 type Verdict struct{}
 
 // Track asks for the expected votes to be remembered.
@@ -232,7 +232,7 @@ func (m *Machine) Deadline() time.Time {
 func (m *Machine) Step(now time.Time, in Input) []Output {
 	clear(m.out)
 	m.out = m.out[:0]
-	before := m.Verdict()
+	before, wasWaiting := m.Verdict(), m.waiting
 	switch in := in.(type) {
 	case Info:
 		m.info(in)
@@ -261,7 +261,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 		m.lastManStanding(now)
 		m.deviceTimeout(now)
 	}
-	if !equal(before, m.Verdict()) {
+	if !equal(before, m.Verdict()) || m.waiting != wasWaiting {
 		m.out = append(m.out, Verdict{})
 	}
 	return m.out
