@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/tests/lab"
+	"github.com/holdfast-ha/holdfast/tests/lab/fabric"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/power"
 	"github.com/holdfast-ha/holdfast/tests/lab/trial"
@@ -27,13 +29,13 @@ func (w *world) quorate(ctx context.Context) (list []string) {
 	return list
 }
 
-// A link that fails while a fenced node is on its way back leaves one side at most that goes on.
+// A link that fails while a fenced node is on its way back leaves only the survivor quorate.
 func TestCutTwoNodes_AgainWhileOneComesBack(t *testing.T) {
 	w := start(t, 2, 1)
-	w.Power.Behave("", power.Behaviour{KeepOff: true})
 	n1 := w.Node("n1")
 	cut := func(on bool) { w.Must(w.Net.Pull(n1.ID, 0, on)) }
 	for round := range trial.Runs(3) {
+		w.Power.Behave("", power.Behaviour{KeepOff: true})
 		cut(true)
 		w.Until("one node is fenced and j1 runs on the other", func(ctx context.Context) (bool, error) {
 			on := trial.Others(w.Nodes(), w.off()...)
@@ -42,24 +44,56 @@ func TestCutTwoNodes_AgainWhileOneComesBack(t *testing.T) {
 		victim := w.off()[0]
 		w.Must(w.Net.Heal())
 		cut(false)
+		w.Power.Behave("", power.Behaviour{})
 		w.Must(victim.PowerOn(w.Ctx))
 		pause := 200*time.Millisecond + rand.N(1500*time.Millisecond)
 		time.Sleep(pause)
 		cut(true)
-		time.Sleep(6 * time.Second)
-		list := w.quorate(w.Ctx)
-		t.Logf("round %d: cut again after %v: quorate are %v, off are %v", round, pause.Round(time.Millisecond), list, names(w.off()))
-		if len(list) != 1 {
-			t.Errorf("round %d: cut %v after the victim was switched on, and quorate are %v", round, pause, list)
+		t.Logf("round %d: cut again %v after %s was switched on", round, pause.Round(time.Millisecond), victim.Name)
+		if w.awaitSoleQuorateNode() == victim.Name {
+			t.Fatalf("round %d: %s has taken over from the healthy node: %v", round, victim.Name, w.switched())
 		}
 		w.Must(w.Net.Heal())
 		cut(false)
-		for _, n := range w.off() {
-			w.Must(n.PowerOn(w.Ctx))
-		}
 		w.Must(w.WaitMembers(w.Ctx, w.Nodes(), w.Nodes()))
 		w.Idle()
 		w.both()
+	}
+	w.Once()
+}
+
+// awaitSoleQuorateNode waits until a partition of two nodes is decided, and returns the winner.
+func (w *world) awaitSoleQuorateNode() string {
+	w.T.Helper()
+	var quorate []string
+	w.Until("one node is quorate, and alone in its view", func(ctx context.Context) (bool, error) {
+		if quorate = w.quorate(ctx); len(quorate) != 1 {
+			return false, fmt.Errorf("quorate are %v, off are %v", quorate, names(w.off()))
+		}
+		members, err := w.Node(quorate[0]).Exec(ctx, "crm_node", "-p")
+		return strings.TrimSpace(members) == quorate[0], errors.Join(err, errors.New("members: "+members))
+	})
+	return quorate[0]
+}
+
+// The joining node has the lower id, so it adopts the common view first. The latency keeps that from the survivor.
+func TestCutTwoNodes_JoiningNodeDoesNotTakeOver(t *testing.T) {
+	w := start(t, 2, 1)
+	joining, survivor := w.Node("n1"), w.Node("n2")
+	w.runShell(survivor, "hcs constraint location j1 prefers n2")
+	w.awaitOutput(survivor, "crm_resource -r j1 --locate", "on: n2")
+	w.Idle()
+	w.both()
+	w.lose(joining)
+	w.Until("n1 is fenced", func(context.Context) (bool, error) { return len(w.switched()) > 0, nil })
+	w.Idle()
+
+	w.Must(w.Net.Impair(joining.ID, survivor.ID, 0, fabric.Impairment{Delay: 400 * time.Millisecond}))
+	w.Must(joining.PowerOn(w.Ctx))
+	w.awaitOutput(joining, "corosync-quorumtool -s", "Quorate:          Yes")
+	w.Must(w.Net.Pull(survivor.ID, 0, true))
+	if winner := w.awaitSoleQuorateNode(); winner != survivor.Name {
+		t.Errorf("%s has taken over from the healthy node: %v", winner, w.switched())
 	}
 	w.Once()
 }
