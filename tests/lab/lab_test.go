@@ -56,6 +56,9 @@ func TestNode_HasAWorldOfItsOwn(t *testing.T) {
 	if got := output(t, n1, "sh", "-c", "echo $$"); len(got) > 4 {
 		t.Errorf("process number %q: the node has no PID namespace of its own", got)
 	}
+	if output(t, n1, "cat", "/proc/vmstat") != output(t, n1, "head", "-c1M", "/proc/vmstat") {
+		t.Error("the node sees the machine's memory counters")
+	}
 	output(t, n1, "sh", "-c", "echo mine >/etc/mine; echo mine >/usr/mine; echo mine >/var/lib/holdfast/mine; echo mine >/run/mine")
 	for _, path := range []string{"/etc/mine", "/usr/mine", "/var/lib/holdfast/mine", "/run/mine"} {
 		if raw, err := n1.ReadFile(path); err != nil || string(raw) != "mine\n" {

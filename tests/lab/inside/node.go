@@ -62,6 +62,9 @@ func bootNode(orders *bufio.Reader, ready *os.File) error {
 	if err := os.WriteFile("/run/lab-boot", fmt.Appendln(nil, n.Boot), 0o644); err != nil {
 		return err
 	}
+	if err := freezeVmstat(); err != nil {
+		return err
+	}
 	if n.Cgroup != "" {
 		err = prepareSystemd(n)
 	} else {
@@ -96,6 +99,23 @@ func bootNode(orders *bufio.Reader, ready *os.File) error {
 		}
 	}
 	fmt.Fprintln(ready, "ok")
+	return nil
+}
+
+// freezeVmstat replaces the machine's memory counters with a copy. Otherwise a node would report the OOM kills and
+// allocation stalls of other tests as its own, and its incidents would name them as the cause.
+func freezeVmstat() error {
+	const vmstat, frozen = "/proc/vmstat", "/run/lab-vmstat"
+	counters, err := os.ReadFile(vmstat)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(frozen, counters, 0o444); err != nil {
+		return err
+	}
+	if err := unix.Mount(frozen, vmstat, "", unix.MS_BIND, ""); err != nil {
+		return fmt.Errorf("cannot cover %s: %w", vmstat, err)
+	}
 	return nil
 }
 
