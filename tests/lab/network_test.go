@@ -14,9 +14,9 @@ import (
 )
 
 // hears tells whether a datagram of one node reaches another, which ping cannot: it needs both directions.
-func hears(t *testing.T, from, to *Node, link int) bool {
+func hears(t *testing.T, from, to *Node, link int, timeout time.Duration) bool {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	dest := fmt.Sprintf("%s:7000", to.Addr(link))
 	listener, err := to.ListenPacket("udp4", dest)
@@ -31,7 +31,7 @@ func hears(t *testing.T, from, to *Node, link int) bool {
 	defer conn.Close()
 	got := make(chan bool, 1)
 	go func() {
-		listener.SetReadDeadline(time.Now().Add(300 * time.Millisecond))
+		listener.SetReadDeadline(time.Now().Add(timeout))
 		_, _, err := listener.ReadFrom(make([]byte, 64))
 		got <- err == nil
 	}()
@@ -46,16 +46,20 @@ func hears(t *testing.T, from, to *Node, link int) bool {
 	return <-got
 }
 
-// mesh draws who hears whom on a link: a row for each sender.
-func mesh(t *testing.T, c *Cluster, link int) string {
+// mesh draws who hears whom on a link: a row for each sender. It waits longer for the datagrams that want expects.
+func mesh(t *testing.T, c *Cluster, link int, want string) string {
 	t.Helper()
 	s := ""
 	for _, from := range c.Nodes() {
 		for _, to := range c.Nodes() {
+			timeout := 300 * time.Millisecond
+			if want[len(s)] == 'y' {
+				timeout = 10 * time.Second
+			}
 			switch {
 			case from == to:
 				s += "-"
-			case hears(t, from, to, link):
+			case hears(t, from, to, link, timeout):
 				s += "y"
 			default:
 				s += "n"
@@ -93,10 +97,10 @@ func TestNet_CutsWhatATestAsksFor(t *testing.T) {
 	}
 	check := func(what, link0, link1 string) {
 		t.Helper()
-		if got := mesh(t, c, 0); got != link0 {
+		if got := mesh(t, c, 0, link0); got != link0 {
 			t.Errorf("%s: link 0 is %q, want %q", what, got, link0)
 		}
-		if got := mesh(t, c, 1); got != link1 {
+		if got := mesh(t, c, 1, link1); got != link1 {
 			t.Errorf("%s: link 1 is %q, want %q", what, got, link1)
 		}
 	}

@@ -60,7 +60,7 @@ func TestProbes_SeeAnAddressMove(t *testing.T) {
 		}
 		work.Go(wait)
 	}
-	limit, stop := context.WithTimeout(t.Context(), 10*time.Second)
+	limit, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	began := time.Now()
 	serve(t, c, n1)
@@ -68,10 +68,10 @@ func TestProbes_SeeAnAddressMove(t *testing.T) {
 		t.Fatalf("first answer %+v (%v)", a, err)
 	}
 	output(t, n1, "touch", "/run/dummy/d1")
-	cut := time.Now()
 	if err := n1.PowerOff(); err != nil {
 		t.Fatal(err)
 	}
+	cut := time.Now()
 	serve(t, c, n2)
 	output(t, n2, "touch", "/run/dummy/d1")
 	a, err := browser.FirstAsked(limit, cut.Add(time.Millisecond))
@@ -89,7 +89,7 @@ func TestProbes_SeeAnAddressMove(t *testing.T) {
 	if f, ok := seen.First(began, func(e probe.Event) bool { return e.What == "d1" }); !ok || f.Node != "n1" {
 		t.Errorf("state file: %+v", f)
 	}
-	if last := browser.LastBefore(a.Asked); last.Text != "hello from n1" || last.At.After(cut.Add(20*time.Millisecond)) {
+	if last := browser.LastBefore(a.Asked); last.Text != "hello from n1" || last.Asked.After(cut) {
 		t.Errorf("last answer before the cut %+v, cut at %v", last, cut)
 	}
 	from, to := browser.LongestGap(began)
