@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/tests/lab"
 	"github.com/holdfast-ha/holdfast/tests/lab/holdfast"
 	"github.com/holdfast-ha/holdfast/tests/lab/journal"
+	"github.com/holdfast-ha/holdfast/tests/lab/power"
 )
 
 const (
@@ -113,7 +114,7 @@ type times struct{ began, alarm, moved, exhausted, lost time.Time }
 func (w *world) drive() times {
 	w.t.Helper()
 	n1, n2 := w.Node("n1"), w.Node("n2")
-	boot := n2.Boot()
+	w.Power.Behave(n2.Name, power.Behaviour{KeepOff: true}) // or it may be back before the service has moved
 	x := times{began: time.Now()}
 	w.hog(n2)
 	for end := time.Now().Add(90 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -135,7 +136,7 @@ func (w *world) drive() times {
 				x.lost = now
 			}
 		}
-		if n2.Boot() > boot && !x.moved.IsZero() {
+		if !n2.Powered() && !x.lost.IsZero() && !x.moved.IsZero() {
 			break
 		}
 	}
