@@ -29,8 +29,9 @@ func TestMain(m *testing.M) { holdfast.MainWithPackages(m.Run) }
 
 // prepareHost installs Holdfast beside Pacemaker, and gives Pacemaker the files that the lab has written for it.
 const prepareHost = holdfast.InstallScript + `chown -R hacluster:haclient /var/lib/pacemaker
-export SYSTEMCTL_SKIP_SYSV=1
-`
+` + skipSysV
+
+const skipSysV = "export SYSTEMCTL_SKIP_SYSV=1\n"
 
 // startPacemaker is how the stack first starts unless a test has another way.
 const startPacemaker = "systemctl enable --now corosync pacemaker"
@@ -152,7 +153,9 @@ func start(t *testing.T, nodes int, with ...extra) *cluster {
 	if more.conf != nil {
 		more.conf(x)
 	}
-	x.must(holdfast.BootHosts(t.Context(), x.Cluster.Cluster, prepareHost+more.before+cmp.Or(more.start, startPacemaker)))
+	x.must(holdfast.BootHosts(t.Context(), x.Cluster.Cluster, prepareHost+more.before))
+	// All nodes start together: Pacemaker would fence one that is still installing its packages.
+	x.must(holdfast.BootHosts(t.Context(), x.Cluster.Cluster, skipSysV+cmp.Or(more.start, startPacemaker)))
 	if more.setUp != nil {
 		more.setUp(x)
 	}
