@@ -209,10 +209,11 @@ func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.He
 			h.Alarms = append(h.Alarms, fmt.Sprintf("cannot get the WAL after %s from %s or from the archive: "+
 				"run hcs database reinit %s %s", formatLSN(f.replayed), f.source, x.rsc, x.node))
 		}
+	case before.Source != f.source || before.Stream == "" || before.Stream == arbitration.Streaming:
+		// It may connect right after this monitor. Any later state would make the primary distrust that connection.
+		h.Stream = arbitration.Connecting
 	case f.replayState() != "" || before.Replayed != 0 && f.replayed > before.Replayed && !f.awaitsWAL():
 		h.Stream = arbitration.FromDisk
-	case before.Source != f.source || before.Stream == "" || before.Stream == arbitration.Streaming:
-		h.Stream = arbitration.Connecting
 	default:
 		h.Stream = arbitration.Disconnected
 		if _, refused := x.engine.apart(ctx, f, x.engine.term(f), f.source); refused != nil {

@@ -25,6 +25,29 @@ func (c *testCluster) breakStream() {
 	})
 }
 
+// stallReconnect breaks the stream of nodeB, whose check then waits for the stopped postmaster of nodeA.
+func (c *testCluster) stallReconnect() {
+	c.t.Helper()
+	c.signalPrimary(syscall.SIGSTOP)
+	c.run("sh", "-c", "kill "+c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
+	c.awaitUnmonitored("the check waits for the primary", func() (isBlocked bool) {
+		_ = c.call(nodeB, "state", func(_ context.Context, x *instance) error {
+			isBlocked = x.programs().reconnectState() == reconnectBlocked
+			return nil
+		})
+		return isBlocked
+	})
+}
+
+func (c *testCluster) signalPrimary(signal syscall.Signal) {
+	c.t.Helper()
+	if err := c.call(nodeA, "signal", func(_ context.Context, x *instance) error {
+		return syscall.Kill(x.process().postmaster(), signal)
+	}); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
 func TestReconnect_NeedsNoAgentAndNoPrivilege(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)
 	for _, writes := range []string{"insert into t values (1)", "select pg_switch_wal()",
@@ -51,24 +74,34 @@ func TestReconnect_DoesNotHoldUpAFailover(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)
 	c.params["conninfo"] = "connect_timeout=0"
 	c.awaitAnswer(nodeB, "select conninfo like '%connect_timeout=0%' from pg_stat_wal_receiver", "t")
-	if err := c.call(nodeA, "hang", func(_ context.Context, x *instance) error {
-		return syscall.Kill(x.process().postmaster(), syscall.SIGSTOP)
-	}); err != nil {
-		t.Fatal(err)
-	}
-	c.run("sh", "-c", "kill "+c.ask(nodeB, "select pid from pg_stat_wal_receiver"))
-	c.awaitUnmonitored("the check waits for the primary", func() (isBlocked bool) {
-		_ = c.call(nodeB, "state", func(_ context.Context, x *instance) error {
-			isBlocked = x.programs().reconnectState() == reconnectBlocked
-			return nil
-		})
-		return isBlocked
-	})
+	c.stallReconnect()
 	c.online = []string{nodeB}
 	c.notifyPromotion("pre", nodeB)
 	c.awaitUnmonitored("the check is cancelled", func() bool {
 		return strings.Contains(c.readLog(nodeB), "primary_conninfo has changed")
 	})
+}
+
+func TestReconnect_DuringAMonitorKeepsTheReplicaSynchronous(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.awaitMembers(nodeA, nodeB)
+	c.must(nodeB, "monitor")
+	c.ask(nodeA, "insert into t values (1)")
+	c.stallReconnect()
+	c.must(nodeB, "monitor")
+	if stream := c.health(nodeB).Stream; stream != arbitration.Connecting {
+		t.Errorf("the first report after the lost connection says %q", stream)
+	}
+
+	c.signalPrimary(syscall.SIGCONT)
+	c.ask(nodeA, "insert into t values (2)")
+	c.awaitUnmonitored("the replica streams", func() bool {
+		return c.ask(nodeA, "select state from pg_stat_replication") == "streaming"
+	})
+	c.must(nodeA, "monitor")
+	if members := c.record().Members; !slices.Contains(members, nodeB) {
+		t.Errorf("the synchronous quorum is %v", members)
+	}
 }
 
 func TestReconnect_WaitsForTheRestartOfAPrimaryOnlyOnce(t *testing.T) {
