@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,13 +24,18 @@ import (
 // own program, so that nothing is built.
 const envVictim = "HOLDFAST_LAB_VICTIM"
 
-// victim runs a cluster, with one node frozen, until it is killed.
+// victim runs a cluster, with one node frozen and a hung volume if there can be one, until it is killed.
 func victim() int {
 	if why := room.Missing(); why != "" {
 		fmt.Println("missing:", why)
 		return 1
 	}
-	c, err := New(Options{Nodes: 2, Links: 2, StateSize: 1 << 20, Command: []string{"sh", "-c", "echo of $(hostname) >/etc/mark; sleep 1000"}})
+	o := Options{Nodes: 2, Links: 2, StateSize: 1 << 20,
+		Command: []string{"sh", "-c", "echo of $(hostname) >/etc/mark; sleep 1000"}}
+	if Volumes() == nil {
+		o.Volume = &Volume{At: "/mnt", Size: 8 << 20}
+	}
+	c, err := New(o)
 	if err == nil {
 		err = os.WriteFile("/dev/shm/holdfast-victim", nil, 0o600)
 	}
@@ -38,6 +44,9 @@ func victim() int {
 	}
 	if err == nil {
 		err = c.Node("n2").Freeze()
+	}
+	if err == nil && Volumes() == nil {
+		err = blockWriter(c.Node("n1"))
 	}
 	var out string
 	if err == nil {
@@ -50,6 +59,16 @@ func victim() int {
 	fmt.Println("ready", os.Getppid(), strings.ReplaceAll(out, "\n", " "))
 	io.Copy(io.Discard, os.Stdin) // for ever: nobody writes or closes it
 	select {}
+}
+
+// blockWriter leaves a process that cannot be killed until the node's volume is thawed.
+func blockWriter(n *Node) error {
+	if err := n.HangVolume(); err != nil {
+		return err
+	}
+	_, err := n.Exec(context.Background(), "sh", "-c",
+		`touch /mnt/blocked >/dev/null 2>&1 & until grep -q '(touch) D' /proc/$!/stat; do sleep 0.01; done`)
+	return err
 }
 
 // world is what a lab could leave behind. All of it belongs to the test's room, so other tests cannot change it.
@@ -214,7 +233,7 @@ func TestCleanup_IsTheKernelsWork(t *testing.T) {
 	}
 }
 
-// child is the one child process of a process.
+// child is the one child process of a process, apart from a thaw guard.
 func child(t *testing.T, pid int) int {
 	t.Helper()
 	lists, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
@@ -226,9 +245,11 @@ func child(t *testing.T, pid int) int {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var c int
-		if _, err := fmt.Sscan(string(raw), &c); err == nil {
-			return c
+		for field := range strings.FieldsSeq(string(raw)) {
+			args, _ := os.ReadFile("/proc/" + field + "/cmdline")
+			if c, err := strconv.Atoi(field); err == nil && !strings.Contains(string(args), room.ThawGuardName) {
+				return c
+			}
 		}
 	}
 	t.Fatalf("process %d has no child", pid)

@@ -62,7 +62,7 @@ type volume struct {
 	dir string // in the room
 
 	mu   sync.Mutex
-	hung *os.File // nil while it works
+	thaw func() error // nil while it works
 }
 
 // attach makes the volume and binds it into the node.
@@ -85,18 +85,12 @@ func (n *Node) HangVolume() error {
 	v := n.volume
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.hung != nil {
+	if v.thaw != nil {
 		return nil
 	}
-	f, err := os.Open(v.dir)
-	if err != nil {
-		return err
-	}
-	if err := unix.IoctlSetInt(int(f.Fd()), fiFreeze, 0); err != nil {
-		return errors.Join(fmt.Errorf("freeze the volume of %s: %w", n.Name, err), f.Close())
-	}
-	v.hung = f
-	return nil
+	var err error
+	v.thaw, err = room.Freeze(v.dir)
+	return err
 }
 
 // WorkVolume ends HangVolume.
@@ -107,16 +101,10 @@ func (n *Node) WorkVolume() error {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.hung == nil {
+	if v.thaw == nil {
 		return nil
 	}
-	err := errors.Join(unix.IoctlSetInt(int(v.hung.Fd()), fiThaw, 0), v.hung.Close())
-	v.hung = nil
+	err := v.thaw()
+	v.thaw = nil
 	return err
 }
-
-// The requests of fsfreeze(8).
-const (
-	fiFreeze = 0xc0045877
-	fiThaw   = 0xc0045878
-)

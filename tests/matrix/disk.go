@@ -41,15 +41,8 @@ func (r *rig) writeProtectDisk(n *lab.Node) {
 // hangDisk blocks all writes until the repair, or until the node loses power.
 func (r *rig) hangDisk(n *lab.Node) {
 	r.harm(n)
-	r.freezeVolume(n)
-	r.atRepair(func() { r.must(n.WorkVolume()) })
-}
-
-func (r *rig) freezeVolume(n *lab.Node) {
-	release, err := guardVolume(n.OnVolume(""))
-	r.must(err)
-	r.t.Cleanup(release)
 	r.must(n.HangVolume())
+	r.atRepair(func() { r.must(n.WorkVolume()) })
 }
 
 // syncSetup syncs only what the test has written: the daemons get no help.

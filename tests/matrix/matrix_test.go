@@ -38,14 +38,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv(guardEnv) != "" {
-		runThawGuard()
-		return
-	}
-	holdfast.Main(func() int {
-		syscall.CloseOnExec(guardFD)
-		return m.Run()
-	}, func() error { return room.Build(buildDir, "./tests/matrix/workload") }, startThawGuard)
+	holdfast.Main(m.Run, func() error { return room.Build(buildDir, "./tests/matrix/workload") })
 }
 
 func TestCells(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/holdfast-ha/holdfast/tests/lab/room"
 )
 
 // programs by name. They return the exit status.
@@ -20,6 +22,8 @@ var programs = map[string]func(args []string) int{
 	"lab-systemd":    systemdMain,
 	"ssh":            shellMain,
 	"holdfast-hello": webMain,
+
+	room.ThawGuardName: func([]string) int { room.RunThawGuard(); return 0 },
 }
 
 func main() {

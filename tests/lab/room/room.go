@@ -36,6 +36,8 @@ const (
 	LifeFD = 3
 	// ReadyFD receives "ok", or the reason why the room could not be made.
 	ReadyFD = 4
+	// guardFD is the socket of the thaw guard. The program in the room inherits it.
+	guardFD = 5
 )
 
 // Inside reports whether this process runs in a room.
@@ -70,6 +72,9 @@ func Init() string { return os.Getenv(envInit) }
 // work. If no room can be made, it calls work outside, and Missing says why. Before all that, it calls prepare outside the
 // room, where the network of the machine is available. prepare returns the path of the program for process 1 of the room.
 func Main(prepare func() (init string, err error), work func() int) {
+	if Inside() {
+		syscall.CloseOnExec(guardFD)
+	}
 	if Inside() || os.Getenv(envMissing) != "" {
 		os.Exit(work())
 	}
@@ -93,11 +98,16 @@ func enter(init string) (int, error) {
 	// The kernel sends the parent-death signal when the thread ends that has started the child. So this thread must exist
 	// as long as the process.
 	runtime.LockOSThread()
-	code, err := attempt(init, false)
+	guard, stopGuard, err := startThawGuard(init)
+	if err != nil {
+		return 0, err
+	}
+	defer stopGuard()
+	code, err := attempt(init, guard, false)
 	if err == nil || !errors.Is(err, os.ErrPermission) {
 		return code, err
 	}
-	code, userErr := attempt(init, true)
+	code, userErr := attempt(init, guard, true)
 	if userErr == nil {
 		return code, nil
 	}
@@ -107,7 +117,7 @@ func enter(init string) (int, error) {
 }
 
 // attempt tries to make a room, with or without a user namespace.
-func attempt(init string, user bool) (int, error) {
+func attempt(init string, guard *os.File, user bool) (int, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return 0, err
@@ -125,7 +135,7 @@ func attempt(init string, user bool) (int, error) {
 	defer readyR.Close()
 	cmd := exec.Command(init, append([]string{"room", self}, os.Args[1:]...)...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.ExtraFiles = []*os.File{lifeR, readyW}
+	cmd.ExtraFiles = []*os.File{lifeR, readyW, guard}
 	cmd.Env = append(os.Environ(), envInside+"=1", envInit+"="+init)
 	cmd.SysProcAttr = namespaces(user)
 	signals := make(chan os.Signal, 16)
