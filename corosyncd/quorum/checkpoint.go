@@ -19,6 +19,8 @@ type Checkpoint struct {
 	Needed   int        `json:"needed"`
 	Lowest   api.NodeID `json:"lowest"`
 	Highest  api.NodeID `json:"highest"`
+	// Earlier is set while the view is not confirmed.
+	Earlier []Conditions `json:"earlier,omitempty"`
 	// Peers are the votes of the other members.
 	Peers map[api.NodeID]int `json:"peers,omitempty"`
 }
@@ -40,7 +42,8 @@ func (m *Machine) Checkpoint() (Checkpoint, bool) {
 		}
 	}
 	return Checkpoint{Rules: m.cfg.describeRules(), Votes: m.cfg.Votes, Expected: m.expected, Whole: m.whole,
-		Most: m.most, Needed: m.quorum, Lowest: m.lowest, Highest: m.highest, Peers: peers}, true
+		Most: m.most, Needed: m.quorum, Lowest: m.lowest, Highest: m.highest, Peers: peers,
+		Earlier: slices.Clone(m.earlier)}, true
 }
 
 // Resume makes the first view, which must follow at once, the successor of the checkpoint's. It reports false if
@@ -60,6 +63,6 @@ func (m *Machine) Resume(c Checkpoint) bool {
 	m.quorate, m.waiting = true, false
 	m.cfg.Votes, m.node(m.cfg.Self).votes = c.Votes, c.Votes
 	m.expected, m.whole, m.most, m.quorum = c.Expected, c.Whole, c.Most, c.Needed
-	m.lowest, m.highest = c.Lowest, c.Highest
+	m.lowest, m.highest, m.earlier = c.Lowest, c.Highest, slices.Clone(c.Earlier)
 	return true
 }

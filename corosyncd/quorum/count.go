@@ -102,19 +102,11 @@ func (m *Machine) judge() {
 	if m.quorate {
 		m.acted = append(m.acted[:0], m.members...)
 	}
+	m.trackConditions(was)
 	if m.cfg.WaitForAll {
 		// Losing quorum arms it again: the rest may have gone on.
 		m.waiting = !m.quorate && !m.cfg.WaitOnce || m.waiting && !(m.quorate && m.isViewConfirmed())
 	}
-}
-
-// isViewConfirmed reports whether every member has been heard in the present view. Until then, a member may never
-// adopt it, and would then continue without this node and without fencing it.
-func (m *Machine) isViewConfirmed() bool {
-	return !slices.ContainsFunc(m.members, func(id api.NodeID) bool {
-		n := m.node(id)
-		return id != m.cfg.Self && (n == nil || !n.here)
-	})
 }
 
 // evenSplit reports whether this partition is one of two halves. votequorum rounds an odd number of votes down,
@@ -124,20 +116,7 @@ func (m *Machine) evenSplit() bool {
 	return 2*m.total == m.expected && len(m.previous)-len(m.members) < m.quorum
 }
 
-func (m *Machine) winsTie() bool {
-	switch m.cfg.TieBreaker {
-	case TieBreakerHighest:
-		return m.member(m.highest)
-	case TieBreakerList:
-		for _, id := range m.cfg.TieBreakerNodes {
-			if slices.Contains(m.previous, id) {
-				return m.member(id) // the first that was there; one that has come since was in no half
-			}
-		}
-		return false
-	}
-	return m.member(m.lowest)
-}
+func (m *Machine) winsTie() bool { return m.member(m.findTieBreaker(m.previous)) }
 
 // info takes in what a node says.
 func (m *Machine) info(in Info) {
@@ -190,6 +169,7 @@ func (m *Machine) joinAny() bool {
 }
 
 func (m *Machine) view(now time.Time, in View) {
+	m.leaveView(in)
 	m.previous, m.members = m.members, slices.Clone(in.Members)
 	for i := range m.nodes {
 		m.nodes[i].flags &^= FlagCast // like the own one it was about the view before

@@ -151,7 +151,7 @@ func (Wake) input()        {}
 // Output is what the machine decided.
 type Output interface{ output() }
 
-// Verdict is a change of Machine.Verdict or of Machine.Waiting.
+// Verdict is a change of Machine.Verdict, Machine.Waiting or Checkpoint.Earlier.
 type Verdict struct{}
 
 // Track asks for the expected votes to be remembered.
@@ -203,7 +203,8 @@ type Machine struct {
 	barrier int // of expected_votes_tracking
 	// lowest and highest are the ids of the partition that was quorate last.
 	lowest, highest api.NodeID
-	lastMan         time.Time // when last_man_standing's window ends
+	earlier         []Conditions // of the views before the present one, until that is confirmed
+	lastMan         time.Time    // when last_man_standing's window ends
 	device          device
 	out             []Output
 }
@@ -232,7 +233,7 @@ func (m *Machine) Deadline() time.Time {
 func (m *Machine) Step(now time.Time, in Input) []Output {
 	clear(m.out)
 	m.out = m.out[:0]
-	before, wasWaiting := m.Verdict(), m.waiting
+	before, wasWaiting, earlier := m.Verdict(), m.waiting, len(m.earlier)
 	switch in := in.(type) {
 	case Info:
 		m.info(in)
@@ -261,7 +262,7 @@ func (m *Machine) Step(now time.Time, in Input) []Output {
 		m.lastManStanding(now)
 		m.deviceTimeout(now)
 	}
-	if !equal(before, m.Verdict()) || m.waiting != wasWaiting {
+	if !equal(before, m.Verdict()) || m.waiting != wasWaiting || len(m.earlier) != earlier {
 		m.out = append(m.out, Verdict{})
 	}
 	return m.out

@@ -33,6 +33,9 @@ type walk struct {
 	ends     map[api.NodeID]map[api.NodeID]end
 	told     []string
 	restarts bool
+	// interrupts lets the next event come while a view is being adopted. adopters are the nodes that have such a view.
+	interrupts bool
+	adopters   []api.NodeID
 	// wrong is what a removal has broken.
 	wrong string
 }
@@ -97,12 +100,14 @@ func (w *walk) settle() {
 	for _, part := range w.parts {
 		slices.Sort(part)
 		w.share(part)
+		isNew := slices.ContainsFunc(part, func(id api.NodeID) bool { return slices.Contains(w.adopters, id) })
 		for _, i := range w.rng.Perm(len(part)) {
-			if id := part[i]; !slices.Equal(w.part[id], part) {
+			if id := part[i]; isNew || !slices.Equal(w.part[id], part) {
 				w.view(id, part)
 			}
 		}
 	}
+	w.adopters = nil
 	w.hear()
 	for _, part := range w.acts() { // only who may act hands the newest file out
 		if slices.ContainsFunc(part, func(id api.NodeID) bool { return w.file[id] == len(w.removed) }) {
@@ -112,6 +117,32 @@ func (w *walk) settle() {
 		}
 	}
 	w.hear()
+}
+
+// adoptPartly gives each new view to some of its members, who then hear each other.
+func (w *walk) adoptPartly() {
+	for _, part := range w.parts {
+		part = slices.Sorted(slices.Values(part))
+		w.share(part)
+		some := slices.DeleteFunc(slices.Clone(part), func(id api.NodeID) bool {
+			return slices.Equal(w.part[id], part) || w.rng.IntN(2) == 0
+		})
+		for _, id := range some {
+			for _, other := range part {
+				w.step(id, w.ms[other].Own())
+			}
+		}
+		for _, id := range some {
+			w.view(id, part)
+		}
+		for _, id := range some {
+			for _, other := range some {
+				w.step(id, w.word(other, id))
+			}
+		}
+		w.adopters = append(w.adopters, some...)
+		w.say("%v adopt %v", some, part)
+	}
 }
 
 // expected are the votes that a file expects from which so many nodes were removed, all those that it has.
@@ -171,7 +202,7 @@ func (w *walk) remove(part []api.NodeID) {
 // view gives a node a view. Members that it lacks are lost, unless they have said goodbye.
 func (w *walk) view(id api.NodeID, part []api.NodeID) {
 	var left []api.NodeID
-	for _, gone := range w.part[id] {
+	for _, gone := range w.ms[id].members {
 		if e := (end{incarnation: w.incarnations[gone]}); !slices.Contains(part, gone) && w.ends[id][gone].incarnation < e.incarnation {
 			w.ends[id][gone] = e
 		}
@@ -224,6 +255,10 @@ func (w *walk) hear() {
 // disturb lets one thing happen, or several before anybody has noticed the first.
 func (w *walk) disturb() {
 	for w.event(); w.rng.IntN(4) == 0; {
+		w.event()
+	}
+	for w.interrupts && w.rng.IntN(2) == 0 {
+		w.adoptPartly()
 		w.event()
 	}
 	for id, m := range w.ms { // corosyncd restarts wherever it can resume, in every other round
@@ -326,9 +361,9 @@ func TestWalk_NeverTwoQuoratePartitions(t *testing.T) {
 	if text := os.Getenv("QUORUM_RUNS"); text != "" {
 		runs, _ = strconv.Atoi(text)
 	}
-	for seed := range uint64(2 * runs) {
-		w := newWalk(seed / 2)
-		w.restarts = seed%2 == 1
+	for seed := range uint64(4 * runs) {
+		w := newWalk(seed / 4)
+		w.restarts, w.interrupts = seed&1 != 0, seed&2 != 0
 		for range 25 {
 			w.disturb()
 			if w.wrong != "" {

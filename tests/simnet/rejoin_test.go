@@ -65,3 +65,33 @@ func TestRejoin_NodeCanTakeOverBeforeTheNextRegularHeartbeat(t *testing.T) {
 		}
 	}
 }
+
+// The tie-breaker moves to n1 when that joins, and the members that have not adopted that view still go by n2.
+func TestRejoin_OfTheTieBreakerLeavesAtMostOneHalfQuorate(t *testing.T) {
+	const step, handshake = 250 * time.Microsecond, 10 * time.Millisecond
+	halfJoined := 0
+	for seed := range uint64(6) {
+		for delay := time.Duration(0); delay < handshake; delay += step {
+			g := formGradualFailure(Options{Nodes: 4, Seed: seed,
+				Quorum: func(q *quorum.Config) { q.AutoTieBreaker, q.WaitForAll = true, true }})
+			n1, n2, n3, n4 := g.Nodes[0], g.Nodes[1], g.Nodes[2], g.Nodes[3]
+			n1.Crash()
+			g.Run(3 * time.Second)
+			n1.Start()
+			g.Run(delay)
+			g.Partition(n1.Index, n3.Index)
+			g.Run(100 * time.Millisecond)
+			if len(n3.View.Members) == 4 && min(len(n2.View.Members), len(n4.View.Members)) == 3 {
+				halfJoined++
+			}
+			g.Run(5 * time.Second)
+			if (n1.View.Quorum.Quorate || n3.View.Quorum.Quorate) &&
+				(n2.View.Quorum.Quorate || n4.View.Quorum.Quorate) {
+				t.Fatalf("seed %d, partition after %v: both halves are quorate", seed, delay)
+			}
+		}
+	}
+	if halfJoined == 0 {
+		t.Error("no partition fell between two nodes' adoptions of the view")
+	}
+}
