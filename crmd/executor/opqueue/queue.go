@@ -244,11 +244,8 @@ func (q *Queue) next(now time.Time, r *resource) bool {
 	return true
 }
 
-// expires is when an operation of a held resource has waited as long as it would have been allowed to run.
+// expires is when the hold has lasted as long as an operation may run. The waits of a recovery's operations overlap, or
+// the fence would come only after the sum of their timeouts.
 func (r *resource) expires(o *operation) time.Time {
-	from := o.asked
-	if from.Before(r.heldSince) {
-		from = r.heldSince
-	}
-	return from.Add(time.Duration(o.op.TimeoutMs) * time.Millisecond)
+	return r.heldSince.Add(time.Duration(o.op.TimeoutMs) * time.Millisecond)
 }

@@ -308,12 +308,25 @@ func TestQueue_HeldResourceTimesOutWhatWaits(t *testing.T) {
 	s.step(Submit{op("a", "stop", 0)})
 	s.step(Submit{op("b", "start", 0)})
 	s.wake()
-	s.step(Submit{op("a", "stop", 0)})
+	longer := op("a", "stop", 0)
+	longer.TimeoutMs *= 2
+	s.step(Submit{longer})
 	s.after(500)
 	s.step(Release{"a"})
 	s.want("0 accepted 1", "0 begin a_start_0", "1000 report 1 a_start_0 Timed Out rc 1 first",
 		"1000 accepted 2", "1000 accepted 3", "1000 begin b_start_0",
 		"21000 report 2 a_stop_0 Timed Out rc 1 first", "21000 accepted 4", "21500 begin a_stop_0")
+}
+
+func TestQueue_HoldCountsOnceAgainstARecovery(t *testing.T) {
+	s := newScript(t)
+	s.step(Hold{Rsc: "a", Reason: "promote is stuck"})
+	s.after(5000)
+	s.step(Submit{op("a", "demote", 0)})
+	s.wake()
+	s.step(Submit{op("a", "stop", 0)})
+	s.want("5000 accepted 1", "20000 report 1 a_demote_0 Timed Out rc 1 first",
+		"20000 accepted 2", "20000 report 2 a_stop_0 Timed Out rc 1 first")
 }
 
 func TestQueue_FirstRepetitionsAreSpread(t *testing.T) {
