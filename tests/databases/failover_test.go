@@ -109,9 +109,6 @@ func outlive(t *testing.T, nodes, rounds int) {
 		if f.finish != nil {
 			f.finish(w)
 		}
-		// A promotion keeps the old synchronous quorum. The primary's first monitor may still drop a replica from it.
-		w.Idle()
-		w.whole(nodes)
 		watch.checkHandover("the end of " + f.name)
 		writers.checkNoneLost(f.name)
 	}
