@@ -210,7 +210,8 @@ func (x inspector) inspectStream(ctx context.Context, f facts, h *arbitration.He
 				"run hcs database reinit %s %s", formatLSN(f.replayed), f.source, x.rsc, x.node))
 		}
 	case before.Source != f.source || before.Stream == "" || before.Stream == arbitration.Streaming:
-		// It may connect right after this monitor. Any later state would make the primary distrust that connection.
+		// It may connect right after this monitor. FromDisk or Disconnected would contradict that connection, and the
+		// primary would remove the replica from the synchronous quorum.
 		h.Stream = arbitration.Connecting
 	case f.replayState() != "" || before.Replayed != 0 && f.replayed > before.Replayed && !f.awaitsWAL():
 		h.Stream = arbitration.FromDisk
