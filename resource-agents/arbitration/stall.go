@@ -14,7 +14,31 @@ func (h Health) IsReplicaAtFault(node string, flushed uint64) bool {
 // WouldFenceHelp reports whether commits could continue if a node with a hung disk were fenced. Otherwise the disk may
 // still return, as it does after an outage of the storage that all nodes share.
 func (s Snapshot) WouldFenceHelp(node string) bool {
-	survivors, working := []Member{{Node: node, Dead: true}}, 0
+	if node == s.Record.Primary {
+		return s.couldElectWithout(node)
+	}
+	// The primary removes such a replica from the quorum if it may. Otherwise a reboot may repair the disk, but the
+	// last server's node may be the last one of the cluster.
+	_, working := s.listSurvivors(node)
+	isNeeded := slices.Contains(s.Record.Members, node) && working > 0 && working < s.Record.Copies
+	return s.Fencing && isNeeded && s.Health[s.Record.Primary].Disk == ""
+}
+
+// IsElectionBlockedBy reports whether the others have no primary, and would elect one if a node were fenced. The
+// cluster promotes no server while it waits for a start or a promotion there.
+func (s Snapshot) IsElectionBlockedBy(node string) bool {
+	isOtherPrimary := func(m Member) bool { return m.Primary && !m.Dead && m.Node != node }
+	return !slices.ContainsFunc(s.Members, isOtherPrimary) && s.couldElectWithout(node)
+}
+
+func (s Snapshot) couldElectWithout(node string) bool {
+	survivors, working := s.listSurvivors(node)
+	return s.Fencing && !s.Paused && working > 0 && Awaited(s.Record, survivors) == nil
+}
+
+// listSurvivors returns the members of an election after the fence of a node, and how many of them run and have data.
+func (s Snapshot) listSurvivors(node string) (survivors []Member, working int) {
+	survivors = []Member{{Node: node, Dead: true}}
 	for _, name := range s.Record.Members {
 		m := s.Member(name)
 		if name == node || !m.Dead && !m.Primary && !s.Health[name].IsLockable() {
@@ -24,11 +48,5 @@ func (s Snapshot) WouldFenceHelp(node string) bool {
 			working++
 		}
 	}
-	if node == s.Record.Primary {
-		return s.Fencing && !s.Paused && Awaited(s.Record, survivors) == nil
-	}
-	// The primary removes such a replica from the quorum if it may. Otherwise a reboot may repair the disk, but the
-	// last server's node may be the last one of the cluster.
-	isNeeded := slices.Contains(s.Record.Members, node) && working > 0 && working < s.Record.Copies
-	return s.Fencing && isNeeded && s.Health[s.Record.Primary].Disk == ""
+	return survivors, working
 }

@@ -45,6 +45,30 @@ func TestWouldFenceHelp(t *testing.T) {
 	}
 }
 
+func TestIsElectionBlockedBy(t *testing.T) {
+	two, three := []string{"n1", "n2"}, []string{"n1", "n2", "n3"}
+	hung := Health{Disk: DiskHung}
+	demote := func(s *Snapshot) { s.Members[0].Primary = false }
+	for name, c := range map[string]struct {
+		nodes  []string
+		change func(*Snapshot)
+		want   bool
+	}{
+		"a switchover between two":   {two, demote, true},
+		"a switchover among three":   {three, demote, true},
+		"a primary runs":             {three, func(*Snapshot) {}, false},
+		"the other may lack commits": {three, func(s *Snapshot) { s.Members = s.Members[1:] }, false},
+		"a shared outage":            {two, func(s *Snapshot) { demote(s); s.Health["n1"] = hung }, false},
+		"no fencing":                 {two, func(s *Snapshot) { demote(s); s.Fencing = false }, false},
+		"the first election":         {two, func(s *Snapshot) { demote(s); s.Record = Record{} }, false},
+	} {
+		s := newStallSnapshot(c.nodes...)
+		if c.change(&s); s.IsElectionBlockedBy("n2") != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
+
 func TestIsReplicaAtFault(t *testing.T) {
 	for name, c := range map[string]struct {
 		wasStalled bool
