@@ -65,6 +65,10 @@ func Run(ctx context.Context, name string, p ocf.Process) int {
 			p.Args = p.Args[1:]
 			return postgres.Mend(ctx, p)
 		}
+		if p.Args[0] == postgres.WorkerFlag {
+			p.Args = p.Args[1:]
+			return postgres.RunWorker(ctx, p)
+		}
 		if p.Args[0] == postgres.CheckPrimaryFlag {
 			p.Args = p.Args[1:]
 			return postgres.CheckPrimary(ctx, p)
@@ -76,6 +80,9 @@ func Run(ctx context.Context, name string, p ocf.Process) int {
 	}
 	if name == "postgres" && len(p.Args) > 0 && p.Args[0] == postgres.ProbeAction {
 		return postgres.Probe(ctx, p)
+	}
+	if name == "postgres" {
+		return postgres.Main(ctx, p)
 	}
 	if name == "vip" && len(p.Args) > 0 && p.Args[0] == vip.PrecheckAction {
 		return vip.Precheck(ctx, p)

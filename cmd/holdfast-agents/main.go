@@ -12,5 +12,5 @@ import (
 
 func main() {
 	os.Exit(agents.Run(context.Background(), os.Args[0],
-		ocf.Process{Args: os.Args[1:], Env: os.LookupEnv, Stdout: os.Stdout, Stderr: os.Stderr}))
+		ocf.Process{Args: os.Args[1:], Env: os.LookupEnv, Environ: os.Environ(), Stdout: os.Stdout, Stderr: os.Stderr}))
 }

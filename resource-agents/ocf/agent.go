@@ -82,6 +82,9 @@ type Process struct {
 	Args           []string // the first one is the action
 	Env            func(name string) (string, bool)
 	Stdout, Stderr io.Writer
+	// Environ is the whole environment, as from os.Environ. If it is set, an agent may run this program again to do its
+	// work in a child process.
+	Environ []string
 }
 
 // Main runs one action of an agent and returns the exit code.

@@ -25,6 +25,12 @@ func (c *Call) ReportService(s Service) {
 	}
 }
 
+// ReportedService returns the process of the last ReportService. It may have exited since.
+func (c *Call) ReportedService() Service {
+	s, _ := proc.ReadService(c.stateDir(), c.Instance)
+	return Service(s)
+}
+
 // timeoutMarker is the line on stderr that makes Holdfast record exit code 1 as a timeout. OCF has no exit code for
 // that. An agent that gives up before the cluster does would otherwise bypass the retries on an overloaded node.
 const timeoutMarker = "ocf-timed-out"

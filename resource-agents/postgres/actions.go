@@ -199,11 +199,7 @@ func demote(ctx context.Context, x *instance) error {
 		return nil
 	}
 	// What the server would write at its end is written while it still works. Before a switchover that was done a moment ago.
-	if last, err := os.Stat(x.file("global/pg_control")); x.diskWatch().unanswered() == 0 &&
-		(err != nil || time.Since(last.ModTime()) > 10*time.Second) {
-		if x.diskWatch().waits() { // the time of this checkpoint counts if the disk hangs
-			x.diskWatch().suspectDisks()
-		}
+	if last, err := os.Stat(x.file("global/pg_control")); err != nil || time.Since(last.ModTime()) > 10*time.Second {
 		early, cancel := context.WithTimeout(ctx, x.call.Timeout()/4)
 		defer cancel()
 		if _, err := x.engine.sql(early, "checkpoint"); err != nil {
@@ -257,9 +253,6 @@ func monitor(ctx context.Context, x *instance) error {
 		err := x.supervisor().attend(ctx)
 		if isWorking(err) {
 			x.scores().rateForReads(ctx)
-		}
-		if x.diskWatch().isHung() {
-			return err
 		}
 		x.supervisor().flush(ctx)
 		if isWorking(err) && x.resyncer().mending() == nil && x.lifecycle().isRestartRequested(ctx) {

@@ -15,12 +15,6 @@ import (
 // monitor.
 func (x supervisor) attend(ctx context.Context) error {
 	o := x.observe(ctx)
-	if x.call.Action != "notify" { // clients wait for that
-		x.diskWatch().testDisks(ctx, o)
-	}
-	if o.isDiskHung || x.diskWatch().isHung() {
-		return x.attendHungDisk(ctx, o)
-	}
 	if o.volumeErr != nil {
 		return o.volumeErr
 	}
@@ -175,11 +169,6 @@ func (x supervisor) attendRefused(ctx context.Context, o observation) error {
 		h.Disk, h.Commits = "", ""
 	}
 	h.Alarms = []string{"the server refuses the agent's login: " + describeRefusal(o.serverErr)}
-	return x.attendWithoutQueries(ctx, o, h)
-}
-
-// attendWithoutQueries publishes a report and the score of a server that keeps running, unless it is a stale primary.
-func (x supervisor) attendWithoutQueries(ctx context.Context, o observation, h arbitration.Health) error {
 	isPrimary := !x.engine.standby()
 	h.Primary, h.Probes = isPrimary, nil
 	if o.clusterErr != nil {
@@ -187,13 +176,10 @@ func (x supervisor) attendWithoutQueries(ctx context.Context, o observation, h a
 	}
 	m := x.snapshot(o.config, o.members).Member(x.node)
 	m.Primary = isPrimary
-	in := arbitration.Input{Record: o.config.record, Members: withMember(o.members, m), Quorate: true}
-	for _, out := range arbitration.New(0).Step(time.Now(), in) {
-		if out.Node == x.node && out.Do == arbitration.Demote && in.Record.Generation > 0 {
-			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", out.Why)
-		}
+	if err := checkNotDeposed(o.config.record, m, o.members); err != nil {
+		return err
 	}
-	if isPrimary && h.Disk != arbitration.DiskHung {
+	if isPrimary {
 		if err := x.quorum().lowerWithoutLogin(ctx, o.config, o.members); err != nil {
 			x.call.Logf("cannot lower the synchronous quorum: %v", err)
 		}
@@ -206,6 +192,17 @@ func (x supervisor) attendWithoutQueries(ctx context.Context, o observation, h a
 		}
 	}
 	return degraded(isPrimary, h.Alarms)
+}
+
+// checkNotDeposed returns the result of a monitor if a member is a stale primary.
+func checkNotDeposed(r arbitration.Record, m arbitration.Member, all []arbitration.Member) error {
+	in := arbitration.Input{Record: r, Members: withMember(all, m), Quorate: true}
+	for _, out := range arbitration.New(0).Step(time.Now(), in) {
+		if out.Node == m.Node && out.Do == arbitration.Demote && r.Generation > 0 {
+			return ocf.Errorf(ocf.FailedPromoted, "this node must not be the primary: %s", out.Why)
+		}
+	}
+	return nil
 }
 
 // reportUnfollowed is the result of a monitor on a replica that cannot follow the primary.

@@ -37,6 +37,15 @@ func fetchSection(ctx context.Context, s stack, section string) (*effective.Conf
 
 // configured reads the cluster's properties. A record of another database counts for none.
 func (x peers) configured(ctx context.Context) (configuration, error) {
+	return x.fetchConfiguration(ctx, func(system string) bool { return system == x.dir().system() || x.dir().empty() })
+}
+
+// fetchConfigurationUnchecked takes the record for that of this node's database, and so reads no file.
+func (x peers) fetchConfigurationUnchecked(ctx context.Context) (configuration, error) {
+	return x.fetchConfiguration(ctx, func(string) bool { return true })
+}
+
+func (x peers) fetchConfiguration(ctx context.Context, isOwn func(system string) bool) (configuration, error) {
 	config, err := fetchSection(ctx, x.stack, "crm_config")
 	if err != nil {
 		return configuration{}, fmt.Errorf("cannot read the cluster's configuration: %w", err)
@@ -52,7 +61,7 @@ func (x peers) configured(ctx context.Context) (configuration, error) {
 		if err != nil {
 			return c, fmt.Errorf("the cluster property %s: %w", arbitration.Property(x.rsc), err)
 		}
-		if system == x.dir().system() || x.dir().empty() {
+		if isOwn(system) {
 			c.record = r
 		} else {
 			c.other, c.system, c.others = r.Primary, system, r.Members

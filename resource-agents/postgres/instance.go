@@ -42,15 +42,22 @@ type instance struct {
 	background func(from, how string, isRecorded func(pid int) bool) error
 }
 
-func open(c *ocf.Call) *instance {
-	x := &instance{call: c, stack: newStack(), node: c.Meta("on_node"), data: filepath.Clean(c.Text("pgdata"))}
+// newInstance does not touch the database's disks, so its result has no engine.
+func newInstance(c *ocf.Call) *instance {
+	x := &instance{call: c, stack: newStack(), node: c.Meta("on_node"), data: filepath.Clean(c.Text("pgdata")),
+		kinds: readKinds(c)}
 	x.rsc, _, _ = strings.Cut(c.Instance, ":")
 	if x.node == "" {
 		x.node, _ = os.Hostname()
 	}
+	return x
+}
+
+func open(c *ocf.Call) *instance {
+	x := newInstance(c)
 	x.varDir, x.routes = paths.FromEnv().Var, newRoutes(x.prober().dialServer)
 	x.mayEvict = slices.Contains([]string{"start", "promote", "notify"}, c.Action)
-	x.engine, x.kinds, x.background = engineOf(x), readKinds(c), x.resyncer().spawn
+	x.engine, x.background = engineOf(x), x.resyncer().spawn
 	return x
 }
 

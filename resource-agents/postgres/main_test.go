@@ -22,6 +22,9 @@ func TestMain(m *testing.M) {
 		CheckPrimary(context.Background(), ocf.Process{Args: os.Args[2:], Env: os.LookupEnv, Stderr: os.Stderr})
 		os.Exit(1) // restore_command ignores the status, and the race detector sleeps before a status of 0
 	}
+	if len(os.Args) > 2 && os.Args[1] == WorkerFlag {
+		os.Exit(runFakeWorker())
+	}
 	run := func() int {
 		defer removeTemplates()
 		return m.Run()

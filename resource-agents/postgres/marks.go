@@ -53,9 +53,6 @@ func (m positionMarks) encode() string {
 
 // collectMarks queries the primary. It returns no positions if that fails.
 func (x watermarks) collectMarks(ctx context.Context) (marks positionMarks) {
-	if x.diskWatch().unanswered() != 0 {
-		return marks
-	}
 	ctx, cancel := context.WithTimeout(ctx, marksTimeout)
 	defer cancel()
 	own, replicas, err := x.engine.receivers(ctx)

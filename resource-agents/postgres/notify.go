@@ -5,19 +5,9 @@ import (
 	"strings"
 )
 
-// notify runs before and after the instances change. No monitor runs meanwhile, so it watches the disk by itself.
+// notify runs before and after the instances change.
 func notify(ctx context.Context, x *instance) error {
-	if x.diskWatch().isHung() {
-		return nil
-	}
-	isHung := x.diskWatch().isHung
-	if x.call.Meta("notify_type") == "pre" { // no monitor repeats a lock, so a slow disk gets all of disk_timeout
-		isHung = x.diskWatch().hangs
-	}
-	hasHung, err := x.diskWatch().runUntil(ctx, isHung, handleNotification)
-	if hasHung && x.resyncer().mending() == nil && !x.lifecycle().resting() {
-		err = x.supervisor().attend(ctx) // reports the disk and withdraws a replica's score, so it is not promoted
-	}
+	err := handleNotification(ctx, x)
 	if isWorking(err) {
 		return nil
 	}

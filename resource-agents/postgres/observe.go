@@ -20,17 +20,13 @@ type observation struct {
 
 	fullestDisk disk
 	volumeErr   error
-	// isDiskHung leaves the server and the files unknown.
-	isDiskHung bool
 }
 
 // observe collects the parts concurrently.
 func (x supervisor) observe(ctx context.Context) (o observation) {
 	var local sync.WaitGroup
-	if o.isDiskHung = x.diskWatch().isHung(); !o.isDiskHung {
-		local.Go(func() { o.fullestDisk, o.volumeErr = x.diskWatch().disks(ctx), x.dir().checkVolumes() })
-		local.Go(func() { o.facts, o.serverErr = x.awake(ctx) })
-	}
+	local.Go(func() { o.fullestDisk, o.volumeErr = x.diskWatch().disks(ctx), x.dir().checkVolumes() })
+	local.Go(func() { o.facts, o.serverErr = x.awake(ctx) })
 	o.clusterErr = together(
 		func() (err error) { o.config, err = x.peers().configured(ctx); return err },
 		func() error { return x.peers().loadReports(ctx) },

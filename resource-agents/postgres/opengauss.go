@@ -174,7 +174,7 @@ func (x openGauss) standby() bool {
 }
 
 func (x openGauss) replaying() (uint64, bool) {
-	return bytesRead(x.process().postmaster()), x.diskWatch().waits()
+	return bytesRead(x.process().postmaster()), isBlocked(x.process().postmaster())
 }
 
 // accepts cannot tell, and no database is replaced on a guess.

@@ -9,8 +9,10 @@ type (
 	dataDir struct{ *instance }
 	// timelineFiles reads the timelines in pg_wal, and keeps their history files consistent.
 	timelineFiles struct{ *instance }
-	// diskWatch finds full and hung disks.
+	// diskWatch finds full disks.
 	diskWatch struct{ *instance }
+	// diskProbe finds hung disks, without touching them itself.
+	diskProbe struct{ *instance }
 	// peers reads and publishes the record and the members' reports.
 	peers struct{ *instance }
 	// inspector turns PostgreSQL's own statistics into a health report.
@@ -60,6 +62,7 @@ type (
 func (x *instance) dir() dataDir           { return dataDir{x} }
 func (x *instance) wal() timelineFiles     { return timelineFiles{x} }
 func (x *instance) diskWatch() diskWatch   { return diskWatch{x} }
+func (x *instance) diskProbe() diskProbe   { return diskProbe{x} }
 func (x *instance) peers() peers           { return peers{x} }
 func (x *instance) inspector() inspector   { return inspector{x} }
 func (x *instance) prober() prober         { return prober{x} }

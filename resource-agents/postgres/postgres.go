@@ -12,8 +12,14 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// Agent describes the agent.
+// Agent describes the agent. Its actions run in the calling process, which a hung disk can keep from exiting; Main
+// avoids that.
 func Agent() *ocf.Agent {
+	return guardActions(describeAgent(), startGoroutine)
+}
+
+// describeAgent returns the agent whose actions wait for a hung disk indefinitely.
+func describeAgent() *ocf.Agent {
 	return &ocf.Agent{
 		Name: "postgres", Version: "1.0",
 		Short: "Manages a replicated PostgreSQL server",

@@ -54,7 +54,7 @@ func (x scores) rateForReads(ctx context.Context) {
 	var all []arbitration.Member
 	var marked []attribute
 	err := together(
-		func() (err error) { c, err = x.peers().configured(ctx); return err },
+		func() (err error) { c, err = x.peers().fetchConfigurationUnchecked(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err },
 		func() (err error) { marked, err = x.stack.attributes(ctx, name); return err })
 	value := "1"

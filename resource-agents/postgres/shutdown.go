@@ -2,18 +2,15 @@ package postgres
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
-	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
 // How long each part of a shutdown may hold it up.
 const (
-	unkillable    = 3 * time.Second  // a server whose disk hangs
 	consumerGrace = 2 * time.Second  // logical and backup WAL senders, which delay the shutdown checkpoint
 	archiverGrace = 3 * time.Second  // the archiver after the checkpoint, if a primary will archive the rest
 	senderGrace   = 5 * time.Second  // replicas that do not confirm the checkpoint
@@ -30,7 +27,6 @@ type shutdown struct {
 	hasSenders   bool
 	hasSuccessor bool // a primary is about to run again
 	orphaned     bool // the postmaster is gone
-	diskHangs    bool
 }
 
 // signal returns the signal that the postmaster should have received by now.
@@ -40,7 +36,7 @@ func (s shutdown) signal() syscall.Signal {
 		grace = senderGrace
 	}
 	switch {
-	case s.diskHangs || s.elapsed > s.limit*3/4:
+	case s.elapsed > s.limit*3/4:
 		return syscall.SIGKILL
 	case s.orphaned || s.hasSuccessor && s.idle > grace:
 		return syscall.SIGQUIT
@@ -73,7 +69,7 @@ func walSenders(list []proc.Process) (titles string, consumers []int) {
 // as a crash, which loses no commit.
 func (x process) halt(ctx context.Context, within time.Duration) error {
 	began := time.Now()
-	sent, looked, progressed, lastSenders := syscall.Signal(0), began, began, ""
+	sent, progressed, lastSenders := syscall.Signal(0), began, ""
 	s := shutdown{limit: within}
 	s.hasSuccessor = x.call.Action == "monitor" || strings.TrimSpace(x.call.Meta("notify_promote_uname")) != ""
 	for {
@@ -81,18 +77,8 @@ func (x process) halt(ctx context.Context, within time.Duration) error {
 		if pid == 0 && len(left) == 0 {
 			return nil
 		}
-		// The monitor may have failed for another reason before it knew of the disk.
-		waitsForDisk := func(p proc.Process) bool { return p.State == 'D' }
-		if time.Since(looked) > time.Second && slices.ContainsFunc(left, waitsForDisk) {
-			x.diskWatch().suspectDisks()
-			looked = time.Now()
-		}
-		s.elapsed, s.orphaned, s.diskHangs = time.Since(began), pid == 0, x.diskWatch().unending(ctx)
-		if s.diskHangs && s.elapsed > unkillable {
-			return ocf.Errorf(ocf.ErrGeneric, "%s cannot be killed, because the disk of %s does not answer",
-				x.name(), x.data)
-		}
-		if x.isPostgres() && s.elapsed > time.Second/2 && x.diskWatch().unanswered() == 0 {
+		s.elapsed, s.orphaned = time.Since(began), pid == 0
+		if x.isPostgres() && s.elapsed > time.Second/2 {
 			c, _ := x.dir().control()
 			senders, consumers := walSenders(left)
 			s.checkpointing, s.hasSenders = c.state == stateShuttingDown, len(senders) > 0
