@@ -143,25 +143,3 @@ func TestFullDisk_ReadOnlyUntilThereIsRoom(t *testing.T) {
 	w.Must(err)
 	w.settles("the database is writable", func() (bool, error) { _, err := write(); return err == nil, err })
 }
-
-// The disk of the primary hangs just when it is to be demoted, so that no monitor has seen that. The demotion waited for its whole timeout.
-func TestHungDisk_DuringADemotion(t *testing.T) {
-	if err := lab.Volumes(); err != nil {
-		t.Skip(err)
-	}
-	w := form(t, 2, "", holdfast.Options{Options: lab.Options{Volume: &lab.Volume{At: disk, Size: 400 << 20}}}, "disk_timeout=5s")
-	writers := w.write()
-	old := w.primary()
-	other := trial.Others(w.Nodes(), old)[0]
-	w.Power.Behave(old.Name, power.Behaviour{KeepOff: true})
-	w.Must(old.HangVolume())
-	w.hcs(other, "node", "standby", old.Name)
-	w.settles("the other server is the primary", func() (bool, error) { return postgres.Primary(w.Ctx, []*lab.Node{other}) != nil, nil })
-	writers.goOn("hung disk")
-	writers.check()
-	for line := range strings.Lines(old.Console() + other.Console()) {
-		if strings.Contains(line, "db_demote_0 on "+old.Name+":") && !strings.Contains(line, "does not answer") {
-			t.Errorf("the demotion has not ended for the disk: %s", line)
-		}
-	}
-}

@@ -18,6 +18,9 @@ import (
 type Volume struct {
 	At   string // where the node has it
 	Size int64  // in bytes
+	// HangsDevice makes HangVolume hang the block device, as a lost SAN path does, and not the file system. Reads that
+	// miss the cache then block too, and so does sync(2) on the whole host.
+	HangsDevice bool
 }
 
 // Volumes returns why there can be no volumes here, nil if there can: a container may have no loop devices.
@@ -60,6 +63,8 @@ func mountImage(file, at, options string) error {
 // volume is a node's one.
 type volume struct {
 	dir string // in the room
+	// freezable is the file system that HangVolume freezes: dir, or the one with its image.
+	freezable string
 
 	mu   sync.Mutex
 	thaw func() error // nil while it works
@@ -68,11 +73,19 @@ type volume struct {
 // attach makes the volume and binds it into the node.
 func (n *Node) attach(v Volume) error {
 	dir := filepath.Join(n.dir, "volume")
-	if err := makeVolume(dir+".img", dir, v.Size, ""); err != nil {
+	image, freezable := dir+".img", dir
+	if v.HangsDevice {
+		freezable = filepath.Join(n.dir, "array")
+		if err := makeVolume(freezable+".img", freezable, 2*v.Size, ""); err != nil {
+			return fmt.Errorf("the storage array of %s: %w", n.Name, err)
+		}
+		image, n.mounted = filepath.Join(freezable, "volume.img"), append(n.mounted, freezable)
+	}
+	if err := makeVolume(image, dir, v.Size, ""); err != nil {
 		return fmt.Errorf("the volume of %s: %w", n.Name, err)
 	}
 	n.mounted = append(n.mounted, dir)
-	n.volume = &volume{dir: dir}
+	n.volume = &volume{dir: dir, freezable: freezable}
 	n.machine.Binds = append(n.machine.Binds, room.Bind{From: dir, To: v.At})
 	return nil
 }
@@ -89,7 +102,7 @@ func (n *Node) HangVolume() error {
 		return nil
 	}
 	var err error
-	v.thaw, err = room.Freeze(v.dir)
+	v.thaw, err = room.Freeze(v.freezable)
 	return err
 }
 

@@ -97,7 +97,7 @@ func hangStorageArray(r *rig, _ *lab.Node) { hangDataDisks(r, r.listPowered()...
 
 func hangDataDisks(r *rig, nodes ...*lab.Node) {
 	for _, n := range nodes {
-		r.must(n.HangVolume())
+		r.must(postgres.HangDisk(r.ctx, n))
 	}
 	r.sleep(5 * long)
 	for _, n := range nodes {

@@ -34,6 +34,7 @@ const (
 	needsArbiter                    // acts on the quorum device
 	needsDatabase                   // acts on PostgreSQL
 	dataVolume                      // needs the database on a file system of its own
+	dataDevice                      // hangs the block device of that file system
 	withoutSBD                      // would let every watchdog expire
 	needsVM                         // acts on the storage of the virtual machine
 	needsBundle                     // acts on a container
@@ -118,6 +119,7 @@ var events = append(expandTargets([]event{
 	{"database", "-hang", hangDatabase, needsDatabase},
 	{"database", "-disk-readonly", writeProtectDataDisk, needsDatabase},
 	{"database", "-disk-hung", hangDataDisk, needsDatabase | dataVolume},
+	{"database", "-disk-path-lost", hangDataDisk, needsDatabase | dataVolume | dataDevice},
 	{"database", "-disk-full", fillDataDisk, needsDatabase | dataVolume},
 	{"database", "-programs", hidePrograms, needsDatabase},
 	{"database", "-user", hideUser, needsDatabase},
@@ -178,6 +180,7 @@ var events = append(expandTargets([]event{
 	{"refresh", "", func(r *rig, n *lab.Node) { r.administer(n, "resource refresh") }, 0},
 	{"switchover", "", switchOver, needsDatabase | needsPair},
 	{"database", "-disks-hung", hangStorageArray, needsDatabase | dataVolume},
+	{"database", "-disks-path-lost", hangStorageArray, needsDatabase | dataVolume | dataDevice},
 	{"database", "-disks-full", fillAllDataDisks, needsDatabase | dataVolume},
 	{"database", "-restart", restartDatabase, needsDatabase},
 	{"database", "-reinit", reinitReplica, needsDatabase | needsPair},

@@ -44,7 +44,8 @@ func (r *rig) createMachines(c cell) {
 	if c.state.volume {
 		machines.Volume = &lab.Volume{At: r.stack.stateDir, Size: volumeSize}
 	} else if c.event.has(dataVolume) {
-		machines.Volume = &lab.Volume{At: filepath.Dir(postgres.Data), Size: dataVolumeSize}
+		machines.Volume = &lab.Volume{At: filepath.Dir(postgres.Data), Size: dataVolumeSize,
+			HangsDevice: c.event.has(dataDevice)}
 	}
 	if c.state.volatile {
 		machines.Volatile = []lab.Volume{{At: r.stack.stateDir, Size: volumeSize},
