@@ -15,25 +15,28 @@ func (h Health) IsReplicaAtFault(node string, flushed uint64) bool {
 // still return, as it does after an outage of the storage that all nodes share.
 func (s Snapshot) WouldFenceHelp(node string) bool {
 	if node == s.Record.Primary {
-		return s.couldElectWithout(node)
+		return s.Fencing && !s.Paused && s.couldElectWithout(node)
 	}
 	// The primary removes such a replica from the quorum if it may. Otherwise a reboot may repair the disk, but the
 	// last server's node may be the last one of the cluster.
 	_, working := s.listSurvivors(node)
-	isNeeded := slices.Contains(s.Record.Members, node) && working > 0 && working < s.Record.Copies
+	isNeeded := slices.Contains(s.Record.Members, node) && working > 0 && working < s.Record.Copies &&
+		(s.hasPrimary() || !s.couldElectWithout(node))
 	return s.Fencing && isNeeded && s.Health[s.Record.Primary].Disk == ""
 }
 
-// IsElectionBlockedBy reports whether the others have no primary, and would elect one if a node were fenced. The
-// cluster promotes no server while it waits for a start or a promotion there.
+// IsElectionBlockedBy reports whether the others have no primary, and would elect one if a node with a hung disk were
+// fenced. The cluster promotes no server while it waits for a start or a promotion there. Nor does it monitor a demoted
+// one, which could report a shared outage, so any second hung disk counts as that.
 func (s Snapshot) IsElectionBlockedBy(node string) bool {
-	isOtherPrimary := func(m Member) bool { return m.Primary && !m.Dead && m.Node != node }
-	return !slices.ContainsFunc(s.Members, isOtherPrimary) && s.couldElectWithout(node)
+	return s.Fencing && !s.Paused && s.couldElectWithout(node) && !slices.ContainsFunc(s.Members, func(m Member) bool {
+		return m.Node != node && !m.Dead && (m.Primary || s.Health[m.Node].Disk == DiskHung)
+	})
 }
 
 func (s Snapshot) couldElectWithout(node string) bool {
 	survivors, working := s.listSurvivors(node)
-	return s.Fencing && !s.Paused && working > 0 && Awaited(s.Record, survivors) == nil
+	return working > 0 && Awaited(s.Record, survivors) == nil
 }
 
 // listSurvivors returns the members of an election after the fence of a node, and how many of them run and have data.

@@ -36,7 +36,9 @@ func TestWouldFenceHelp(t *testing.T) {
 		"a replica outside the quorum":      {two, "n2", func(s *Snapshot) { s.Record.Rule = Rule{1, two[:1]} }, false},
 		"a replica whose primary hangs too": {two, "n2", hang("n1"), false},
 		"a replica that a failover needs":   {three, "n2", func(s *Snapshot) { s.Members = s.Members[1:] }, true},
-		"the last replica":                  {two, "n2", func(s *Snapshot) { s.Members = s.Members[1:] }, false},
+		"a replica that the demoted primary does not need": {three, "n3",
+			func(s *Snapshot) { s.Members[0].Primary = false; hang("n2")(s) }, false},
+		"the last replica": {two, "n2", func(s *Snapshot) { s.Members = s.Members[1:] }, false},
 	} {
 		s := newStallSnapshot(c.nodes...)
 		if c.change(&s); s.WouldFenceHelp(c.hung) != c.want {
@@ -59,6 +61,7 @@ func TestIsElectionBlockedBy(t *testing.T) {
 		"a primary runs":             {three, func(*Snapshot) {}, false},
 		"the other may lack commits": {three, func(s *Snapshot) { s.Members = s.Members[1:] }, false},
 		"a shared outage":            {two, func(s *Snapshot) { demote(s); s.Health["n1"] = hung }, false},
+		"a second hung disk":         {three, func(s *Snapshot) { demote(s); s.Health["n3"] = hung }, false},
 		"no fencing":                 {two, func(s *Snapshot) { demote(s); s.Fencing = false }, false},
 		"the first election":         {two, func(s *Snapshot) { demote(s); s.Record = Record{} }, false},
 	} {
