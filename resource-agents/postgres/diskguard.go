@@ -41,9 +41,16 @@ func guardActions(a *ocf.Agent, start workerStarter) *ocf.Agent {
 	return a
 }
 
-// isGuarded is false for a monitor that asks whether a server runs at all: only its files can tell.
-func isGuarded(c *ocf.Call) bool {
-	return c.Duration("disk_timeout") > 0 && !c.Probe && c.Meta("role") != "Stopped"
+func isGuarded(c *ocf.Call) bool { return c.Duration("disk_timeout") > 0 }
+
+// probeAction stands for a monitor that does not expect a running server.
+const probeAction = "probe"
+
+func (x diskGuard) classifyAction() string {
+	if x.call.Probe || x.call.Action == "monitor" && x.call.Meta("role") == "Stopped" {
+		return probeAction
+	}
+	return x.call.Action
 }
 
 // supervise returns the result of the worker, unless the disks hang and diskHang.endsAction says not to wait for it.
@@ -51,7 +58,7 @@ func (x diskGuard) supervise(ctx context.Context, start func(context.Context) wo
 	work, kill := context.WithCancel(ctx)
 	defer kill()
 	probe := x.diskProbe()
-	if x.call.Action == "monitor" {
+	if x.classifyAction() == "monitor" {
 		x.testDisks(ctx)
 	}
 	var w worker
@@ -98,7 +105,7 @@ func (x diskGuard) conclude(ctx context.Context, result error, hasReported bool)
 	var e *ocf.Error
 	isSoftError := result != nil && (!errors.As(result, &e) || e.Code == ocf.ErrGeneric)
 	// A server that is silent because of its disk would not be cured by a restart.
-	if x.call.Action == "monitor" && isSoftError && x.diskProbe().awaitTestWrite(ctx) {
+	if x.classifyAction() == "monitor" && isSoftError && x.diskProbe().awaitTestWrite(ctx) {
 		o := x.observeCluster(ctx)
 		x.reportHang(ctx, o)
 		return x.answerForWorker(ctx, o)
@@ -135,14 +142,21 @@ func (x diskGuard) isAnyDiskReportedHung(ctx context.Context) bool {
 	})
 }
 
-// killServer kills the server that the last worker has seen.
+// findServer returns the server that the last worker has seen, 0 if that has exited.
+func (x diskGuard) findServer() (pid int) {
+	if s := x.call.ReportedService(); s.PID != 0 && proc.Alive(s.PID, s.Start) {
+		return s.PID
+	}
+	return 0
+}
+
 func (x diskGuard) killServer() {
-	s := x.call.ReportedService()
-	if s.PID == 0 || !proc.Alive(s.PID, s.Start) {
+	pid := x.findServer()
+	if pid == 0 {
 		return
 	}
 	x.call.Logf("killing the server: %s", x.describeHang())
-	for _, p := range append(childrenOf(s.PID), proc.Process{PID: s.PID}) {
+	for _, p := range append(childrenOf(pid), proc.Process{PID: pid}) {
 		_ = syscall.Kill(p.PID, syscall.SIGKILL)
 	}
 }

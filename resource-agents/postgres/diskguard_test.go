@@ -26,6 +26,7 @@ func TestDiskHang_EndsAction(t *testing.T) {
 			{action: "promote", hasWorker: true, hasTimedOut: true, blocksElection: true},
 			{action: "demote", hasTimedOut: true, hasFencing: true},
 			{action: "stop", hasTimedOut: true, hasFencing: true},
+			{action: probeAction, isOverdue: true, isRoleKnown: true},
 		},
 		false: {
 			{action: "monitor", hasWorker: true},
@@ -33,6 +34,8 @@ func TestDiskHang_EndsAction(t *testing.T) {
 			{action: "start", hasTimedOut: true, hasFencing: true, isLastChance: true},
 			{action: "promote", blocksElection: true},
 			{action: "demote", hasFencing: true},
+			{action: probeAction, isRoleKnown: true, hasTimedOut: true},
+			{action: probeAction, isOverdue: true, hasTimedOut: true, isLastChance: true},
 			{action: "stop", hasTimedOut: true, isLastChance: true},
 		},
 	} {
@@ -68,6 +71,7 @@ func newGuardRig(t *testing.T, n1, n2 string) guardRig {
 
 func (r guardRig) call(action string, run func(context.Context, diskGuard) error) (result error) {
 	r.Helper()
+	began = time.Now()
 	a := describeAgent()
 	a.Validate, a.Actions = nil, []ocf.Action{{Name: action, Run: func(ctx context.Context, c *ocf.Call) error {
 		x := newInstance(c)
@@ -221,19 +225,37 @@ func TestDiskGuard_WithdrawsItsReportWhenTheDiskAnswers(t *testing.T) {
 	}
 }
 
-func TestDiskGuard_StopsAServerThatCanBeKilled(t *testing.T) {
-	r := newGuardRig(t, "standby", "primary")
+// startServer starts a process, and reports it as a worker does.
+func (r guardRig) startServer() proc.Process {
+	r.Helper()
 	pid, _ := r.startSleeper()
 	server, err := proc.Read(pid)
 	if err == nil {
 		err = proc.WriteService(r.env["HA_RSCTMP"], guardedResource, proc.Service{PID: pid, Start: server.Start})
 	}
 	if err != nil {
-		t.Fatal(err)
+		r.Fatal(err)
 	}
+	return server
+}
+
+// A cleanup during a shared outage must not get the primary fenced.
+func TestDiskGuard_AnswersAProbeOfARunningServer(t *testing.T) {
+	r := newGuardRig(t, "primary", "standby")
+	r.env["OCF_RESKEY_CRM_meta_interval"] = "0"
+	r.startServer()
+	r.hang(time.Hour)
+	if e, ok := r.supervise("monitor", blockUntilKilled).(*ocf.Error); !ok || e.Code != ocf.RunningPromoted {
+		t.Errorf("got %#v, want a primary", e)
+	}
+}
+
+func TestDiskGuard_StopsAServerThatCanBeKilled(t *testing.T) {
+	r := newGuardRig(t, "standby", "primary")
+	server := r.startServer()
 	r.hang(time.Hour)
 	if err := r.supervise("stop", func(ctx context.Context) error {
-		for proc.Alive(pid, server.Start) && pause(ctx, time.Millisecond) == nil {
+		for proc.Alive(server.PID, server.Start) && pause(ctx, time.Millisecond) == nil {
 		}
 		return nil
 	}); err != nil {

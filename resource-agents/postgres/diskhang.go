@@ -14,11 +14,13 @@ type diskHang struct {
 	action       string
 	isPostNotify bool
 	hasWorker    bool
+	isOverdue    bool // the action has run for diskGrace
 	hasTimedOut  bool // disk_timeout has passed
 	isLastChance bool // the cluster is about to kill the agent
 	// These are false while the cluster does not answer.
 	hasFencing     bool
 	blocksElection bool
+	isRoleKnown    bool // a server runs, and has reported its role
 }
 
 // endsAction reports whether to stop waiting for the disks.
@@ -28,6 +30,8 @@ func (h diskHang) endsAction() bool {
 		return h.hasTimedOut && h.blocksElection
 	case "demote", "stop":
 		return h.hasTimedOut && h.hasFencing
+	case probeAction: // the files are the better source, if they can be read
+		return h.isOverdue && h.isRoleKnown
 	}
 	// Clients wait for a post notification. But a monitor may be restarting the server, and no monitor repeats the lock
 	// of a pre notification, so those get all of disk_timeout once they have begun.
@@ -35,10 +39,13 @@ func (h diskHang) endsAction() bool {
 }
 
 func (x diskGuard) assessHang(ctx context.Context, o observation, w worker) diskHang {
-	h := diskHang{action: x.call.Action, isPostNotify: x.call.Meta("notify_type") == "post", hasWorker: w.done != nil,
-		hasTimedOut: x.hasTimedOut(), isLastChance: !x.time(ctx)}
+	h := diskHang{action: x.classifyAction(), isPostNotify: x.call.Meta("notify_type") == "post",
+		hasWorker: w.done != nil, isOverdue: time.Since(began) > diskGrace, hasTimedOut: x.hasTimedOut(),
+		isLastChance: !x.time(ctx)}
 	if o.clusterErr == nil {
 		h.hasFencing, h.blocksElection = o.config.fencing, x.snapshot(o.config, o.members).IsElectionBlockedBy(x.node)
+		i := at(o.members, x.node)
+		h.isRoleKnown = i >= 0 && !o.members[i].Dead && x.findServer() != 0
 	}
 	return h
 }
@@ -91,7 +98,9 @@ func (x diskGuard) answerForWorker(ctx context.Context, o observation) error {
 		x.scores().withdraw(ctx)
 	}
 	failure := ocf.Errorf(ocf.ErrGeneric, "%s", alarm)
-	switch x.call.Action {
+	switch x.classifyAction() {
+	case probeAction:
+		return degraded(m.Primary, nil)
 	case "start":
 		return ocf.MarkRetryable(failure)
 	case "promote", "demote", "stop":

@@ -119,7 +119,7 @@ func (x diskProbe) spawnTestWrite() error {
 	}
 	cmd := exec.Command("/bin/sh", "-c", testWriteScript, "sh",
 		x.file(postgreSQL{}.traits().log), x.file(openGauss{}.traits().log), x.file("pg_stat_tmp"))
-	cmd.Dir = "/"
+	cmd.Dir, cmd.Env = "/", []string{"PATH=/usr/bin:/bin"} // with the agent's, crmd would take it for the service
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: who, Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return err
