@@ -20,8 +20,9 @@ func TestDiskHang_EndsAction(t *testing.T) {
 			{action: "monitor"},
 			{action: "monitor", hasWorker: true, hasTimedOut: true},
 			{action: "monitor", hasWorker: true, isLastChance: true},
-			{action: "notify"},
-			{action: "notify", hasWorker: true, isPostNotify: true},
+			{action: "monitor", hasWorker: true, isReplicaStuck: true},
+			{action: "notify", isLock: true},
+			{action: "notify", hasWorker: true},
 			{action: "start", hasTimedOut: true, blocksElection: true},
 			{action: "promote", hasWorker: true, hasTimedOut: true, blocksElection: true},
 			{action: "demote", hasTimedOut: true, hasFencing: true},
@@ -30,7 +31,7 @@ func TestDiskHang_EndsAction(t *testing.T) {
 		},
 		false: {
 			{action: "monitor", hasWorker: true},
-			{action: "notify", hasWorker: true},
+			{action: "notify", hasWorker: true, isLock: true, isReplicaStuck: true},
 			{action: "start", hasTimedOut: true, hasFencing: true, isLastChance: true},
 			{action: "promote", blocksElection: true},
 			{action: "demote", hasFencing: true},
@@ -191,7 +192,7 @@ func TestDiskGuard_OverrulesTheFailureOfASilentServer(t *testing.T) {
 
 func TestDiskGuard_EndsANotificationAndWithdrawsTheScore(t *testing.T) {
 	r := newGuardRig(t, "standby", "primary")
-	r.env["OCF_RESKEY_CRM_meta_notify_type"] = "pre"
+	r.env["OCF_RESKEY_CRM_meta_notify_type"], r.env["OCF_RESKEY_CRM_meta_notify_operation"] = "pre", "promote"
 	err := r.supervise("notify", func(ctx context.Context) error {
 		r.hang(time.Hour)
 		return blockUntilKilled(ctx)

@@ -11,12 +11,13 @@ import (
 
 // diskHang is the situation of an action whose disks are hung.
 type diskHang struct {
-	action       string
-	isPostNotify bool
-	hasWorker    bool
-	isOverdue    bool // the action has run for diskGrace
-	hasTimedOut  bool // disk_timeout has passed
-	isLastChance bool // the cluster is about to kill the agent
+	action         string
+	isLock         bool // the notification before a promotion
+	hasWorker      bool
+	isReplicaStuck bool // the worker of a replica waits for a disk itself
+	isOverdue      bool // the action has run for diskGrace
+	hasTimedOut    bool // disk_timeout has passed
+	isLastChance   bool // the cluster is about to kill the agent
 	// These are false while the cluster does not answer.
 	hasFencing     bool
 	blocksElection bool
@@ -32,16 +33,18 @@ func (h diskHang) endsAction() bool {
 		return h.hasTimedOut && h.hasFencing
 	case probeAction: // the files are the better source, if they can be read
 		return h.isOverdue && h.isRoleKnown
+	case "monitor": // a failover's notifications would wait for it; but one that can run may be restarting the server
+		return !h.hasWorker || h.isReplicaStuck || h.hasTimedOut || h.isLastChance
 	}
-	// Clients wait for a post notification. But a monitor may be restarting the server, and no monitor repeats the lock
-	// of a pre notification, so those get all of disk_timeout once they have begun.
-	return !h.hasWorker || h.isPostNotify || h.hasTimedOut || h.isLastChance
+	// Clients wait for notifications. But no monitor repeats a lock, so a slow disk gets all of disk_timeout for that.
+	return !h.hasWorker || !h.isLock || h.hasTimedOut || h.isLastChance
 }
 
 func (x diskGuard) assessHang(ctx context.Context, o observation, w worker) diskHang {
-	h := diskHang{action: x.classifyAction(), isPostNotify: x.call.Meta("notify_type") == "post",
+	h := diskHang{action: x.classifyAction(),
+		isLock:    x.call.Meta("notify_type") == "pre" && x.call.Meta("notify_operation") == "promote",
 		hasWorker: w.done != nil, isOverdue: time.Since(began) > diskGrace, hasTimedOut: x.hasTimedOut(),
-		isLastChance: !x.time(ctx)}
+		isReplicaStuck: !x.recallSelf(o).Primary && isBlocked(w.pid), isLastChance: !x.time(ctx)}
 	if o.clusterErr == nil {
 		h.hasFencing, h.blocksElection = o.config.fencing, x.snapshot(o.config, o.members).IsElectionBlockedBy(x.node)
 		i := at(o.members, x.node)
