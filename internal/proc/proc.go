@@ -30,6 +30,8 @@ type Process struct {
 	WChan string
 	// Stack is its kernel stack, innermost function first. Tree sets it, and only root can read it.
 	Stack []string
+
+	threads int
 }
 
 // String returns a text such as "mount.nfs[812] D in nfs_wait_bit_killable".
@@ -43,6 +45,10 @@ func (p Process) String() string {
 
 // Gone reports whether the process runs no more code: it is a zombie or dead.
 func (p Process) Gone() bool { return p.State == 'Z' || p.State == 'X' }
+
+// HasExited is Gone for all threads. A process is a zombie as soon as its main thread has exited, while another one may
+// be stuck in a system call.
+func (p Process) HasExited() bool { return p.Gone() && p.threads <= 1 }
 
 // Read reads one process. The error is os.ErrNotExist when it does not exist. Read uses only files for which the kernel
 // does not need the lock of the process's memory. So a process that hangs cannot make the reader hang.
@@ -74,7 +80,7 @@ func parseStat(pid int, raw []byte) (Process, error) {
 	for _, field := range []struct {
 		at  int
 		dst *int
-	}{{1, &p.PPID}, {2, &p.Group}, {3, &p.Session}} {
+	}{{1, &p.PPID}, {2, &p.Group}, {3, &p.Session}, {17, &p.threads}} {
 		n, err := strconv.Atoi(f[field.at])
 		if err != nil {
 			return Process{}, fmt.Errorf("process %d: /proc stat: %w", pid, err)
@@ -172,7 +178,7 @@ func Children(pid int) []int {
 
 // Group lists the processes of a process group that are still running code. It reads every process of the host.
 func Group(group, limit int) []Process {
-	return Find(limit, func(p Process) bool { return p.Group == group && !p.Gone() })
+	return Find(limit, func(p Process) bool { return p.Group == group && !p.HasExited() })
 }
 
 // WChan returns the kernel function in which a process sleeps. root is normally /proc.

@@ -17,7 +17,7 @@ func TestParseStat_NameMayHoldAnything(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Process{PID: 42, PPID: 7, Group: 40, Session: 39, Start: 998877, State: 'D', Comm: "a) (b c"}
+	want := Process{PID: 42, PPID: 7, Group: 40, Session: 39, Start: 998877, State: 'D', Comm: "a) (b c", threads: 1}
 	if !reflect.DeepEqual(p, want) {
 		t.Errorf("got %+v", p)
 	}

@@ -65,8 +65,7 @@ func (x diskProbe) measurePending(state string) time.Duration {
 	if err != nil || json.Unmarshal(raw, &w) != nil {
 		return 0
 	}
-	// A killed process is a zombie as soon as its main thread has exited.
-	if p, err := proc.Read(w.PID); err != nil || p.Start != w.Start || p.Gone() && !isBlocked(p.PID) {
+	if p, err := proc.Read(w.PID); err != nil || p.Start != w.Start || p.HasExited() {
 		return 0
 	}
 	return monotonic() - w.Since
