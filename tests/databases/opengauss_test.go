@@ -92,6 +92,7 @@ func (w *world) checkRestoredPrimaryWaits(writers *writers) {
 	})
 	w.hcs(n, "node", "unstandby", others[0].Name, others[1].Name)
 	writers.goOn("restored primary")
+	w.Idle() // until the promotion's notifications have ended, the quorum lists replicas that have not caught up
 	w.whole(3)
 }
 
