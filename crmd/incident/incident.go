@@ -81,7 +81,9 @@ type record struct {
 	awaitsServices bool
 	// remains is the resource whose stop failed here, until it stops.
 	remains string
-	back    bool // the lost node is a member again
+	// lastFailure describes the newest failed operation.
+	lastFailure string
+	back        bool // the lost node is a member again
 	// isUnrecovered keeps the next Idle from ending the record.
 	isUnrecovered bool
 }

@@ -294,6 +294,19 @@ func TestOutcome_WhatDoesNotStopIsNotRecovered(t *testing.T) {
 	}
 }
 
+func TestLoss_NamesTheFailureThatRequiredTheFence(t *testing.T) {
+	s := newScript(t, "n2", true)
+	s.step(Ended{Key: "m", Op: "db_monitor_5000", Task: "monitor", Resource: "db", Node: "n1", Text: "not running"},
+		Ended{Key: "s", Op: "db_stop_0", Task: "stop", Resource: "db", Node: "n1", Text: "error (the disk hangs)"},
+		FenceAsked{Target: "n1", Action: "off"}, FenceEnded{Target: "n1", Action: "off", OK: true, By: "n2"},
+		Lost{Node: "n1", Reason: "it has been fenced", Fenced: true}, Idle{})
+	want := "n1 was fenced: stop of db failed on n1: error (the disk hangs); " +
+		"before that, monitor of db failed on n1: not running"
+	if got := s.only(api.IncidentLoss).Cause.Text; got != want {
+		t.Errorf("the cause is %q, want %q", got, want)
+	}
+}
+
 func TestLoss_OfANodeThatWasFencedForAStopIsNoRiddle(t *testing.T) {
 	fence := FenceEnded{Target: "n1", Action: "off", OK: true, By: "n2"}
 	gone := Lost{Node: "n1", Reason: "it has been fenced", Fenced: true}

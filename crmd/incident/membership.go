@@ -32,7 +32,8 @@ func (m *Machine) nodeLost(now time.Time, ev Lost) {
 		for _, x := range m.open {
 			if x != r && (x.fences(ev.Node) || ev.Fenced && x.remains != "" && x.Node == ev.Node) {
 				x.remains = ""
-				m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: x.fenceCause(), Text: shotFor + x.Headline})
+				m.evidence(now, r, api.IncidentEvidence{At: now.UnixMilli(), Node: m.node, Code: x.fenceCause(),
+					Text: shotFor + x.describeFenceCause()})
 			}
 		}
 		m.blameOrder(now, r, ev)
@@ -90,6 +91,15 @@ func (r *record) fenceCause() api.EvidenceCode {
 		}
 	}
 	return ""
+}
+
+// describeFenceCause leads with the newest failure, which is the one that has required the fence. The record may have
+// begun with a harmless one.
+func (r *record) describeFenceCause() string {
+	if r.lastFailure == "" || r.lastFailure == r.Trigger {
+		return r.Headline
+	}
+	return r.lastFailure + "; before that, " + r.Trigger
 }
 
 // witness adds what this node's own alarms say of the heartbeats of a node that it has just lost.

@@ -104,16 +104,17 @@ func (m *Machine) ended(now time.Time, ev Ended) {
 	r := m.find(func(r *record) bool {
 		return r.Kind == api.IncidentResource && base(r.Subject) == base(ev.Resource) && r.Node == ev.Node
 	})
+	what := fmt.Sprintf("%s of %s failed on %s: %s", ev.Task, ev.Resource, ev.Node, ev.Text)
+	if ev.Hang != nil && !ev.NoAnswer {
+		what = fmt.Sprintf("%s hangs on %s: %s", ev.Resource, ev.Node, ev.Hang.Reason)
+	}
 	if r == nil {
-		what := fmt.Sprintf("%s of %s failed on %s: %s", ev.Task, ev.Resource, ev.Node, ev.Text)
-		if ev.Hang != nil && !ev.NoAnswer {
-			what = fmt.Sprintf("%s hangs on %s: %s", ev.Resource, ev.Node, ev.Hang.Reason)
-		}
 		r = m.start(now, api.IncidentResource, base(ev.Resource), what)
 		r.Node = ev.Node
 		r.add(ev.Resource)
 		m.alarmsOf(now, r, ev.Node)
 	}
+	r.lastFailure = what
 	if ev.Task == "stop" {
 		r.remains = ev.Resource
 	}
