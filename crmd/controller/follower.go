@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/worker"
 )
 
@@ -13,6 +14,7 @@ type JoinAnswer struct {
 	Attributes []attrs.Entry `json:"attributes,omitempty"`
 	Met        []Met         `json:"met,omitempty"`
 	Tickets    Tickets       `json:"tickets,omitzero"`
+	Down       DownReport    `json:"down,omitzero"`
 	// RemoteNodes is set by the versions that know remote nodes.
 	RemoteNodes bool `json:"remote_nodes,omitempty"`
 }
@@ -23,13 +25,14 @@ func AnswerJoin(m *Machine, w *worker.Worker, in api.Enlist) (JoinAnswer, error)
 		return JoinAnswer{}, err
 	}
 	enlisted, err := w.Enlist(in)
-	return JoinAnswer{enlisted, m.AttrsFor(in.DC), m.Met(), m.Tickets(), true}, err
+	down := DownReport(join.ReportDown(m.cluster, m.incarnations))
+	return JoinAnswer{enlisted, m.AttrsFor(in.DC), m.Met(), m.Tickets(), down, true}, err
 }
 
 // Result returns the input for the DC that has asked.
 func (a JoinAnswer) Result(node string, err error) EnlistResult {
 	return EnlistResult{Node: node, Answer: a.Enlisted, Attributes: a.Attributes, Met: a.Met, Tickets: a.Tickets,
-		LacksRemoteNodes: !a.RemoteNodes, Err: err}
+		Down: a.Down, LacksRemoteNodes: !a.RemoteNodes, Err: err}
 }
 
 // DeliverOwnReports passes the reports of the DC's own worker to step, until there are no more. On any other node it

@@ -78,6 +78,13 @@ type Met struct {
 	TimedOut bool `json:"timed_out,omitempty"`
 }
 
+// DownReport lists the absent nodes that a member knows to be fenced or shut down cleanly.
+type DownReport struct {
+	Nodes []string `json:"nodes,omitempty"`
+	// Log is the end of the member's raft log before the DC's election.
+	Log api.LogPosition `json:"log"`
+}
+
 // Remembered are the members that this node knew to be online before its crmd restarted. A DC without the status must
 // hear from all of them before it starts anything.
 type Remembered struct{ Met []Met }
@@ -104,6 +111,7 @@ type EnlistResult struct {
 	Attributes []attrs.Entry
 	Met        []Met
 	Tickets    Tickets
+	Down       DownReport
 	// LacksRemoteNodes marks a version that does not know remote nodes.
 	LacksRemoteNodes bool
 	Err              error

@@ -117,9 +117,9 @@ func (m *Machine) routeInput(in Input) {
 		m.routeView(in.View)
 	case RaftChanged:
 		s := in.State
-		m.cluster.Raft = cluster.Raft{Leader: s.Leader, Term: s.Term, Epoch: s.Epoch, Voters: s.Voters,
+		m.cluster.SetRaft(cluster.Raft{Leader: s.Leader, Term: s.Term, Epoch: s.Epoch, Voters: s.Voters,
 			Learners: s.Learners, Last: api.LogPosition(s.Last), Committed: api.LogPosition(s.Committed), Started: s.Started,
-			Volatile: s.Volatile}
+			Volatile: s.Volatile})
 	case PeerProgress:
 		tell[election.Input](m, m.role, election.Position{Node: in.Node, At: api.LogPosition(in.Progress),
 			Volatile: in.Volatile, Applied: in.Applied})

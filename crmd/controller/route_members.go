@@ -102,7 +102,7 @@ func (m *Machine) routeJoinResult(in EnlistResult) {
 		return
 	}
 	answered := join.Answered{Node: in.Node, Session: in.Answer.Session, Remembered: toKnown(in.Met),
-		LacksRemoteNodes: in.LacksRemoteNodes}
+		Down: join.DownReport(in.Down), LacksRemoteNodes: in.LacksRemoteNodes}
 	for _, o := range m.members.Step(m.now, answered) {
 		if accepted, ok := o.(join.Accepted); ok {
 			m.routeJoin(&in, accepted.SameSession)

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/attrs"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/join"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 	"github.com/holdfast-ha/holdfast/vitals/throttle"
@@ -110,6 +111,25 @@ func arg(words []string, name, fallback string) string {
 
 func list(s string) []string { return strings.FieldsFunc(s, func(r rune) bool { return r == ',' }) }
 
+func parseDown(words []string) DownReport {
+	index, _ := strconv.ParseUint(arg(words, "index", "1"), 10, 64)
+	return DownReport{Nodes: list(arg(words, "down", "")), Log: api.LogPosition{Epoch: 1, Term: 1, Index: index}}
+}
+
+// parseMet reads met=NODE, a node that was online, and met=NODE:RSC, one that has shut down and left RSC running.
+func parseMet(words []string) []Met {
+	node, rsc, hasLeft := strings.Cut(arg(words, "met", ""), ":")
+	switch {
+	case node == "":
+		return nil
+	case !hasLeft:
+		return []Met{{Node: node, Incarnation: 2}}
+	}
+	return []Met{{Node: node, Incarnation: 1, LeftActive: `<lrm_resources><lrm_resource id="` + rsc + `" class="ocf" ` +
+		`provider="pacemaker" type="Dummy"><lrm_rsc_op id="last" operation="start" interval="0" call-id="1" ` +
+		`rc-code="0" op-status="0"/></lrm_resource></lrm_resources>`}}
+}
+
 func (w *world) verb(f []string) []Output {
 	switch f[0] {
 	case "cluster": // cluster SELF NODE...
@@ -138,13 +158,14 @@ func (w *world) verb(f []string) []Output {
 		return nil
 	case "give-up":
 		return w.m.Step(w.now, GivenUp{f[1:]})
-	case "enlisted": // enlisted NODE... [session=S] [unseen=RSC...] [repeats=NAME:VALUE]
+	case "enlisted": // enlisted NODE... [session=S] [unseen=RSC...] [repeats=NAME:VALUE] [down=NODE,... [index=N]] [met=NODE]
 		var out []Output
 		for _, node := range f[1:] {
 			if !strings.Contains(node, "=") {
 				answer := api.Enlisted{Node: node, Session: arg(f, "session", "s1"), Cores: 2, Mode: "negligible", FeatureSet: cib.FeatureSet,
 					Fresh: arg(f, "fresh", "") != "", Unseen: started(list(arg(f, "unseen", "")))}
-				out = append(out, w.m.Step(w.now, EnlistResult{Node: node, Answer: answer, Attributes: repeated(f[1], arg(f, "repeats", ""))})...)
+				out = append(out, w.m.Step(w.now, EnlistResult{Node: node, Answer: answer, Met: parseMet(f),
+					Attributes: repeated(f[1], arg(f, "repeats", "")), Down: parseDown(f)})...)
 			}
 		}
 		return out
@@ -167,6 +188,8 @@ func (w *world) verb(f []string) []Output {
 	case "unmanaged": // unmanaged [NODE...]: the next plans find unmanaged resources active there
 		w.unmanaged = f[1:]
 		return nil
+	case "known-down":
+		return []Output{Note{Kind: "=", Text: fmt.Sprint(join.ReportDown(w.m.cluster, w.m.incarnations))}}
 	case "left-active":
 		return []Output{Note{Kind: "=", Text: fmt.Sprint(ListLeftActive(w.m))}}
 	case "boot": // this node boots, and knows only the cluster-wide attributes

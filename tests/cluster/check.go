@@ -58,7 +58,7 @@ func (c *Cluster) orders(dc *crm, o api.Order) {
 // fences checks that a DC may have a node fenced. Without quorum that is only a member.
 func (c *Cluster) fences(dc *crm, target *node) {
 	c.lastAction = action{c.now(), "fence " + target.name}
-	if c.harmless.active || c.routine {
+	if c.harmless.active || c.routine || target.isRetired {
 		c.fail("%s has %s fenced, which was not harmed", dc.n.name, target.name)
 	}
 	if target.remote != nil {

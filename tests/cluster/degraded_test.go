@@ -93,6 +93,40 @@ func TestPendingMember_DelaysNoRecovery(t *testing.T) {
 	}
 }
 
+// restarts make a node forget some of what it knows.
+var restarts = []func(n *node){
+	func(n *node) {
+		n.cut("an accident")
+		n.c.net.At(n.c.between(0, 30*time.Second), n.boot)
+	},
+	func(n *node) { n.restart(n.c.between(0, 10*time.Second), func() {}) },
+	func(n *node) { n.killCRM(time.Second) },
+	func(n *node) { n.killCorosync(time.Second) },
+}
+
+// The BMC of a node that is down may be down too, so a second fence could block every recovery.
+func TestNodeThatIsDown_IsNotFencedWhenTheOthersRestartInTurn(t *testing.T) {
+	forEachSticky(t, 12, func(seed uint64, c *Cluster) {
+		if c.size < 3 {
+			return
+		}
+		retired := c.nodes[c.rng.IntN(c.size)]
+		if retired.staysOff = true; seed%2 == 0 {
+			c.shutDown(retired)
+		}
+		retired.cut("an accident")
+		c.checkRecovered()
+		retired.isRetired = true
+		for range 6 {
+			if n := c.nodes[c.rng.IntN(c.size)]; n != retired {
+				restarts[c.rng.IntN(len(restarts))](n)
+				c.net.Run(time.Minute)
+				c.checkRecovered()
+			}
+		}
+	})
+}
+
 func TestRemoteNodes_OutlastTheCRMOfOneNodeInTwo(t *testing.T) {
 	s, _ := (&history{seed: findFullSite()}).site()
 	s.nodes, s.size = 2, 2

@@ -35,6 +35,7 @@ type node struct {
 	caches    bool      // its disk loses with the power what was not flushed
 	staysOff  bool      // it does not boot, whatever the power switch does
 	left      bool      // its stack has ended in order, and nothing starts it by itself
+	isRetired bool      // the cluster has recorded that it is down, and it never returns
 	crm       *crm
 	fencer    *fencer
 

@@ -45,6 +45,10 @@ type State struct {
 
 	view     *effective.Config     // of Config; see Effective
 	lastSeen map[string]api.Member // by name
+
+	// See LogAtElection.
+	termBase      api.LogPosition
+	termHadLeader bool
 }
 
 // SetView replaces the view, and remembers its members.
@@ -73,6 +77,27 @@ type Raft struct {
 	Volatile         []string // cannot store the log
 	Last, Committed  api.LogPosition
 	Started          bool
+}
+
+// SetRaft replaces the state of the log.
+func (s *State) SetRaft(r Raft) {
+	isNewTerm := r.Term != s.Raft.Term
+	switch {
+	case !s.Raft.Started:
+		s.termBase = r.Last
+	case isNewTerm && s.termHadLeader:
+		s.termBase = s.Raft.Last
+	}
+	s.Raft, s.termHadLeader = r, r.Leader != "" || s.termHadLeader && !isNewTerm
+}
+
+// LogAtElection returns the end of the raft log with which this node has entered the last election, before the winner
+// has replicated to it. The entry of an election that has not ended with a leader does not count.
+func (s *State) LogAtElection() api.LogPosition {
+	if s.Raft.Leader == "" && s.termHadLeader {
+		return s.Raft.Last
+	}
+	return s.termBase
 }
 
 // ComparePositions orders positions in the raft log.

@@ -25,7 +25,7 @@ type ViewChanged struct{}
 // History has entries of the fencing history, in any order.
 type History struct{ Events []api.FenceEvent }
 
-// Ended says that the DC has recorded the fence or the clean shutdown of an incarnation.
+// Ended says that the DC has recorded the fence or the clean shutdown of an incarnation, 0 if it is unknown.
 type Ended struct {
 	Node        string
 	Incarnation api.Incarnation
@@ -75,7 +75,7 @@ func (m *Machine) Step(_ time.Time, in Input) []effect.Output {
 		}
 		defer m.prune()
 	case Ended:
-		m.ended[in.Node] = in.Incarnation
+		m.ended[in.Node] = cmp.Or(in.Incarnation, m.ended[in.Node])
 	}
 	return m.leaveIfFenced()
 }
@@ -140,5 +140,6 @@ func (m *Machine) HasReturned(d api.Departed) bool {
 			return true
 		}
 	}
-	return m.ended[d.Name] != 0
+	_, hasEnded := m.ended[d.Name]
+	return hasEnded
 }

@@ -46,6 +46,7 @@ type (
 		Node, Session string
 		// Remembered are the members that the node knows to have been online.
 		Remembered       []Known
+		Down             DownReport
 		LacksRemoteNodes bool
 	}
 	// Joined follows Accepted. From here on the status shows what the node itself reports.
@@ -88,6 +89,7 @@ type (
 		api.NodeUpdate
 	}
 	// Ended says that an incarnation has shut down after its resources were stopped. It comes with every view.
+	// Incarnation is 0 for a node that is recorded as down, and that this corosyncd has never seen.
 	Ended struct {
 		Node        string
 		Incarnation api.Incarnation

@@ -86,6 +86,7 @@ type Machine struct {
 	unasked map[string]*Member
 	// remembered were online before this crmd started. The DC must hear from them before it starts anything.
 	remembered []Known
+	absentees  absentees
 	settled    bool      // a plan could be made since this node became the DC
 	quorateAt  time.Time // when quorum was regained
 }
@@ -93,7 +94,8 @@ type Machine struct {
 // New returns a machine without members.
 func New(c *cluster.State, role *election.Machine, incarnations *incarnation.Machine, t Timeouts) *Machine {
 	return &Machine{c: c, role: role, incarnations: incarnations, timeouts: t, members: make(map[string]*Member),
-		remotes: make(map[string]*Member), unasked: make(map[string]*Member)}
+		remotes: make(map[string]*Member), unasked: make(map[string]*Member),
+		absentees: make(absentees)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -111,6 +113,7 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Elected:
 		m.members, m.settled, m.IsColdStart = make(map[string]*Member), false, len(m.ListKnown()) == 0
 		clear(m.remotes)
+		clear(m.absentees)
 	case Resigned:
 		m.members = make(map[string]*Member)
 		clear(m.remotes)
@@ -163,6 +166,10 @@ func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	case Remembered:
 		m.remembered = in.Members
 	case Settle:
+		for _, name := range m.absentees.recordDown(m.c, !m.HasNewMember()) {
+			m.out.Notef("reported-down", name, "a member has reported %s as down, so it is not fenced", name)
+			m.out.Add(Ended{Node: name})
+		}
 		ok, until := m.checkSettled(now)
 		m.settled = m.settled || ok
 		m.out.Add(Settled{OK: ok, Until: until})

@@ -51,6 +51,7 @@ func (m *Machine) takeAnswer(in Answered) {
 	}
 	m.IsColdStart = m.IsColdStart && (x.HasJoined || len(in.Remembered) == 0)
 	m.remembered = append(m.remembered, in.Remembered...)
+	m.absentees.addReport(m.c, m.remembered, in.Down)
 	m.adoptTimeouts(in.Remembered)
 	m.remembered = m.ListKnown()
 	x.LacksRemoteNodes = in.LacksRemoteNodes
