@@ -80,7 +80,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case c.event.has(needsSBD) && c.cluster.sbd == noSBD, c.event.has(withoutSBD) && c.cluster.sbd != noSBD:
 		return false
-	case c.cluster.sbd != noSBD && (strings.HasPrefix(c.state.name, "unclean") || c.state.name == "fence-broken"):
+	case c.cluster.sbd != noSBD && (strings.HasPrefix(c.state.name, "unclean") || c.state.name == "fence-broken" ||
+		c.state.name == "shut-down-no-bmc"):
 		return false // there is no power switch to break
 	case c.event.has(needsBundle) && !c.cluster.bundle, c.cluster.bundle && peer:
 		return false

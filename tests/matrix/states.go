@@ -58,10 +58,12 @@ var states = []state{
 	{name: "reload-ignored-dc", enter: func(r *rig) { blockReloads(r, r.dc) }, database: true},
 	{name: "stopped", enter: stopOwner, down: countOne},
 	{name: "shut-down", enter: shutDownOwner, down: countOne, dwell: longDwell},
+	{name: "shut-down-no-bmc", enter: dismantleOwner, down: countOne},
 	{name: "pending", enter: leavePending, down: countOne, dwell: longDwell},
 	{name: "unclean", enter: failFence(terminateOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-hung", enter: failFence(hangOwner), down: countOne, dwell: longDwell},
 	{name: "unclean-off", enter: failFence(destroyOwner), down: countOne},
+	{name: "unclean-confirmed", enter: confirmOwnerOff, down: countOne},
 	{name: "fence-broken", enter: breakFencing},
 	{name: "no-quorum", enter: loseQuorum, down: countHalf},
 	{name: "maintenance", enter: enterMaintenance, dwell: 2 * defaultDwell},
@@ -135,6 +137,19 @@ func (r *rig) awaitFailover() {
 func shutDownOwner(r *rig) {
 	stopOwner(r)
 	destroyOwner(r)
+}
+
+// dismantleOwner also disconnects its BMC, as for a repair. A needless fence of it would block every recovery.
+func dismantleOwner(r *rig) {
+	shutDownOwner(r)
+	r.setFenceBroken(r.owner, true)
+}
+
+// confirmOwnerOff destroys the owner with its BMC, and has the administrator confirm that it is off.
+func confirmOwnerOff(r *rig) {
+	failFence(destroyOwner)(r)
+	r.mustRun(r.dc, "stonith_admin --confirm "+r.owner.Name)
+	r.awaitFailover()
 }
 
 // leavePending makes the owner a member whose controller never starts, as after a broken upgrade.
