@@ -31,15 +31,11 @@ func ReportDown(c *cluster.State, incarnations *incarnation.Machine) DownReport 
 	for _, node := range c.View.Nodes {
 		d := c.Departure(node.Name)
 		mayHaveReturned := c.View.Has(node.ID) || d != nil && d.How == api.DepartureLost && !incarnations.IsDown(*d)
-		if !mayHaveReturned && isDown(c.Status.Find(status.NodeOf(node.ID, node.Name)).State()) {
+		if !mayHaveReturned && c.Status.Find(status.NodeOf(node.ID, node.Name)).State().IsStopped() {
 			report.Nodes = append(report.Nodes, node.Name)
 		}
 	}
 	return report
-}
-
-func isDown(st livestatus.State) bool {
-	return st.Presence == livestatus.Absent && st.Expected == livestatus.Down
 }
 
 // addReport merges one member's report with the earlier ones. A member that could not have won the election may have

@@ -22,7 +22,7 @@ func (m *Machine) markDeparted(d api.Departed) {
 		m.out.Add(Ended{d.Name, d.Incarnation})
 	}
 	// It counts as down, but has come back since.
-	returned := d.How == api.DepartureLost && isDown(was) && m.incarnations.HasReturned(d)
+	returned := d.How == api.DepartureLost && was.IsStopped() && m.incarnations.HasReturned(d)
 	if was.Presence == livestatus.Absent && !returned {
 		return
 	}
@@ -67,7 +67,7 @@ func (m *Machine) markAbsent(node api.ConfiguredNode) {
 		m.restoreState(key, 0)
 	}
 	n := m.c.Status.Find(key)
-	if isDown(n.State()) {
+	if n.State().IsStopped() {
 		m.out.Add(Ended{Node: node.Name})
 	}
 	if n.State().Presence != livestatus.Present {

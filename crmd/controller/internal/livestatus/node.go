@@ -48,6 +48,9 @@ func Lost(origin string) State { return State{Absent, Offline, Down, "", origin}
 // Stopped is the state of a node that was fenced, or has shut down cleanly.
 func Stopped(origin string) State { return State{Absent, Offline, Down, Down, origin} }
 
+// IsStopped reports whether the node was fenced or has shut down cleanly, and has not been seen since.
+func (s State) IsStopped() bool { return s.Presence == Absent && s.Expected == Down }
+
 // Node is the state, the transient attributes and the operation history of one node.
 type Node struct {
 	section *Section

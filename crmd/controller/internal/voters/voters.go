@@ -183,8 +183,10 @@ func (m *Machine) mayBeRunning(name string) bool {
 		return false
 	case m.role.IsGivenUp(name):
 		return m.c.IsUnclean(name)
+	case d == nil: // it has been absent since before this node's boot
+		return !m.c.StatusOf(name).State().IsStopped()
 	default:
-		return d == nil || !m.c.LeftCleanly(*d) && !m.incarnations.IsDown(*d) && m.c.IsFencingEnabled()
+		return !m.c.LeftCleanly(*d) && !m.incarnations.IsDown(*d) && m.c.IsFencingEnabled()
 	}
 }
 
