@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/crmd/admission"
+	"github.com/holdfast-ha/holdfast/crmd/status"
 	"github.com/holdfast-ha/holdfast/crmd/store/content"
 	"github.com/holdfast-ha/holdfast/internal/ipc"
 	"github.com/holdfast-ha/holdfast/internal/paths"
@@ -29,12 +30,18 @@ func joinHandler(dirs paths.Dirs, r *raft) http.Handler {
 	return admission.NewServer(admission.Config{
 		Authority: authority, GossipKey: func() (string, error) { return gossipKey(dirs.GossipKey()) }, Content: r.store.Content, Propose: r.proposeAnywhere,
 		Live: func(node string) bool { v := r.view(); return v != nil && hasMember(v, node) },
-		Gone: func(node string) bool {
-			v := r.view()
-			return v != nil && slices.ContainsFunc(v.Departed, func(d api.Departed) bool { return d.Name == node })
-		},
-		Log: r.log,
+		Gone: func(node string) bool { return isGone(r.view(), r.snaps.load(), node) },
+		Log:  r.log,
 	}).Handler()
+}
+
+// isGone reports whether a node has been a member, and is absent. Only the status knows of one that has left before
+// this node's boot.
+func isGone(v *api.View, s *snapshot, node string) bool {
+	if v != nil && slices.ContainsFunc(v.Departed, func(d api.Departed) bool { return d.Name == node }) {
+		return true
+	}
+	return s != nil && status.Find(s.doc.Child("status"), status.Node{Name: node}).Get("in_ccm") == "false"
 }
 
 // gossipKey is the key with which corosyncd seals packets: the first in its file. It is read for each machine,
