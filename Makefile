@@ -85,17 +85,18 @@ release: build ## the packages and archives of this commit below dist/, reproduc
 	@FORMATS="$(FORMATS)" tests/deps.sh packages
 	GO="$(GO)" conf/packages/release.sh
 
-$(STATICCHECK):
+# A linter reads no newer Go than it was built with, so it is rebuilt when go.mod changes.
+$(STATICCHECK): go.mod
 	@tests/deps.sh demo
 	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 .tools/nfpm:
 	@tests/deps.sh demo
-	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.3
+	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 
-$(APIDIFF):
+$(APIDIFF): go.mod
 	@tests/deps.sh demo
-	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
+	$(RELEASE) GOBIN=$(CURDIR)/.tools $(GO) install golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 
 demo: ## fail over a web server on this machine, and print the timeline; KEEP=1 keeps the cluster up for a browser
 	@tests/deps.sh demo

@@ -26,9 +26,9 @@ need() { # program or file, package
 	if ! have "$1" && ! [ -e "$1" ]; then packages="$packages $2"; fi
 }
 
-go_version=1.26.8
-go_sum_x86_64=30c2b1bf7dcc88d3eb0a1364e47ddd9128edb3110a30e8a0ef61cd5856b31de7
-go_sum_aarch64=02b36b6787b3ac767668f630e2998df45a3b1f9ffee08d1bf3ef6487cd658d99
+go_version=1.27.5
+go_sum_x86_64=4759eb3a2fe575e774414e1d470f4ba6306dabcd41721064d788ef09836a1476
+go_sum_aarch64=925e6c32e83fc4081e5728484cfb43feefb530e39d38ee355a9753dba7d0993e
 
 # From 1.21 on Go fetches by itself the version that go.mod asks for.
 if have go; then
@@ -212,9 +212,9 @@ fi
 # Debian has no axe-core, with which tests/web checks accessibility.
 if [ "$what" = all ] && ! [ -e .tools/axe/axe.min.js ] && have npm; then
 	mkdir -p .tools/axe
-	(cd .tools/axe && npm pack --silent axe-core@4.14.1 >/dev/null &&
-		echo "e6b0ce02b84d892e2e33e403485e7f3d6c29e2be6df65daf44d89ba564139745  axe-core-4.14.1.tgz" | sha256sum -c --quiet &&
-		tar -xzf axe-core-4.14.1.tgz --strip-components=1 package/axe.min.js) || echo "cannot fetch axe-core: its checks are skipped" >&2
+	(cd .tools/axe && npm pack --silent axe-core@4.14.2 >/dev/null &&
+		echo "e371a5d1ea99627ab4c1a55c4bcea983e309887f5e86d91472c28a56c84f4d5c  axe-core-4.14.2.tgz" | sha256sum -c --quiet &&
+		tar -xzf axe-core-4.14.2.tgz --strip-components=1 package/axe.min.js) || echo "cannot fetch axe-core: its checks are skipped" >&2
 fi
 
 # PostgreSQL's package would make a database, and start it with this machine.
