@@ -240,14 +240,15 @@ func TestView_StaysWhileCorosyncdRestarts(t *testing.T) {
 func TestHistory_ReachesANodeThatJoins(t *testing.T) {
 	c := newCluster(t, "n1", "n2", "n3")
 	c.SetView("n1", "n3")
+	c.SetView("n2")
 	c.nodes["n1"].configure(c.device("d1", "n3"))
 	if r, err := c.nodes["n1"].fence("n3", "off"); err != nil || !r.Proven() {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	// What n2 asked for before it was cut off may still arrive, but not how it ended.
-	if h := c.nodes["n2"].History(""); len(h) != 0 && !h[0].Pending() {
+	if h := c.nodes["n2"].History(""); len(h) != 0 {
 		t.Fatalf("n2 knows %+v", h)
 	}
+	c.nodes["n3"].Life++ // otherwise n2 reports that it has survived the fence
 	c.SetView("n1", "n2", "n3")
 	c.Eventually("n2 knows", func() bool {
 		h := c.nodes["n2"].History("n3")

@@ -3,6 +3,7 @@ package fenced
 import (
 	"encoding/json"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -20,11 +21,12 @@ func (d *Daemon) saveState() {
 
 // cleanup forgets what is finished about a target, on the peers too if tell is set. Only the loop calls it.
 func (d *Daemon) cleanup(now time.Time, target string, tell bool) {
+	finished := slices.DeleteFunc(d.state.fencer.History(target), func(e api.FenceEvent) bool { return e.Pending() })
 	d.give(now, plan.Cleanup{Target: target})
 	d.configureMappings(now)
 	if tell {
 		for _, p := range d.state.peers {
-			p.send(letter{cleanup: &target})
+			p.send(letter{events: finished, cleanup: &target})
 		}
 	}
 	d.changed()

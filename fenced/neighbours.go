@@ -87,7 +87,7 @@ func (d *Daemon) queryNearestFirst(q plan.Query) {
 // Only the loop calls it.
 func (d *Daemon) tellPeers(e api.FenceEvent) {
 	for name, p := range d.state.peers {
-		l := letter{event: e}
+		l := letter{events: []api.FenceEvent{e}}
 		if !slices.Contains(d.state.neighbours, name) && !strings.EqualFold(name, e.Target) {
 			l.due = time.Now().Add(distantPause)
 		}

@@ -42,9 +42,10 @@ type peer struct {
 	reportedAt time.Time
 }
 
-// letter is an event for a peer, or the order to forget what is finished about a target.
+// letter has events for a peer, and may then order it to forget what is finished about a target. A cleanup brings the
+// events that it removes, because the peer may not have them yet and would keep them when they arrive.
 type letter struct {
-	event   api.FenceEvent
+	events  []api.FenceEvent
 	cleanup *string
 	due     time.Time // zero for at once
 }
@@ -154,10 +155,13 @@ func (d *Daemon) deliver(ctx context.Context, p *peer, l letter) error {
 			return err
 		}
 	}
-	if l.cleanup != nil {
-		return p.client.Call(ctx, http.MethodDelete, api.PathFencePeerHistory+"?target="+url.QueryEscape(*l.cleanup), nil, nil)
+	if err := p.client.Call(ctx, http.MethodPost, api.PathFencePeerHistory, l.events, nil); err != nil {
+		return err
 	}
-	return p.client.Call(ctx, http.MethodPost, api.PathFencePeerHistory, []api.FenceEvent{l.event}, nil)
+	if l.cleanup == nil {
+		return nil
+	}
+	return p.client.Call(ctx, http.MethodDelete, api.PathFencePeerHistory+"?target="+url.QueryEscape(*l.cleanup), nil, nil)
 }
 
 const (

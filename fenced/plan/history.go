@@ -26,6 +26,9 @@ type history struct {
 	// cleaned is, by lower-case target, when the newest operation that was forgotten had ended: a peer that
 	// has not forgotten yet must not bring it back.
 	cleaned map[string]int64
+	// tombstones are the last maxHistory events that cleanups removed. They identify a delayed pending state of such
+	// an operation, which has no end time to compare with cleaned.
+	tombstones []api.FenceEvent
 	// ended is, by id, when this fenced saw an operation end. The times in the events are of the clocks of the
 	// nodes that conducted them, and those clocks may be set.
 	ended map[string]time.Time
@@ -63,6 +66,13 @@ func (h *history) put(now time.Time, e api.FenceEvent) bool {
 	}
 	*old = e
 	return true
+}
+
+// isStale reports whether e is an earlier, pending state of an operation that a cleanup has removed.
+func (h *history) isStale(e *api.FenceEvent) bool {
+	return e.Pending() && slices.ContainsFunc(h.tombstones, func(removed api.FenceEvent) bool {
+		return removed.ID == e.ID && removed.At == e.At && !better(e, &removed)
+	})
 }
 
 func better(e, old *api.FenceEvent) bool {
@@ -142,9 +152,11 @@ func (h *history) cleanup(target string) {
 		}
 		key := strings.ToLower(e.Target)
 		h.cleaned[key] = max(h.cleaned[key], e.Result.Done)
+		h.tombstones = append(h.tombstones, e)
 		delete(h.ended, e.ID)
 		return true
 	})
+	h.tombstones = slices.Delete(h.tombstones, 0, max(0, len(h.tombstones)-maxHistory))
 }
 
 // newest returns the latest proven event for which match holds, nil when there is none.
@@ -176,7 +188,7 @@ func (h *history) shots(target string, now time.Time, window time.Duration) int 
 // heard takes events of the other nodes. This node's own operations are known here best.
 func (f *Fencer) heard(events []api.FenceEvent) {
 	for _, e := range events {
-		if e.Owner == f.local && f.find(e.ID) != nil {
+		if e.Owner == f.local && f.find(e.ID) != nil || f.history.isStale(&e) {
 			continue
 		}
 		if e.Owner == f.local && e.Pending() {

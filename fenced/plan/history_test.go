@@ -50,6 +50,32 @@ func TestHistory_CleanedUpEventsDoNotComeBack(t *testing.T) {
 	}
 }
 
+// A cleanup comes from any node, so it can overtake the events that the operation's owner has sent.
+func TestHistory_DelayedProgressDoesNotUndoACleanup(t *testing.T) {
+	done := ended("a", 10)
+	done.Seq = 3
+	pending := func(id, owner string, at int64) api.FenceEvent {
+		return api.FenceEvent{ID: id, Target: "n1", Owner: owner, State: api.FenceExecuting, At: at, Seq: 2}
+	}
+	for name, c := range map[string]struct {
+		event api.FenceEvent
+		want  int
+	}{
+		"the removed operation":               {pending("a", "n3", 10), 0},
+		"the removed operation, at its owner": {pending("a", "n2", 10), 0},
+		"a retry with the same id":            {pending("a", "n3", 11), 1},
+		"an operation that began before":      {pending("b", "n3", 5), 1},
+	} {
+		f := New("n2")
+		for _, in := range []Input{Heard{[]api.FenceEvent{done}}, Cleanup{}, Heard{[]api.FenceEvent{c.event}}} {
+			f.Step(time.UnixMilli(20), in)
+		}
+		if got := f.History(""); len(got) != c.want {
+			t.Errorf("%s: the history is %+v, want %d events", name, got, c.want)
+		}
+	}
+}
+
 // Whatever the order in which they arrive, the best knowledge stays.
 func TestHistory_MergeDoesNotDependOnTheOrder(t *testing.T) {
 	querying := api.FenceEvent{ID: "x", Target: "n1", State: api.FenceQuerying, Seq: 1}
