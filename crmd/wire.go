@@ -2,15 +2,14 @@ package crmd
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
 	"time"
+	"uuid"
 
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib"
@@ -77,7 +76,8 @@ func New(cfg Config) (*Daemon, error) {
 		return nil, err
 	}
 	identity.Clock = cfg.Clock
-	d := &Daemon{cfg: cfg, log: cfg.Log, identity: pki.Keep(cfg.Dirs.PKI(), identity), node: self.Name, id: self.ID, session: newUUID()}
+	d := &Daemon{cfg: cfg, log: cfg.Log, identity: pki.Keep(cfg.Dirs.PKI(), identity), node: self.Name, id: self.ID,
+		session: uuid.New().String()}
 	d.wireLoop(file)
 	if err := d.open(file); err != nil {
 		if d.listener != nil {
@@ -89,14 +89,6 @@ func New(cfg Config) (*Daemon, error) {
 	d.wireHost(file)
 	d.wireCluster()
 	return d, nil
-}
-
-// newUUID is a random UUID (version 4).
-func newUUID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails, see crypto/rand
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // wireLoop makes the loop with its machines, and the connections to the other daemons of this node.
@@ -121,7 +113,8 @@ func (d *Daemon) wireLoop(file *config) {
 	d.worker = worker.New(d.node, d.session, runtime.NumCPU())
 	d.causality = causality{control: &d.control, snaps: &d.snaps}
 	d.control = control{calls: d.calls, perform: d.perform, decided: d.decided, tickets: make(map[int]chan controller.Answer),
-		machine: controller.New(controller.Config{Node: d.node, ID: d.id, UUID: newUUID(), Version: version.Number, FeatureSet: cib.FeatureSet,
+		machine: controller.New(controller.Config{Node: d.node, ID: d.id, UUID: uuid.New().String(),
+			Version: version.Number, FeatureSet: cib.FeatureSet,
 			Watchdog: guarded(guardPid), Throttle: file.throttles(), Times: d.cfg.Times, MaxGroup: maxGroup})}
 	d.timeline = timeline{node: d.node, log: d.log}
 	d.attributes = attributes{node: d.node, path: filepath.Join(dirs.Run, "crmd", "attributes.json"),

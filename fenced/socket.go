@@ -3,13 +3,13 @@ package fenced
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"net/http"
 	"os/user"
 	"strconv"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/holdfast-ha/holdfast/access"
 	"github.com/holdfast-ha/holdfast/api"
@@ -61,7 +61,7 @@ func (d *Daemon) serveFence(w http.ResponseWriter, r *http.Request, forwarded bo
 		return
 	}
 	if req.ID == "" {
-		req.ID = newID()
+		req.ID = uuid.New().String() // readers of alerts and histories expect a UUID
 	}
 	if req.Origin == "" {
 		req.Origin = d.node
@@ -91,14 +91,6 @@ func (d *Daemon) serveFence(w http.ResponseWriter, r *http.Request, forwarded bo
 	case <-d.ctx.Done():
 		ipc.Fail(w, errStopping)
 	}
-}
-
-// newID names a request that its client has not named, as a UUID: what reads alerts and histories expects one.
-func newID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:])                      // never fails, see crypto/rand
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80 // version 4
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // putConfig takes crmd's configuration. One that cannot be kept on disk is used all the same.
@@ -173,7 +165,7 @@ func (d *Daemon) serveConfirm(w http.ResponseWriter, r *http.Request) {
 		c.Origin = d.node
 	}
 	c.By = d.who(r.Context())
-	id := newID()
+	id := uuid.New().String()
 	result := make(chan api.FenceResult, 1)
 	if err := d.post(func(now time.Time) {
 		d.state.replies[id] = append(d.state.replies[id], result)

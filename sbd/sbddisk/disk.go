@@ -4,13 +4,13 @@ package sbddisk
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
 	"time"
+	"uuid"
 
 	"golang.org/x/sys/unix"
 
@@ -191,11 +191,7 @@ func (d *Disk) RawHeader(ctx context.Context) (sbdformat.Header, []byte, error) 
 
 // NewHeader makes the header that Create writes.
 func (d *Disk) NewHeader(t sbdformat.Timeouts) sbdformat.Header {
-	h := sbdformat.Header{SectorSize: d.sector, Timeouts: t, Minor: 1}
-	_, _ = rand.Read(h.UUID[:]) // never fails, see crypto/rand
-	h.UUID[6] = h.UUID[6]&0x0f | 0x40
-	h.UUID[8] = h.UUID[8]&0x3f | 0x80
-	return h
+	return sbdformat.Header{SectorSize: d.sector, Timeouts: t, Minor: 1, UUID: uuid.New()}
 }
 
 // Create writes the header and empties every slot and mailbox. What is on the device is lost. The header comes

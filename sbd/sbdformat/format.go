@@ -7,10 +7,10 @@ package sbdformat
 import (
 	"bytes"
 	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
+	"uuid"
 )
 
 // Numbers of the format.
@@ -133,8 +133,7 @@ func ReadHeader(b []byte) (Header, error) {
 
 // ID is the UUID in the form in which sbd prints it.
 func (h Header) ID() string {
-	s := hex.EncodeToString(h.UUID[:])
-	return s[:8] + "-" + s[8:12] + "-" + s[12:16] + "-" + s[16:20] + "-" + s[20:]
+	return uuid.UUID(h.UUID).String()
 }
 
 // VersionText is the header's version in the form in which sbd prints it.

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"testing"
 	"time"
+	"uuid"
 
 	"github.com/holdfast-ha/holdfast/tests/vm/order"
 )
@@ -207,7 +208,7 @@ func (m *Machine) arguments(o Options) []string {
 		"-device", "virtio-rng-pci",
 		"-chardev", "socket,id=qmp,path="+filepath.Join(m.dir, "qmp"), "-mon", "chardev=qmp,mode=control")
 	if u := o.UUID; u != [16]byte{} {
-		args = append(args, "-uuid", fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:]))
+		args = append(args, "-uuid", uuid.UUID(u).String())
 	}
 	for i, file := range o.Disks {
 		args = append(args, "-drive", fmt.Sprintf("if=none,id=disk%d,file=%s,format=raw,cache=none,aio=threads,file.locking=off", i, file),
