@@ -39,9 +39,10 @@ func (a *admin) remove(r *resource) {
 		return
 	}
 	r.removed = true
-	a.writeAll(r.id, "", map[string]string{r.id + "-a": "", r.id + "-r": "", r.id + "-u": "", "l-" + r.top(): ""}, func() cib.Command {
-		return cib.Command{Op: cib.OpDelete, All: true, XPath: fmt.Sprintf("//resources/*[@id='%s']|//rsc_location[@rsc='%[1]s']", r.top())}
-	})
+	top := r.top() // a retry deletes the same element, even if a later write makes the resource a clone
+	xpath := fmt.Sprintf("//resources/*[@id='%s']|//rsc_location[@rsc='%[1]s']", top)
+	others := map[string]string{r.id + "-a": "", r.id + "-r": "", r.id + "-u": "", "l-" + top: ""}
+	a.writeAll(r.id, "", others, func() cib.Command { return cib.Command{Op: cib.OpDelete, All: true, XPath: xpath} })
 }
 
 // bringBack configures a resource again that was deleted.
