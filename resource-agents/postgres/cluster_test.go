@@ -64,6 +64,11 @@ func newMachines(t *testing.T, settings string, nodes ...string) *testCluster {
 	}
 	p.run("rm", p.own+"/postgresql.conf")
 	p.run("mv", p.own, c.data(nodeA))
+	if c.readMajorVersion() == 13 { // a requirement of docs/databases.md
+		for _, node := range nodes {
+			c.configure(node, "wal_keep_size=64MB")
+		}
+	}
 	return c
 }
 

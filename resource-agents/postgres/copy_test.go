@@ -115,7 +115,7 @@ func TestCopy_OnlyWhereThereIsRoom(t *testing.T) {
 	}
 	p.start(p.own, "''")
 	p.params = map[string]string{"disk_limit": "1"}
-	p.run("sh", "-ec", "mkdir -m 700 "+p.other+"; echo 15 >"+p.other+"/PG_VERSION")
+	p.run("sh", "-ec", "mkdir -m 700 "+p.other+"; cp "+p.own+"/PG_VERSION "+p.other)
 	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
 		replica := bare(*x.instance)
 		replica.node, replica.data = "n2", p.other

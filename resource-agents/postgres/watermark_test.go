@@ -290,8 +290,8 @@ func TestStaleTablespace_IsNotStarted(t *testing.T) {
 func TestRestore_ReachesTheEndOfTheArchive(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)
 	c.run("pg_basebackup", "-D", c.other, "-h", nodeA, "-p", c.port, "-c", "fast", "--no-sync")
-	gap := c.ask(nodeA, "insert into t values (1); select pg_walfile_name(pg_switch_wal() - 1)")
-	last := c.ask(nodeA, "insert into t values (2); select pg_walfile_name(pg_switch_wal() - 1)")
+	gap := c.ask(nodeA, "insert into t values (1); select pg_walfile_name(pg_switch_wal())")
+	last := c.ask(nodeA, "insert into t values (2); select pg_walfile_name(pg_switch_wal())")
 	c.await("the WAL is archived", func() bool { return exists(c.archive() + "/" + last) })
 	c.shutDown()
 	clear(c.properties) // the cluster is new too, so only the archive can tell where the WAL ends
