@@ -3,6 +3,7 @@ package ipc
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -92,9 +93,15 @@ func (c *Client) Call(ctx context.Context, method, path string, in, out any) err
 		return nil
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxReply)).Decode(out); err != nil {
-		return fmt.Errorf("%s %s: reading the answer: %w", method, path, err)
+		return wrapReadError(ctx, method, path, err)
 	}
 	return nil
+}
+
+// wrapReadError prefers the reason why ctx has ended. That closes the connection, and net/http tells only the first
+// failing read why.
+func wrapReadError(ctx context.Context, method, path string, err error) error {
+	return fmt.Errorf("%s %s: reading the answer: %w", method, path, cmp.Or(context.Cause(ctx), err))
 }
 
 func (c *Client) do(ctx context.Context, method, path string, in any) (*http.Response, error) {

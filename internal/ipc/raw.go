@@ -37,7 +37,7 @@ func (c *Client) CallRaw(ctx context.Context, method, path string, in, out any, 
 	}
 	defer resp.Body.Close()
 	if err := readRaw(resp, out, text); err != nil {
-		return fmt.Errorf("%s %s: reading the answer: %w", method, path, err)
+		return wrapReadError(ctx, method, path, err)
 	}
 	return nil
 }

@@ -1,9 +1,13 @@
 package ipc
 
 import (
+	"context"
+	"errors"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestCallRaw_ReadsBothFormsAndRefusesATruncatedText(t *testing.T) {
@@ -26,6 +30,33 @@ func TestCallRaw_ReadsBothFormsAndRefusesATruncatedText(t *testing.T) {
 		err := c.CallRaw(t.Context(), http.MethodGet, want.path, nil, &head, &text)
 		if (err != nil) != want.fails || head.Text != want.head || text != want.text {
 			t.Errorf("%s: got %q and %d bytes, error %v", want.path, head.Text, len(text), err)
+		}
+	}
+}
+
+// net/http reports the context's error only once. A reader that gets data with it, and reads again, sees the closed
+// connection instead.
+func TestCall_ReportsACancellationDuringTheAnswer(t *testing.T) {
+	for name, call := range map[string]func(context.Context, *Client) error{
+		"Call": func(ctx context.Context, c *Client) error { return c.Call(ctx, http.MethodGet, "/", nil, &word{}) },
+		"CallRaw": func(ctx context.Context, c *Client) error {
+			return c.CallRaw(ctx, http.MethodGet, "/", nil, &word{}, new(string))
+		},
+	} {
+		ctx, cancel := context.WithCancel(t.Context())
+		c := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			defer cancel()
+			conn, _, err := http.NewResponseController(w).Hijack()
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			t.Cleanup(func() { conn.Close() })
+			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n20\r\n{\"Text\":")
+			time.Sleep(100 * time.Millisecond) // lets the client wait for the rest of the chunk
+		}))
+		if err := call(ctx, c); !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: got %v, want a cancellation", name, err)
 		}
 	}
 }
