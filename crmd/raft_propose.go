@@ -71,7 +71,7 @@ func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error
 	return retryProposal(ctx, func() error {
 		switch leader := r.store.Leader(); leader {
 		case r.node:
-			return r.store.ProposeFor(ctx, clusterRequest(r.node, admitNode), change)
+			return r.proposeAsLeader(ctx, r.node, change)
 		case "":
 			return ipc.Errorf(api.CodeNotConnected, "raft has no leader at the moment; %s",
 				cmp.Or(r.snaps.load().status.ReadOnly, "try again"))
@@ -86,6 +86,15 @@ func (r *raft) proposeAnywhere(ctx context.Context, change content.Change) error
 			return err
 		}
 	})
+}
+
+// proposeAsLeader commits a change for a node. A new cluster's first content goes first, so that a token exists only
+// when there is a cluster file to join. retryProposal waits for that.
+func (r *raft) proposeAsLeader(ctx context.Context, origin string, change content.Change) error {
+	if r.store.File().Text == "" {
+		return ipc.Errorf(api.CodeNotConnected, "the cluster has not stored its initial configuration yet; try again")
+	}
+	return r.store.ProposeFor(ctx, clusterRequest(origin, admitNode), change)
 }
 
 // retryProposal repeats a proposal while the leader changes. One that is in the log already changes nothing or is
@@ -121,7 +130,7 @@ func (r *raft) takeProposal(w http.ResponseWriter, req *http.Request) {
 	}
 	change, err := content.Decode(raw)
 	if err == nil {
-		err = r.store.ProposeFor(req.Context(), clusterRequest(mesh.Peer(req.Context()), admitNode), change)
+		err = r.proposeAsLeader(req.Context(), mesh.Peer(req.Context()), change)
 	}
 	if isNotLeader(err) {
 		err = ipc.Errorf(api.CodeNotConnected, "%v", err)

@@ -1,0 +1,32 @@
+package crmd
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/api"
+)
+
+// A machine that joined right after hcs cluster init was told that the cluster file had errors: it was still empty.
+func TestToken_WaitsForTheFirstClusterFile(t *testing.T) {
+	c := newCluster(t, 1)
+	n := c.nodes[0]
+	n.write("var/crmd/"+bootstrapCIB, "<", 0o600) // delays the first content until it is removed
+	n.start()
+	c.until("raft has a leader", func() bool { return n.d.store.Status().Ready })
+	resume := time.AfterFunc(5*retryPause, func() {
+		_ = os.Remove(filepath.Join(n.dirs.State("crmd"), bootstrapCIB)) // otherwise the call fails
+	})
+	defer resume.Stop()
+
+	request := api.TokenRequest{TTL: time.Hour.Milliseconds()}
+	if err := n.client.Call(t.Context(), http.MethodPost, api.PathTokens, request, &api.Token{}); err != nil {
+		t.Fatal(err)
+	}
+	if n.d.store.File().Text == "" {
+		t.Error("a token was created before the cluster had a cluster file")
+	}
+}
