@@ -17,11 +17,11 @@ func TestToken_WaitsForTheFirstClusterFile(t *testing.T) {
 	n.write("var/crmd/"+bootstrapCIB, "<", 0o600) // delays the first content until it is removed
 	n.start()
 	c.until("raft has a leader", func() bool { return n.d.store.Status().Ready })
-	resume := time.AfterFunc(5*retryPause, func() {
-		_ = os.Remove(filepath.Join(n.dirs.State("crmd"), bootstrapCIB)) // otherwise the call fails
-	})
-	defer resume.Stop()
+	if err := os.Remove(filepath.Join(n.dirs.State("crmd"), bootstrapCIB)); err != nil {
+		t.Fatal(err)
+	}
 
+	// The bootstrap tries again only after retryPause, so the request normally comes first.
 	request := api.TokenRequest{TTL: time.Hour.Milliseconds()}
 	if err := n.client.Call(t.Context(), http.MethodPost, api.PathTokens, request, &api.Token{}); err != nil {
 		t.Fatal(err)

@@ -1,13 +1,15 @@
 package ipc
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
+	"testing/synctest"
 )
 
 func TestCallRaw_ReadsBothFormsAndRefusesATruncatedText(t *testing.T) {
@@ -43,20 +45,28 @@ func TestCall_ReportsACancellationDuringTheAnswer(t *testing.T) {
 			return c.CallRaw(ctx, http.MethodGet, "/", nil, &word{}, new(string))
 		},
 	} {
-		ctx, cancel := context.WithCancel(t.Context())
-		c := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		synctest.Test(t, func(t *testing.T) {
+			client, server := net.Pipe()
+			defer server.Close()
+			c := NewClientOn("the daemon", &http.Transport{
+				DialContext: func(context.Context, string, string) (net.Conn, error) { return client, nil },
+			})
+			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			conn, _, err := http.NewResponseController(w).Hijack()
-			if err != nil {
-				t.Error(err)
-				return
+			result := make(chan error, 1)
+			go func() { result <- call(ctx, c) }()
+			if _, err := http.ReadRequest(bufio.NewReader(server)); err != nil {
+				t.Fatal(err)
 			}
-			t.Cleanup(func() { conn.Close() })
-			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n20\r\n{\"Text\":")
-			time.Sleep(100 * time.Millisecond) // lets the client wait for the rest of the chunk
-		}))
-		if err := call(ctx, c); !errors.Is(err, context.Canceled) {
-			t.Errorf("%s: got %v, want a cancellation", name, err)
-		}
+			const truncated = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n20\r\n{\"Text\":"
+			if _, err := io.WriteString(server, truncated); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait() // until the client waits for the rest of the chunk
+			cancel()
+			if err := <-result; !errors.Is(err, context.Canceled) {
+				t.Errorf("%s: got %v, want a cancellation", name, err)
+			}
+		})
 	}
 }
