@@ -1,0 +1,93 @@
+package postgres
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// walScanner follows the chain of WAL records as replay does, to find the end of the WAL without a server.
+type walScanner struct {
+	dir     walDirectory
+	history []fork
+	// buffer is the WAL from bufferStart on. It ends with a segment.
+	buffer      []byte
+	bufferStart uint64
+}
+
+// findEnd returns the position up to which a server can replay a timeline history, beginning with the record at
+// first. It syncs the files that it reads, so all WAL before the result is on disk.
+func (w walDirectory) findEnd(history []fork, first uint64) (end uint64, err error) {
+	s := walScanner{dir: w, history: history, bufferStart: w.floor(first)}
+	for start, previous := first, uint64(0); ; start, previous = w.skipHeader(end), start {
+		next, err := s.readRecord(start, previous)
+		switch {
+		case err != nil:
+			return 0, fmt.Errorf("cannot read the WAL at %s: %w", formatLSN(start), err)
+		case next == 0 && end == 0:
+			return 0, fmt.Errorf("invalid WAL record at %s", formatLSN(start))
+		case next == 0:
+			return end, nil
+		}
+		end = next
+	}
+}
+
+// readRecord returns the position after the record at start, 0 if that is not the valid successor of the record at
+// previous. A previous of 0 is unknown.
+func (s *walScanner) readRecord(start, previous uint64) (end uint64, err error) {
+	w := s.dir
+	if isComplete, err := s.fill(start, w.advance(start, recordHeaderSize)); !isComplete {
+		return 0, err
+	}
+	field := func(offset uint64) []byte { return s.buffer[w.skipHeader(w.advance(start, offset))-s.bufferStart:] }
+	size, link := uint64(binary.NativeEndian.Uint32(field(0))), binary.NativeEndian.Uint64(field(8))
+	if size > maxRecordSize || previous != 0 && link != previous {
+		return 0, nil
+	}
+	const xlogResource, xlogSwitch = 0, 0x40
+	info, resource := field(16)[0]&0xF0, field(16)[1]
+	if isComplete, err := s.fill(start, w.advance(start, size)); !isComplete {
+		return 0, err
+	}
+	r, _, ok := w.parseRecord(start, s.buffer[start-s.bufferStart:])
+	switch {
+	case !ok:
+		return 0, nil
+	case resource == xlogResource && info == xlogSwitch: // the rest of the segment is unused
+		return w.floor(r.end + w.segmentSize - 1), nil
+	}
+	return r.end, nil
+}
+
+// fill makes the buffer cover a range, and reports whether its segments exist. Ranges must not move backwards.
+func (s *walScanner) fill(from, to uint64) (isComplete bool, err error) {
+	for s.bufferStart+uint64(len(s.buffer)) < to {
+		segment, err := s.readSegment(s.bufferStart + uint64(len(s.buffer)))
+		if uint64(len(segment)) != s.dir.segmentSize || err != nil {
+			return false, err
+		}
+		consumed := s.dir.floor(from) - s.bufferStart
+		s.buffer, s.bufferStart = append(s.buffer[consumed:], segment...), s.bufferStart+consumed
+	}
+	return true, nil
+}
+
+// readSegment returns the newest timeline's file for a position, nil if there is none.
+func (s *walScanner) readSegment(position uint64) ([]byte, error) {
+	for _, timeline := range slices.Backward(s.history) {
+		f, err := os.Open(filepath.Join(s.dir.path, s.dir.segmentName(timeline.timeline, position)))
+		if os.IsNotExist(err) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		data, err := io.ReadAll(f)
+		return data, errors.Join(err, f.Sync(), f.Close())
+	}
+	return nil, nil
+}
