@@ -95,6 +95,7 @@ type Login string
 const (
 	LoginFull    Login = "full" // the agent can free a connection when it needs one
 	LoginRefused Login = "refused"
+	LoginBlocked Login = "blocked" // a system catalog is locked; the agent can run a slower election without a login
 )
 
 // Kind is a restriction that the administrator has put on a member.
@@ -227,6 +228,8 @@ func (h Health) PromotionObstacle() string {
 		return "has an error in its configuration"
 	case h.Login == LoginRefused:
 		return "refuses the agent's login"
+	case h.Login == LoginBlocked:
+		return "has a locked system catalog"
 	case h.Retained:
 		return "cannot follow the primary"
 	}

@@ -68,6 +68,9 @@ func (x lifecycle) startServer(ctx context.Context) error {
 		return err
 	}
 	f, err := x.engine.facts(ctx)
+	if x.bypassCatalogLock(err) {
+		f, err = x.engine.facts(ctx)
+	}
 	if classifyRefusal(err) != "" {
 		// It counts as having no data until a monitor can log in. The first election must not go by that.
 		if c, unknown := x.peers().configured(ctx); unknown == nil && c.record.Generation > 0 {
@@ -80,7 +83,7 @@ func (x lifecycle) startServer(ctx context.Context) error {
 	m.Term, m.Position, m.Claim = x.engine.term(f), f.position, x.dir().claimed()
 	if x.isPostgres() {
 		h := x.inspector().baseHealth(f.position)
-		if h.Unused = x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
+		if h.Unused = !x.isCatalogLocked() && x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
 			h.Replay = arbitration.ReplayStuck
 		}
 		x.peers().publishHealth(ctx, h)

@@ -184,6 +184,14 @@ func (x supervisor) attendRefused(ctx context.Context, o observation) error {
 			x.call.Logf("cannot lower the synchronous quorum: %v", err)
 		}
 		x.inspector().trackCommitsWithoutLogin(ctx, &h)
+	} else if o.config.record.Generation > 0 && x.bypassCatalogLock(o.serverErr) {
+		var err error
+		if m, err = x.attendBlocked(ctx, o, m); err != nil {
+			x.call.Logf("%v", err)
+		}
+		if x.resyncer().mending() != nil {
+			return nil
+		}
 	}
 	x.peers().publishHealth(ctx, h)
 	if !isPrimary {

@@ -106,7 +106,7 @@ func (x *instance) isOpenGauss() bool {
 	return ok
 }
 
-// isPostgres reports whether the engine is a PostgreSQL that can be queried.
+// isPostgres reports whether the engine is a PostgreSQL that is not being promoted from its parked state.
 func (x *instance) isPostgres() bool {
 	_, ok := x.postgres()
 	return ok

@@ -15,6 +15,9 @@ import (
 
 // postgres returns the engine if it is a PostgreSQL that can be queried. Only that reports its health.
 func (x *instance) postgres() (postgreSQL, bool) {
+	if replica, ok := x.engine.(*blockedReplica); ok {
+		return replica.postgreSQL, true
+	}
 	pg, ok := x.engine.(postgreSQL)
 	return pg, ok
 }

@@ -21,7 +21,9 @@ var errLoginBlocked = errors.New("a system catalog is locked")
 func classifyRefusal(err error) arbitration.Login {
 	var refused *pgconn.PgError
 	switch {
-	case errors.Is(err, errPsqlRefused), errors.Is(err, errLoginBlocked):
+	case errors.Is(err, errLoginBlocked), refusal(err) == lockNotAvailable:
+		return arbitration.LoginBlocked
+	case errors.Is(err, errPsqlRefused):
 		return arbitration.LoginRefused
 	case !errors.As(err, &refused):
 		return ""

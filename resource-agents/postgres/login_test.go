@@ -15,7 +15,8 @@ import (
 
 func TestClassifyRefusal(t *testing.T) {
 	for want, errs := range map[arbitration.Login][]error{
-		arbitration.LoginFull: {&pgconn.PgError{Code: tooManyClients}},
+		arbitration.LoginFull:    {&pgconn.PgError{Code: tooManyClients}},
+		arbitration.LoginBlocked: {errLoginBlocked, &pgconn.PgError{Code: lockNotAvailable}},
 		arbitration.LoginRefused: {errPsqlRefused, &pgconn.PgError{Code: "28000"}, &pgconn.PgError{Code: "3D000"},
 			&pgconn.PgError{Code: "58P01", File: "dfmgr.c"}},
 		"": {nil, context.DeadlineExceeded, &pgconn.PgError{Code: notNow}, &pgconn.PgError{Code: "XX001"},

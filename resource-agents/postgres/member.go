@@ -118,6 +118,9 @@ func pause(ctx context.Context, d time.Duration) error {
 func (x election) lock(ctx context.Context, r arbitration.Record, all []arbitration.Member) (arbitration.Member,
 	error) {
 	f, err := x.engine.detach(ctx)
+	if x.bypassCatalogLock(err) {
+		f, err = x.engine.detach(ctx)
+	}
 	if err != nil {
 		return arbitration.Member{}, err
 	}
@@ -150,7 +153,9 @@ func (x election) lockNow(ctx context.Context, next string) error {
 		func() error { x.peers().expireStreamReport(ctx, next); return nil },
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err })
-	if err != nil {
+	if x.bypassCatalogLock(err) {
+		return x.lockNow(ctx, next)
+	} else if err != nil {
 		return err
 	}
 	m, err := x.locked(ctx, f, c.record, all)

@@ -62,6 +62,9 @@ func (x election) elect(ctx context.Context) error {
 	why := "the cluster does not answer"
 	for {
 		c, in, err := x.seen(ctx)
+		if x.bypassCatalogLock(err) {
+			continue
+		}
 		acted := false
 		if err == nil {
 			if err := errors.Join(x.peers().usurps(c, in.Members),

@@ -43,6 +43,9 @@ func (x replayer) isReplayed(f facts) bool {
 
 // finishReplay returns when this locked replica has replayed all that it has, and removes what holds that up.
 func (x replayer) finishReplay(ctx context.Context) error {
+	if replica, ok := x.engine.(*blockedReplica); ok {
+		return replica.checkReplay(ctx)
+	}
 	var last uint64
 	var progress, woken time.Time
 	for {
@@ -56,10 +59,7 @@ func (x replayer) finishReplay(ctx context.Context) error {
 		}
 		switch {
 		case time.Since(progress) > stall:
-			stuck := fmt.Errorf("%w: replay ends at %s, before %s. To accept the loss of the rest, delete %s",
-				errReplayStuck, formatLSN(f.replayed), formatLSN(f.position), x.confirmedFile())
-			removeIfExists(x.watermarks().watermarkFile()) // confirmedFile takes its place
-			return errors.Join(stuck, x.dir().writeOwned(x.confirmedFile(), formatLSN(f.position)))
+			return x.recordStuckReplay(f)
 		case !x.time(ctx):
 			return fmt.Errorf("it has replayed its WAL up to %s of %s", formatLSN(f.replayed), formatLSN(f.position))
 		case f.awaitsWAL() && time.Since(woken) > time.Second/2:
@@ -75,6 +75,14 @@ func (x replayer) finishReplay(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// recordStuckReplay stores the position that replay does not reach, and returns errReplayStuck.
+func (x replayer) recordStuckReplay(f facts) error {
+	stuck := fmt.Errorf("%w: replay ends at %s, before %s. To accept the loss of the rest, delete %s",
+		errReplayStuck, formatLSN(f.replayed), formatLSN(f.position), x.confirmedFile())
+	removeIfExists(x.watermarks().watermarkFile()) // confirmedFile takes its place
+	return errors.Join(stuck, x.dir().writeOwned(x.confirmedFile(), formatLSN(f.position)))
 }
 
 // unblockReplay ends a pause, a conflict with queries or a delay.

@@ -91,12 +91,17 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 		return nil, err
 	}
 	for victims := 1; ; victims *= 2 { // clients that reconnect compete for the freed connections
+		wasBlocked := make(chan bool, 1)
+		check := time.AfterFunc(replicaLockTimeout, func() {
+			wasBlocked <- x.standby() && x.process().terminateBlockedLogins()
+		})
 		conn, err := login(ctx, dir, port, x.call.Text("user"), who, settings)
+		isTerminated := !check.Stop() && <-wasBlocked
 		if err == nil {
 			ownBackends.Store(int(conn.PID()), true)
 			return conn, nil
 		}
-		if pgconn.Timeout(err) && x.process().terminateBlockedLogins() {
+		if isTerminated || pgconn.Timeout(err) && x.process().terminateBlockedLogins() {
 			return nil, errLoginBlocked
 		}
 		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
@@ -108,6 +113,9 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 		}
 	}
 }
+
+// replicaLockTimeout is how long a login to a replica waits for a lock. A failover may be waiting for several logins.
+const replicaLockTimeout = time.Second
 
 // maxVictims is above any max_connections in practice.
 const maxVictims = 1 << 14

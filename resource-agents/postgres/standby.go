@@ -90,7 +90,7 @@ func (x postgreSQL) detach(ctx context.Context) (facts, error) {
 
 // receive sets from whom this replica receives.
 func (x postgreSQL) receive(ctx context.Context, from string) error {
-	return x.set(ctx, "primary_conninfo", x.programs().primaryConninfo(from), "primary_slot_name", slot(x.node))
+	return x.engine.set(ctx, "primary_conninfo", x.programs().primaryConninfo(from), "primary_slot_name", slot(x.node))
 }
 
 // retire takes from a replica what belongs to a primary. Its slots would keep its log for ever.
@@ -160,7 +160,13 @@ func (x postgreSQL) promote(ctx context.Context, _ uint64) (facts, error) {
 	x.part() // on a new connection the server heeds the rule
 	x.keep()
 	defer x.part()
-	_, err := x.sql(ctx, "select pg_promote(false)") // its own wait polls only ten times a second
+	if _, err := x.sql(ctx, "select pg_promote(false)"); err != nil { // its own wait polls only ten times a second
+		return facts{}, err
+	}
+	return x.awaitPromotion(ctx)
+}
+
+func (x postgreSQL) awaitPromotion(ctx context.Context) (f facts, err error) {
 	for state := ""; err == nil && state != "f" && x.time(ctx); {
 		state, err = x.sql(ctx, "select pg_is_in_recovery() from pg_sleep(0.01)")
 	}

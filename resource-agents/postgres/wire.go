@@ -27,6 +27,9 @@ const (
 	notNow          = "57P03" // it starts, or recovers from the crash of a process
 )
 
+// lockNotAvailable is the code of a statement that has reached lock_timeout.
+const lockNotAvailable = "55P03"
+
 // refusal is the code with which the server refused something, "" if it did not answer.
 func refusal(err error) string {
 	if refused := (*pgconn.PgError)(nil); errors.As(err, &refused) {
