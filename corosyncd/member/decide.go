@@ -2,6 +2,7 @@ package member
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -90,7 +91,7 @@ func (m *Machine) usable(i int) bool {
 
 // wait is until when a proposal is held back so that it can be a better one.
 func (m *Machine) wait(now time.Time, digest uint64) time.Time {
-	if until := m.awaitFormerMembers(now); until.After(now) && !m.isProposedElsewhere(digest) {
+	if until := m.awaitFormerMembers(now); until.After(now) && !m.isProposedByWitness(digest) {
 		return until
 	}
 	if !m.unsettled.IsZero() && m.proposed != m.digest {
@@ -125,6 +126,30 @@ func (m *Machine) isProposedElsewhere(digest uint64) bool {
 		}
 	}
 	return false
+}
+
+// isProposedByWitness is isProposedElsewhere for a node that knows the awaited members, and so has waited for them
+// itself. A node that has just booted proposes a view without them at once.
+func (m *Machine) isProposedByWitness(digest uint64) bool {
+	for j := range m.candidate.All() {
+		if said := &m.peers[j].said; j != m.self && said.Proposal == digest && m.knowsMissingMembers(said) {
+			return true
+		}
+	}
+	return false
+}
+
+// knowsMissingMembers reports whether each awaited member outside the candidate is in the view of a report, or is
+// marked as departed there.
+func (m *Machine) knowsMissingMembers(r *Report) bool {
+	for j := range m.peers {
+		awaited := m.peers[j].awaited
+		isDeparture := func(k MarkedNode) bool { return k.Node == j && k.Incarnation >= awaited }
+		if awaited != 0 && !m.candidate.Has(j) && !r.View.Has(j) && !slices.ContainsFunc(r.Marks, isDeparture) {
+			return false
+		}
+	}
+	return true
 }
 
 // awaitFormerMembers returns until when a restarted daemon waits for the members that the candidate lacks.

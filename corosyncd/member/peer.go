@@ -217,7 +217,8 @@ func (m *Machine) Departed(i int) (how api.Departure, incarnation api.Incarnatio
 	return g.how, g.incarnation, g.why, g.heard
 }
 
-// Await holds back the first view until an incarnation is heard or silent, or another node proposes a view without it.
+// Await holds back the first view until an incarnation is heard or silent, or a node that knows it proposes a view
+// without it.
 func (m *Machine) Await(i int, incarnation api.Incarnation) { m.peers[i].awaited = incarnation }
 
 // RestoreDown records that a node had left, or was lost and fenced, before this machine was made.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/api"
+	"github.com/holdfast-ha/holdfast/corosyncd/engine"
 	"github.com/holdfast-ha/holdfast/corosyncd/quorum"
 )
 
@@ -38,6 +39,42 @@ func TestRestart_APausedMemberKeepsItsGracePeriod(t *testing.T) {
 		}
 		if g.Run(3 * grace); !g.Agreed(g.All()...) {
 			t.Errorf("seed %d: there is no common view", seed)
+		}
+	}
+}
+
+// A node that boots has never heard the paused member, so its proposal must not end the wait of a restarted daemon.
+func TestRestart_ABootingNodeDoesNotShortenTheGracePeriod(t *testing.T) {
+	for seed := range countRuns() {
+		g := newRestartCluster(seed)
+		if len(g.peers) < 2 {
+			continue
+		}
+		booting := g.Nodes[g.peers[0]]
+		if g.random.IntN(2) == 0 {
+			booting.Do(engine.Leave{})
+			g.Run(2 * time.Second)
+		}
+		booting.Crash()
+		g.victim.Pause()
+		g.Published = func(n *Node) {
+			if v := n.View; v.Quorum.Quorate && !v.Has(g.victim.ID) {
+				t.Fatalf("seed %d: n%d has the view %v (%s)", seed, n.ID, ids(v), v.Quorum.Reason)
+			}
+		}
+		g.within(2*time.Second, booting.Start)
+		for _, peer := range g.peers[1 : 2+g.random.IntN(len(g.peers)-1)] {
+			g.restartAtRandom(g.Nodes[peer])
+		}
+		g.Run(5 * time.Second)
+		want := g.All()
+		if g.random.IntN(2) == 0 {
+			g.victim.Resume()
+		} else {
+			g.Published, want = nil, g.peers
+		}
+		if g.Run(grace + time.Second); !g.Agreed(want...) {
+			t.Errorf("seed %d: the nodes %v have no common view", seed, want)
 		}
 	}
 }
