@@ -29,7 +29,9 @@ func (i *incidents) settle(now time.Time, ev incident.Event) {
 	}
 	in := verdict.Input{Doc: i.control.machine.Document(), Now: now, Explain: true}
 	i.tasks.spawn(func(ctx context.Context) {
-		blocked := i.listBlockedDatabases(ctx, in)
+		databases := i.readDatabases(ctx, in)
+		blocked := listBlocked(databases)
+		in.Refusing = dbstatus.CollectRefusals(databases)
 		i.report(incident.Judged{At: now, Verdict: verdict.Judge(in), Blocked: blocked})
 		if len(blocked) == 0 || i.isRecheckScheduled.Swap(true) {
 			return
@@ -43,12 +45,16 @@ func (i *incidents) settle(now time.Time, ev incident.Event) {
 	})
 }
 
-func (i *incidents) listBlockedDatabases(ctx context.Context, in verdict.Input) (ids []string) {
+func (i *incidents) readDatabases(ctx context.Context, in verdict.Input) []dbstatus.Database {
 	if in.Doc == nil {
 		return nil
 	}
 	query := func(name string) []api.AttrValue { return i.control.queryAttribute(ctx, name) }
-	for _, d := range dbstatus.Read(effective.New(in.Doc, in.Now), query) {
+	return dbstatus.Read(effective.New(in.Doc, in.Now), query)
+}
+
+func listBlocked(databases []dbstatus.Database) (ids []string) {
+	for _, d := range databases {
 		if d.GetCommits() == arbitration.CommitsBlocked {
 			ids = append(ids, d.ID)
 		}

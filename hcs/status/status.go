@@ -28,9 +28,9 @@ func Status(s *session.Session) *cobra.Command {
 	return verb.New(verb.Verb{
 		Use: "status", Short: "Show the state of the cluster: nodes, resources and what needs attention", Min: 0, Max: 0,
 		Long: `The first word is healthy, degraded (every service runs, but something needs attention), unknown (the
-state of a service is stale, hidden by access control, or unmonitored during maintenance) or unavailable (a service
-that should run does not, a database takes no writes, or there is no quorum). With --check the exit status is 1 when
-something does not work, or when this node's status is stale or hidden.`,
+state of a service is stale, hidden by access control, or unmonitored during maintenance, or a database refuses new
+sessions) or unavailable (a service that should run does not, a database takes no writes, or there is no quorum). With
+--check the exit status is 1 when something does not work, or when this node's status is stale or hidden.`,
 		Examples: `  hcs status --watch
   hcs status --json | jq '.problems[].text'`,
 		Flags: func(f *pflag.FlagSet) {

@@ -48,3 +48,23 @@ func TestAddToVerdict(t *testing.T) {
 		}
 	}
 }
+
+func TestCollectRefusals(t *testing.T) {
+	for name, c := range map[string]struct {
+		report arbitration.Health
+		want   string
+	}{
+		"healthy":           {arbitration.Health{Primary: true}, ""},
+		"full":              {arbitration.Health{Primary: true, Login: arbitration.LoginFull}, "no connection is free"},
+		"a missing library": {arbitration.Health{Primary: true, Refusal: "no such file"}, "no such file"},
+		"only the agent":    {arbitration.Health{Primary: true, Login: arbitration.LoginRefused}, ""},
+		"just promoted":     {arbitration.Health{Login: arbitration.LoginBlocked}, ""},
+	} {
+		d := Database{Resource: &effective.Resource{ID: "shop"},
+			Members: []arbitration.Member{{Node: "n1", Primary: true}, {Node: "n2"}},
+			Health:  map[string]arbitration.Health{"n1": c.report, "n2": {Login: arbitration.LoginFull}}}
+		if got := CollectRefusals([]Database{d})["shop"]; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -89,6 +89,8 @@ func TestJudge(t *testing.T) {
 			"unavailable down it takes no writes"},
 		"commits hang": {database + "n1 db promote\n",
 			func(in *Input) { in.Unconfirmed = map[string]State{"db": Down} }, "unavailable down too few replicas"},
+		"refused sessions": {database + "n1 db promote\n",
+			func(in *Input) { in.Refusing = map[string]string{"db": "full"} }, "unknown unknown its primary refuses"},
 		"no DC":        {running, crm(func(s *api.CRMStatus) { s.DC = "" }), "unknown unknown there is no DC"},
 		"stale status": {running, crm(func(s *api.CRMStatus) { s.StaleStatus = "silent" }), "unknown unknown"},
 		"stale view":   {running, crm(func(s *api.CRMStatus) { s.View.Stale = true }), "unknown unknown"},

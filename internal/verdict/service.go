@@ -68,6 +68,8 @@ func (j *judge) judgeService(instances []*model.Resource) Service {
 		s.State, s.Why = Duplicated, "it is active on "+strings.Join(s.On, " and ")
 	case promotions > 0 && len(promotedOn) > promotions:
 		s.State, s.Why = Duplicated, "it is promoted on "+strings.Join(promotedOn, " and ")
+	case best.state == Running && j.Refusing[s.ID] != "":
+		s.State, s.Why = Unknown, "its primary refuses new sessions: "+j.Refusing[s.ID]
 	default:
 		s.State, s.Why = best.state, best.why
 	}

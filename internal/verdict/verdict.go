@@ -30,6 +30,8 @@ type Input struct {
 	ReadOnly []string
 	// Unconfirmed has the databases whose commits wait for a replica: Down, or Unknown if that is not certain yet.
 	Unconfirmed map[string]State
+	// Refusing has the databases whose primary refuses new sessions, with the reason. Open sessions may still write.
+	Refusing map[string]string
 }
 
 // Causes are the scheduler's reasons for the state of the resources.

@@ -236,7 +236,19 @@ func (h Health) PromotionObstacle() string {
 	return ""
 }
 
-// IsLockable reports whether the agent can lock the replica, which needs a login, a write and a reload.
+// ClientRefusal says why the server refuses new sessions of its clients, "" if nothing shows that. LoginRefused does
+// not: it may concern only the agent's own login.
+func (h Health) ClientRefusal() string {
+	switch h.Login {
+	case LoginFull:
+		return "no connection is free"
+	case LoginBlocked:
+		return "a system catalog is locked"
+	}
+	return h.Refusal
+}
+
+// IsLockable reports whether the agent can lock the replica. That needs a write, and a reload or a restart.
 func (h Health) IsLockable() bool {
 	return !h.Config.ReloadBlocked && h.Login != LoginRefused && h.Disk == ""
 }
