@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// postgres returns the engine if it is a PostgreSQL that can be queried. Only that reports its health.
+// postgres returns the engine if isPostgres holds. Only that reports its health.
 func (x *instance) postgres() (postgreSQL, bool) {
 	if replica, ok := x.engine.(*blockedReplica); ok {
 		return replica.postgreSQL, true
