@@ -76,6 +76,9 @@ func (x *blockedReplica) isDetached() bool {
 func (x *blockedReplica) detach(ctx context.Context) (facts, error) {
 	x.restorer().closeArchive()
 	if !x.isDetached() {
+		if err := x.config().checkConfig(ctx); err != nil {
+			return facts{}, fmt.Errorf("cannot restart the server to disconnect it: %w", err)
+		}
 		x.call.Logf("restarting the server to disconnect it from the old primary: %v", errLoginBlocked)
 		if err := x.process().halt(ctx, x.call.Timeout()/4); err != nil {
 			return facts{}, err
@@ -128,10 +131,13 @@ func (x *blockedReplica) promote(ctx context.Context, _ uint64) (facts, error) {
 	return x.awaitPromotion(ctx)
 }
 
-// attendBlocked lets a blocked replica follow a new primary, or publishes its data for an election. It returns the
-// node's current report.
+// attendBlocked lets a blocked replica follow a new primary, resyncs it on request, or publishes its data for an
+// election. It returns the node's current report.
 func (x supervisor) attendBlocked(ctx context.Context, o observation, m arbitration.Member,
 ) (arbitration.Member, error) {
+	if p := x.snapshot(o.config, o.members).Member(o.config.record.Primary); m.Renew && p.Primary && !p.Dead {
+		return m, x.resyncer().resync(ctx, o.config, m, p.Node, requested)
+	}
 	primary := ""
 	in := arbitration.Input{Record: o.config.record, Members: withMember(o.members, m), Quorate: true}
 	for _, out := range arbitration.New(0).Step(time.Now(), in) {

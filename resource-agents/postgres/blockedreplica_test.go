@@ -22,12 +22,13 @@ func (c *testCluster) openClient(node string) func(statement string) string {
 	}
 }
 
-// lockCatalog locks a catalog on nodeA, and waits until the replicas report that. It returns a client of nodeA.
-func (c *testCluster) lockCatalog(catalog string) func(statement string) string {
+// lockCatalog locks a catalog on nodeA, and waits until the replicas report that. It returns a client of nodeA, and
+// the one that holds the lock.
+func (c *testCluster) lockCatalog(catalog string) (writer, holder func(statement string) string) {
 	c.t.Helper()
-	writer := c.openClient(nodeA)
+	writer, holder = c.openClient(nodeA), c.openClient(nodeA)
 	writer("insert into t values (1)") // fills the session's catalog cache
-	c.openClient(nodeA)("begin; lock " + catalog)
+	holder("begin; lock " + catalog)
 	writer("insert into t values (2)") // flushes the lock's WAL record
 	for _, node := range c.nodes[1:] {
 		c.awaitUnmonitored(node+" has the lock", func() bool {
@@ -35,12 +36,12 @@ func (c *testCluster) lockCatalog(catalog string) func(statement string) string 
 			return c.health(node).Login == arbitration.LoginBlocked
 		})
 	}
-	return writer
+	return writer, holder
 }
 
 func TestCatalogLock_PromotesOnlyTheReplicaWithEveryCommit(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB, nodeC)
-	writer := c.lockCatalog("pg_authid")
+	writer, _ := c.lockCatalog("pg_authid")
 	for _, p := range childrenOf(c.process(nodeC).postmaster()) {
 		if strings.Contains(readTitle(p.PID), "walreceiver") {
 			_ = syscall.Kill(p.PID, syscall.SIGSTOP)
@@ -74,7 +75,7 @@ func TestCatalogLock_RestartsALonePrimary(t *testing.T) {
 func TestCatalogLock_NoPromotionWithAGapInTheWAL(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)
 	replica := c.openClient(nodeB)
-	writer := c.lockCatalog("pg_rewrite") // logins work, and the agent's queries time out
+	writer, _ := c.lockCatalog("pg_rewrite") // logins work, and the agent's queries time out
 	replica("select pg_wal_replay_pause()")
 	writer("insert into t values (3); select pg_switch_wal()")
 	writer("insert into t values (4)")
@@ -87,5 +88,34 @@ func TestCatalogLock_NoPromotionWithAGapInTheWAL(t *testing.T) {
 	wantText(t, "promote", fmt.Sprint(c.try(nodeB, "promote")), errReplayStuck.Error())
 	if after := c.record(); after.Generation != before.Generation {
 		t.Errorf("the record has changed from %v to %v", before, after)
+	}
+}
+
+// A replica that never replays the end of the lock, as after a loss of WAL, can only be replaced.
+func TestCatalogLock_DoesNotPreventAReinit(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	replica := c.openClient(nodeB)
+	writer, holder := c.lockCatalog("pg_rewrite")
+	replica("select pg_wal_replay_pause()")
+	writer("insert into t values (3)")
+	holder("rollback")
+	request := c.member(nodeB)
+	request.Renew = true
+	c.attrs[[2]string{nodeB, arbitration.Property(testResource)}] = request.Text()
+	if c.must(nodeB, "monitor"); c.member(nodeB).Renew {
+		t.Fatal("the request is ignored")
+	}
+	c.awaitAnswer(nodeB, "select count(*) from t", "3")
+}
+
+func TestCatalogLock_RestartsNoReplicaWithABrokenConfiguration(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.lockCatalog("pg_authid")
+	c.configure(nodeB, "wrok_mem = 1")
+	c.powerOff(nodeA)
+	running := c.process(nodeB).postmaster()
+	wantText(t, "promote", fmt.Sprint(c.try(nodeB, "promote")), "keeps failing")
+	if c.process(nodeB).postmaster() != running {
+		t.Error("the server was stopped, although it cannot start again")
 	}
 }
