@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -42,7 +41,7 @@ func (x *blockedReplica) facts(context.Context) (f facts, err error) {
 	if x.detached != nil {
 		return *x.detached, nil
 	}
-	f.conninfo = x.readConninfo()
+	f.conninfo = x.dir().readPrimaryConninfo()
 	f.source, f.whole = readConninfoValue(f.conninfo, "host"), x.isDetached() && !x.restorer().isRestoring()
 	c, err := x.dir().control()
 	if err != nil {
@@ -60,16 +59,12 @@ func (x *blockedReplica) facts(context.Context) (f facts, err error) {
 	return f, nil
 }
 
-func (x *blockedReplica) readConninfo() string {
-	return lookupEnv(readAssignments(x.file("postgresql.auto.conf")), "primary_conninfo")
-}
-
 // isDetached reports whether the agent has started the server without a source, and nobody has set one since.
 func (x *blockedReplica) isDetached() bool {
 	settings, settingsErr := os.Stat(x.file("postgresql.auto.conf"))
 	start, startErr := os.Stat(x.file("postmaster.opts"))
 	return settingsErr == nil && startErr == nil && settings.ModTime().Before(start.ModTime()) &&
-		x.readConninfo() == "" && x.programs().hasServiceFile()
+		x.dir().readPrimaryConninfo() == "" && x.programs().hasServiceFile()
 }
 
 // detach restarts the server, because only a login could confirm a reload.
@@ -90,17 +85,14 @@ func (x *blockedReplica) detach(ctx context.Context) (facts, error) {
 	return x.facts(ctx)
 }
 
-// set cannot confirm the reload. If that fails, the server has no source and acknowledges no commit.
+// set does not confirm the reload. A missed one is safe: the server would not follow the new primary, or would keep
+// the unsatisfiable synchronous_standby_names of a replica.
 func (x *blockedReplica) set(ctx context.Context, pairs ...string) error {
 	x.detached = nil
 	if err := (parkedServer{x.postgreSQL}).set(ctx, pairs...); err != nil {
 		return err
 	}
-	pid := x.process().postmaster()
-	if pid == 0 {
-		return fmt.Errorf("cannot change settings: %s is not running", x.name())
-	}
-	return syscall.Kill(pid, syscall.SIGHUP)
+	return x.process().signalReload()
 }
 
 // fetch fails, so the member that is ahead is promoted instead if its WAL is needed.

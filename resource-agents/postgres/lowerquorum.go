@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"syscall"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
@@ -32,8 +31,8 @@ func (x quorum) lowerWithoutLogin(ctx context.Context, c configuration, all []ar
 	x.call.Logf("each acknowledged commit is on %v", next.Rule)
 	next.Copies = max(next.Copies, least+1)
 	err = x.dir().preset(map[string]string{"synchronous_standby_names": formatNames(next.Rule, x.node)})
-	if pid := x.process().postmaster(); err == nil && pid != 0 {
-		err = syscall.Kill(pid, syscall.SIGHUP)
+	if err != nil {
+		return err
 	}
-	return err
+	return x.process().signalReload()
 }

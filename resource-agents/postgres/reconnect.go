@@ -86,8 +86,8 @@ func CheckPrimary(ctx context.Context, p ocf.Process) int {
 		return int(ocf.ErrArgs)
 	}
 	serviceFile, _ := p.Env("PGSERVICEFILE")
-	check := reconnectCheck{files: timelineFiles{&instance{data: "."}}, psql: p.Args[0],
-		conninfo: readPrimaryConninfo()}
+	x := &instance{data: "."}
+	check := reconnectCheck{files: x.wal(), psql: p.Args[0], conninfo: x.dir().readPrimaryConninfo()}
 	if err := check.run(ctx, serviceFile, p.Args[1]); err != nil {
 		fmt.Fprintf(p.Stderr, "holdfast: cannot reconnect to the primary: %v\n", err)
 		return int(ocf.ErrGeneric)
@@ -104,8 +104,8 @@ type reconnectCheck struct {
 var conninfoSetting = regexp.MustCompile(`(?m)^\s*primary_conninfo\s*=\s*'((?:[^']|'')*)'`)
 
 // readPrimaryConninfo needs no login, which the server may refuse. ALTER SYSTEM doubles quotes and backslashes.
-func readPrimaryConninfo() (conninfo string) {
-	text, _ := os.ReadFile("postgresql.auto.conf")
+func (x dataDir) readPrimaryConninfo() (conninfo string) {
+	text, _ := os.ReadFile(x.file("postgresql.auto.conf"))
 	for _, match := range conninfoSetting.FindAllSubmatch(text, -1) {
 		conninfo = strings.NewReplacer("''", "'", `\\`, `\`).Replace(string(match[1]))
 	}
@@ -144,7 +144,7 @@ func (c reconnectCheck) compareUntilReconfigured(ctx context.Context, wanted str
 	defer cancel()
 	result := make(chan error, 1)
 	go func() { result <- c.compare(attempt, wanted) }()
-	for readPrimaryConninfo() == c.conninfo {
+	for c.files.dir().readPrimaryConninfo() == c.conninfo {
 		select {
 		case err := <-result:
 			return err
@@ -153,7 +153,8 @@ func (c reconnectCheck) compareUntilReconfigured(ctx context.Context, wanted str
 	}
 	cancel()
 	<-result
-	if next := readPrimaryConninfo(); readConninfoValue(next, "host") == readConninfoValue(c.conninfo, "host") {
+	next := c.files.dir().readPrimaryConninfo()
+	if readConninfoValue(next, "host") == readConninfoValue(c.conninfo, "host") {
 		c.conninfo = next
 		return c.compareUntilReconfigured(ctx, wanted)
 	}

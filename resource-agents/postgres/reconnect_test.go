@@ -117,7 +117,7 @@ func TestReconnect_WaitsForTheRestartOfAPrimaryOnlyOnce(t *testing.T) {
 			}
 		}
 		check := reconnectCheck{files: timelineFiles{&instance{data: "."}}, psql: "./psql",
-			conninfo: readPrimaryConninfo()}
+			conninfo: dataDir{&instance{data: "."}}.readPrimaryConninfo()}
 		err := check.run(t.Context(), "service", "000000010000000000000001")
 		if (err == nil) != (state == reconnectAllowed) {
 			t.Errorf("after the state %q: got %v", state, err)
@@ -154,7 +154,7 @@ func TestReadPrimaryConninfo(t *testing.T) {
 		if err := os.WriteFile("postgresql.auto.conf", []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := readPrimaryConninfo(); got != want {
+		if got := (dataDir{&instance{data: "."}}).readPrimaryConninfo(); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -32,6 +32,14 @@ func (x process) postmaster() int {
 	return pid
 }
 
+// signalReload makes a running server read its configuration files. It needs no login.
+func (x process) signalReload() error {
+	if pid := x.postmaster(); pid != 0 {
+		return unix.Kill(pid, unix.SIGHUP)
+	}
+	return nil
+}
+
 // owns reports whether a process is one of this server: each works in the data directory.
 func (x process) owns(pid int) bool {
 	p, err := proc.Read(pid)
