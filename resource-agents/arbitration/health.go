@@ -215,7 +215,7 @@ func ParseHealth(text string) (h Health, ok bool) {
 	return h, true
 }
 
-// PromotionObstacle says why a replica cannot be promoted. It is "" if it can.
+// PromotionObstacle says why a replica cannot be promoted, or only slowly. It is "" if nothing is in the way.
 func (h Health) PromotionObstacle() string {
 	switch {
 	case h.Kind != "":
