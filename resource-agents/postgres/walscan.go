@@ -25,6 +25,9 @@ func (w walDirectory) findEnd(history []fork, first uint64) (end uint64, err err
 	s := walScanner{dir: w, history: history, bufferStart: w.floor(first)}
 	for start, previous := first, uint64(0); ; start, previous = w.skipHeader(end), start {
 		next, err := s.readRecord(start, previous)
+		for err == nil && next == 0 && s.skipAbortedRecord(&start) {
+			next, err = s.readRecord(start, previous)
+		}
 		switch {
 		case err != nil:
 			return 0, fmt.Errorf("cannot read the WAL at %s: %w", formatLSN(start), err)
@@ -62,6 +65,25 @@ func (s *walScanner) readRecord(start, previous uint64) (end uint64, err error) 
 		return w.floor(r.end + w.segmentSize - 1), nil
 	}
 	return r.end, nil
+}
+
+// skipAbortedRecord moves start past a record of which a crash has left only the beginning. A primary that recovers
+// from that continues on the first missing page, and marks it.
+func (s *walScanner) skipAbortedRecord(start *uint64) bool {
+	const continuesRecord, overwritesRecord = 0x01, 0x08 // in xlp_info
+	for page := *start - *start%walPageSize + walPageSize; ; page += walPageSize {
+		if page >= s.bufferStart+uint64(len(s.buffer)) { // readRecord has read all that the record could cover
+			return false
+		}
+		header := s.buffer[page-s.bufferStart:]
+		switch flags := binary.NativeEndian.Uint16(header[2:]); {
+		case pageAddress(header) != page || flags&(continuesRecord|overwritesRecord) == 0:
+			return false
+		case flags&overwritesRecord != 0:
+			*start = s.dir.skipHeader(page)
+			return true
+		}
+	}
 }
 
 // fill makes the buffer cover a range, and reports whether its segments exist. Ranges must not move backwards.

@@ -53,3 +53,20 @@ func TestFindEnd_AgreesWithReplay(t *testing.T) {
 		t.Errorf("the scan ends at %s, with damage at %s", formatLSN(end), formatLSN(damage))
 	}
 }
+
+// A primary that recovers from a crash by itself leaves the beginning of an incomplete record in its WAL.
+func TestFindEnd_SkipsAnAbortedRecord(t *testing.T) {
+	c := newCluster(t, "wal_keep_size=64MB\narchive_mode=off\n", nodeA)
+	before := lsn(c.ask(nodeA, "select pg_current_wal_insert_lsn()"))
+	end := lsn(c.ask(nodeA, "select pg_logical_emit_message(true, 'two segments', repeat('x', 1500000))"))
+	c.powerOff(nodeA)
+	files := timelineFiles{&instance{data: c.data(nodeA)}}
+	w, timeline := files.listWAL(), files.newestTerm(false)
+	c.run("rm", w.path+"/"+w.segmentName(timeline, end))
+	c.startOnAddress(nodeA)
+	flushed := lsn(c.ask(nodeA, "insert into t values (1) returning pg_current_wal_insert_lsn()"))
+	got, err := files.listWAL().findEnd(w.history(fork{timeline, anyPosition}), before)
+	if err != nil || got < flushed {
+		t.Errorf("the scan ends at %s, before %s: %v", formatLSN(got), formatLSN(flushed), err)
+	}
+}
