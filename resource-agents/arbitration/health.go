@@ -96,6 +96,7 @@ const (
 	LoginFull    Login = "full" // the agent can free a connection when it needs one
 	LoginRefused Login = "refused"
 	LoginBlocked Login = "blocked" // a system catalog is locked; the agent can run a slower election without a login
+	LoginPending Login = "pending" // a replica awaits a snapshot for hot standby; the same applies
 )
 
 // Kind is a restriction that the administrator has put on a member.
@@ -230,6 +231,8 @@ func (h Health) PromotionObstacle() string {
 		return "refuses the agent's login"
 	case h.Login == LoginBlocked:
 		return "has a locked system catalog"
+	case h.Login == LoginPending:
+		return "accepts no connections yet"
 	case h.Retained:
 		return "cannot follow the primary"
 	}

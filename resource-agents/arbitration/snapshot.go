@@ -168,7 +168,7 @@ func (s Snapshot) ServesReads(node string) bool {
 	m, h := s.Member(node), s.Health[node]
 	return m.Primary || m.Term != 0 && s.Kinds[strings.ToLower(node)] != Delayed && h.Stream != Disconnected &&
 		h.Replay != ReplayStuck && h.Disk != DiskHung && !h.Retained && s.Readiness().Unreachable(node) == "" &&
-		h.Fallback == "" && !s.isLeftBehind(node)
+		h.Fallback == "" && h.Login != LoginPending && !s.isLeftBehind(node)
 }
 
 // isLeftBehind reports whether the primary commits without a replica, and does not see it receive WAL. The replica

@@ -68,7 +68,10 @@ func (x lifecycle) startServer(ctx context.Context) error {
 		return err
 	}
 	f, err := x.engine.facts(ctx)
-	if x.bypassCatalogLock(err) {
+	if x.bypassLogin(err) {
+		if _, err := x.wal().findWALEnd(fromRedo); errors.Is(err, errIncomplete) {
+			return x.surrender(ctx, m)
+		}
 		f, err = x.engine.facts(ctx)
 	}
 	if classifyRefusal(err) != "" {
@@ -83,7 +86,7 @@ func (x lifecycle) startServer(ctx context.Context) error {
 	m.Term, m.Position, m.Claim = x.engine.term(f), f.position, x.dir().claimed()
 	if x.isPostgres() {
 		h := x.inspector().baseHealth(f.position)
-		if h.Unused = !x.isCatalogLocked() && x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
+		if h.Unused = !x.isLoginBypassed() && x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
 			h.Replay = arbitration.ReplayStuck
 		}
 		x.peers().publishHealth(ctx, h)

@@ -23,6 +23,9 @@ func (x supervisor) attend(ctx context.Context) error {
 		x.mayEvict = true
 		o.facts, o.serverErr = x.awake(ctx)
 	}
+	if x.bypassLogin(o.serverErr) {
+		o.facts, o.serverErr = x.awake(ctx)
+	}
 	if classifyRefusal(o.serverErr) != "" {
 		return x.attendRefused(ctx, o)
 	}
@@ -168,7 +171,7 @@ func (x supervisor) attendRefused(ctx context.Context, o observation) error {
 	if h.Login = classifyRefusal(o.serverErr); h.Disk == arbitration.DiskHung {
 		h.Disk, h.Commits = "", ""
 	}
-	h.Alarms = []string{"the server refuses the agent's login: " + describeRefusal(o.serverErr)}
+	h.Alarms = []string{formatRefusalAlarm(o.serverErr)}
 	isPrimary := !x.engine.standby()
 	h.Primary, h.Probes = isPrimary, nil
 	if o.clusterErr != nil {
@@ -184,14 +187,6 @@ func (x supervisor) attendRefused(ctx context.Context, o observation) error {
 			x.call.Logf("cannot lower the synchronous quorum: %v", err)
 		}
 		x.inspector().trackCommitsWithoutLogin(ctx, &h)
-	} else if o.config.record.Generation > 0 && x.bypassCatalogLock(o.serverErr) {
-		var err error
-		if m, err = x.attendBlocked(ctx, o, m); err != nil {
-			x.call.Logf("%v", err)
-		}
-		if x.resyncer().mending() != nil {
-			return nil
-		}
 	}
 	x.peers().publishHealth(ctx, h)
 	if !isPrimary {

@@ -2,58 +2,67 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
-// An exclusive lock on a system catalog, as VACUUM FULL takes, is in the WAL. If the primary crashes while it holds
-// one, no server accepts a login until it is promoted or follows a new primary. So those steps must not need a login.
+// Two states of a primary are in its WAL, and make a standby refuse every login: an exclusive lock on a system catalog,
+// and an overflowed snapshot. If the primary is lost meanwhile, they last until the standby is promoted or follows a
+// new primary. So those steps must not need a login.
 
 // blockedReplica is the engine of such a server. It reads the facts from the files, and acts by signal or restart.
 type blockedReplica struct {
 	postgreSQL
+	// refusal is the error of the login.
+	refusal error
 	// detached caches the facts of a server whose WAL cannot grow.
 	detached *facts
 }
 
-// bypassCatalogLock switches to that engine if an error shows a replica with a locked catalog. It reports whether the
-// caller should retry.
-func (x *instance) bypassCatalogLock(err error) bool {
+// bypassLogin switches to that engine if an error shows such a replica. It reports whether the caller should retry.
+func (x *instance) bypassLogin(err error) bool {
 	pg, ok := x.engine.(postgreSQL)
-	if !ok || classifyRefusal(err) != arbitration.LoginBlocked || !pg.standby() {
+	login := classifyRefusal(err)
+	if !ok || login != arbitration.LoginBlocked && login != arbitration.LoginPending || !pg.standby() {
 		return false
 	}
 	x.part()
-	x.engine = &blockedReplica{postgreSQL: pg}
+	x.engine = &blockedReplica{postgreSQL: pg, refusal: err}
 	return true
 }
 
-func (x *instance) isCatalogLocked() bool {
+func (x *instance) isLoginBypassed() bool {
 	_, ok := x.engine.(*blockedReplica)
 	return ok
 }
 
-// facts counts as replayed all WAL that can be replayed. A valid record after a gap raises only the position.
+// facts counts as replayed all WAL that can be replayed. What a WAL receiver has written counts even after a gap.
 func (x *blockedReplica) facts(context.Context) (f facts, err error) {
 	if x.detached != nil {
 		return *x.detached, nil
 	}
 	f.conninfo = x.dir().readPrimaryConninfo()
-	f.source, f.whole = readConninfoValue(f.conninfo, "host"), x.isDetached() && !x.restorer().isRestoring()
-	c, err := x.dir().control()
-	if err != nil {
+	f.source = readConninfoValue(f.conninfo, "host")
+	for _, p := range childrenOf(x.process().postmaster()) {
+		if title := readTitle(p.PID); strings.Contains(title, " walreceiver") {
+			f.receiver, f.streaming = p.PID, strings.Contains(title, " streaming ")
+		}
+	}
+	isDetached, isRestoring, from := x.isDetached(), x.restorer().isRestoring(), fromNewestRecord
+	if isDetached {
+		from = fromRecoveryPoint
+	}
+	_, isBusy := x.replaying()
+	if f.replayed, err = x.wal().findWALEnd(from); err != nil {
 		return facts{}, err
 	}
-	w := x.wal().listWAL()
-	history := w.history(fork{x.wal().newestTerm(false), anyPosition})
-	newest := w.readLastSample(history, anyPosition).end() // first, because a WAL receiver may be writing
-	if f.replayed, err = w.findEnd(history, c.checkpoint); err != nil {
-		return facts{}, err
-	}
-	if f.position = max(f.replayed, newest, x.replayer().confirmedPosition()); f.whole {
+	f.position, f.whole = max(f.replayed, x.replayer().confirmedPosition()), !isRestoring || !isBusy
+	if isDetached && !isRestoring {
 		x.detached = &f
 	}
 	return f, nil
@@ -74,15 +83,28 @@ func (x *blockedReplica) detach(ctx context.Context) (facts, error) {
 		if err := x.config().checkConfig(ctx); err != nil {
 			return facts{}, fmt.Errorf("cannot restart the server to disconnect it: %w", err)
 		}
-		x.call.Logf("restarting the server to disconnect it from the old primary: %v", errLoginBlocked)
+		x.call.Logf("restarting the server to disconnect it from the old primary: %v", x.refusal)
 		if err := x.process().halt(ctx, x.call.Timeout()/4); err != nil {
 			return facts{}, err
 		}
-		if err := x.serve(ctx, "", ""); err != nil {
+		if err := errors.Join(x.recordGap(), x.serve(ctx, "", "")); err != nil {
 			return facts{}, err
 		}
 	}
 	return x.facts(ctx)
+}
+
+// recordGap stores how much WAL a stopped replica has received, if it cannot replay all of that after its start.
+func (x *blockedReplica) recordGap() error {
+	received, err := x.wal().findWALEnd(fromNewestRecord)
+	if err != nil {
+		return err
+	}
+	replayable, err := x.wal().findWALEnd(fromRecoveryPoint)
+	if err != nil || replayable >= received {
+		return err
+	}
+	return x.replayer().storeConfirmedPosition(max(received, x.replayer().confirmedPosition()))
 }
 
 // set does not confirm the reload. A missed one is safe: the server would not follow the new primary, or would keep
@@ -97,7 +119,7 @@ func (x *blockedReplica) set(ctx context.Context, pairs ...string) error {
 
 // fetch fails, so the member that is ahead is promoted instead if its WAL is needed.
 func (x *blockedReplica) fetch(_ context.Context, from arbitration.Member) error {
-	return fmt.Errorf("cannot fetch WAL from %s: %w", from.Node, errLoginBlocked)
+	return fmt.Errorf("cannot fetch WAL from %s: %w", from.Node, x.refusal)
 }
 
 // retire leaves the slots to the first monitor that can log in.
@@ -106,6 +128,9 @@ func (x *blockedReplica) retire(context.Context) {}
 // checkReplay replaces finishReplay. The promotion itself replays the rest.
 func (x *blockedReplica) checkReplay(ctx context.Context) error {
 	f, err := x.facts(ctx)
+	if err == nil {
+		f.replayed, err = x.wal().findWALEnd(fromRedo)
+	}
 	if err != nil || x.replayer().isReplayed(f) {
 		return err
 	}
@@ -116,37 +141,24 @@ func (x *blockedReplica) promote(ctx context.Context, _ uint64) (facts, error) {
 	if _, err := x.programs().run(ctx, "pg_ctl", "promote", "--no-wait", "-D", x.data); err != nil {
 		return facts{}, err
 	}
-	for x.standby() && x.process().postmaster() != 0 && x.time(ctx) {
+	for (x.standby() || x.process().isStarting()) && x.process().postmaster() != 0 && x.time(ctx) {
 		_ = pause(ctx, 10*time.Millisecond) // time reports a cancellation
 	}
 	x.engine = x.postgreSQL
 	return x.awaitPromotion(ctx)
 }
 
-// attendBlocked lets a blocked replica follow a new primary, resyncs it on request, or publishes its data for an
-// election. It returns the node's current report.
-func (x supervisor) attendBlocked(ctx context.Context, o observation, m arbitration.Member,
-) (arbitration.Member, error) {
-	if p := x.snapshot(o.config, o.members).Member(o.config.record.Primary); m.Renew && p.Primary && !p.Dead {
-		return m, x.resyncer().resync(ctx, o.config, m, p.Node, requested)
+// completeReport adds to a report what is known without a login, and keeps the rest from the last report.
+func (x *blockedReplica) completeReport(f facts, h arbitration.Health) arbitration.Health {
+	last := x.reports[x.node]
+	h.Unused, h.Config, h.Archive, h.Slots = last.Unused, last.Config, last.Archive, last.Slots
+	h.Login, h.Alarms = classifyRefusal(x.refusal), []string{formatRefusalAlarm(x.refusal)}
+	h.Source, h.Replayed = f.source, 0 // the files do not tell how far the server has replayed them
+	if f.streaming {
+		h.Stream = arbitration.Streaming
 	}
-	primary := ""
-	in := arbitration.Input{Record: o.config.record, Members: withMember(o.members, m), Quorate: true}
-	for _, out := range arbitration.New(0).Step(time.Now(), in) {
-		if out.Node == x.node && out.Do == arbitration.Follow {
-			primary = out.From
-		}
+	if !x.replayer().isReplayed(f) {
+		h.Replay = arbitration.ReplayStuck
 	}
-	if isUnknown := m.Term == 0 && m.Source == ""; primary == "" && !isUnknown {
-		return m, nil
-	}
-	f, err := x.engine.facts(ctx)
-	if err != nil {
-		return m, err
-	}
-	m = x.watermarks().verified(o.config.record, f, x.self(ctx, f, o.members), o.members)
-	if primary != "" {
-		return m, x.resyncer().follow(ctx, o.config, f, m, primary)
-	}
-	return m, x.peers().publish(ctx, m)
+	return h
 }

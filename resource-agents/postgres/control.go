@@ -13,13 +13,18 @@ type controlFile struct {
 	// timeline and position are the newest point that the data files are known to have reached: the last checkpoint, or
 	// the minimum recovery point. The server cannot follow a timeline that forked before it.
 	timeline, position uint64
+	// redo is where a start begins to replay. PostgreSQL only.
+	redo uint64
+	// awaitsBackupEnd is set until a server that has started from a backup has replayed the end of it.
+	awaitsBackupEnd bool
 }
 
-// The states in pg_control. All but stateReplicaShutDown are those of a server that last ran as a primary.
+// The states in pg_control.
 const (
 	stateShutDown        = 1
 	stateReplicaShutDown = 2
 	stateShuttingDown    = 3
+	stateReplicaRunning  = 5
 	stateInProduction    = 6
 )
 
@@ -31,15 +36,17 @@ func (x dataDir) control() (controlFile, error) {
 	if err != nil {
 		return controlFile{}, err
 	}
-	if len(raw) < 148 {
+	if len(raw) < 160 {
 		return controlFile{}, errors.New("the control file is too short")
 	}
 	order := binary.NativeEndian
 	if order.Uint32(raw[8:]) == gaussControlVersion {
 		checkpoint := order.Uint64(raw[32:])
-		return controlFile{order.Uint32(raw[20:]), checkpoint, uint64(order.Uint32(raw[56:])), checkpoint}, nil
+		return controlFile{state: order.Uint32(raw[20:]), checkpoint: checkpoint,
+			timeline: uint64(order.Uint32(raw[56:])), position: checkpoint}, nil
 	}
-	c := controlFile{state: order.Uint32(raw[16:]), checkpoint: order.Uint64(raw[32:])}
+	c := controlFile{state: order.Uint32(raw[16:]), checkpoint: order.Uint64(raw[32:]), redo: order.Uint64(raw[40:]),
+		awaitsBackupEnd: order.Uint64(raw[152:]) != 0}
 	c.timeline, c.position = uint64(order.Uint32(raw[48:])), c.checkpoint
 	if minimum := order.Uint64(raw[136:]); minimum > c.position {
 		c.timeline, c.position = max(c.timeline, uint64(order.Uint32(raw[144:]))), minimum

@@ -84,6 +84,9 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 	if x.diskWatch().exhausted() {
 		h.Disk = arbitration.DiskFull
 	}
+	if replica, ok := x.engine.(*blockedReplica); ok {
+		return replica.completeReport(f, h), true
+	}
 	h.Unused = c.record.Generation == 0 && x.inspector().isUnused(ctx)
 	probes := make(chan []arbitration.Probe, 1)
 	go func() { probes <- x.prober().probePeers(ctx, c.record, all, f.primary) }()

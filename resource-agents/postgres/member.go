@@ -118,7 +118,7 @@ func pause(ctx context.Context, d time.Duration) error {
 func (x election) lock(ctx context.Context, r arbitration.Record, all []arbitration.Member) (arbitration.Member,
 	error) {
 	f, err := x.engine.detach(ctx)
-	if x.bypassCatalogLock(err) {
+	if x.bypassLogin(err) {
 		f, err = x.engine.detach(ctx)
 	}
 	if err != nil {
@@ -153,7 +153,7 @@ func (x election) lockNow(ctx context.Context, next string) error {
 		func() error { x.peers().expireStreamReport(ctx, next); return nil },
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err })
-	if x.bypassCatalogLock(err) {
+	if x.bypassLogin(err) {
 		return x.lockNow(ctx, next)
 	} else if err != nil {
 		return err

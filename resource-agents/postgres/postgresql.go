@@ -152,14 +152,14 @@ func (x postgreSQL) startAsPrimary(ctx context.Context) error {
 	return x.config().launchWithSettings(ctx, func() error { return x.launch(ctx, x.programs().serverArgs()) })
 }
 
-// replaying says how much the process that replays the log has read, and whether it waits for a disk or for a program such as
-// restore_command.
+// replaying says how much the process that replays the log has read, and whether it runs, or waits for a disk or
+// for a program such as restore_command.
 func (x postgreSQL) replaying() (read uint64, busy bool) {
 	for _, p := range childrenOf(x.process().postmaster()) {
 		if !slices.ContainsFunc(proc.Cmdline(p.PID), func(s string) bool { return strings.Contains(s, "startup") }) {
 			continue
 		}
-		return bytesRead(p.PID), p.State == 'D' || len(childrenOf(p.PID)) > 0
+		return bytesRead(p.PID), p.State == 'R' || p.State == 'D' || len(childrenOf(p.PID)) > 0
 	}
 	return 0, false
 }

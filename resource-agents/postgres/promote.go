@@ -62,7 +62,7 @@ func (x election) elect(ctx context.Context) error {
 	why := "the cluster does not answer"
 	for {
 		c, in, err := x.seen(ctx)
-		if x.bypassCatalogLock(err) {
+		if x.bypassLogin(err) {
 			continue
 		}
 		acted := false

@@ -30,16 +30,33 @@ type recovery struct {
 	x    *instance
 	read uint64
 	busy time.Duration // when it was last seen to do something, on the monotonic clock: the other one may be set
+	idle time.Duration // from then until the last observation
 }
 
-// stuck reports whether the server has done nothing for long. One that only looks for more log reads a few pages each time.
-func (r *recovery) stuck(now time.Duration) bool {
+// observe samples the server's progress. One that only looks for more WAL reads a few pages each time.
+func (r *recovery) observe(now time.Duration) {
 	const little = 1 << 20
 	read, busy := r.x.engine.replaying()
 	if r.busy == 0 || busy || read < r.read || read > r.read+little {
 		r.read, r.busy = read, now
 	}
-	return now-r.busy > idle
+	r.idle = now - r.busy
+}
+
+// replayPause is how long replay must have paused to count as being at the end of the WAL.
+const replayPause = 400 * time.Millisecond
+
+// isComplete reports whether the server has finished its start, given the result of a login. A pending snapshot gives
+// the same refusal as a long or an impossible recovery, so the replay and the WAL have to tell them apart.
+func (r *recovery) isComplete(loginErr error) bool {
+	if !errors.Is(loginErr, errSnapshotPending) {
+		return loginErr == nil || classifyRefusal(loginErr) != ""
+	}
+	if isStreaming := r.x.dir().readPrimaryConninfo() != ""; !isStreaming && r.idle < replayPause {
+		return false
+	}
+	_, err := r.x.wal().findWALEnd(fromRecoveryPoint)
+	return err == nil
 }
 
 // bytesRead is how much a process has read, with all of its threads.
@@ -90,14 +107,14 @@ func (m *mending) replayed(ctx context.Context, x *instance) error {
 		return errors.Join(os.Remove(x.resyncer().mendingFile()), ocf.ErrNotRunning)
 	}
 	_, err := x.engine.sql(ctx, "select 1")
-	if err == nil || classifyRefusal(err) != "" {
+	watch := &recovery{x: x, read: m.Read, busy: m.Busy}
+	if watch.observe(monotonic()); watch.isComplete(err) {
 		if err := os.Remove(x.resyncer().mendingFile()); err != nil {
 			return err
 		}
 		return x.supervisor().attend(ctx)
 	}
-	watch := &recovery{x, m.Read, m.Busy}
-	if !watch.stuck(monotonic()) {
+	if watch.idle <= idle {
 		m.Read, m.Busy = watch.read, watch.busy
 		return x.resyncer().write(*m)
 	}

@@ -81,8 +81,12 @@ func (x replayer) finishReplay(ctx context.Context) error {
 func (x replayer) recordStuckReplay(f facts) error {
 	stuck := fmt.Errorf("%w: replay ends at %s, before %s. To accept the loss of the rest, delete %s",
 		errReplayStuck, formatLSN(f.replayed), formatLSN(f.position), x.confirmedFile())
+	return errors.Join(stuck, x.storeConfirmedPosition(f.position))
+}
+
+func (x replayer) storeConfirmedPosition(position uint64) error {
 	removeIfExists(x.watermarks().watermarkFile()) // confirmedFile takes its place
-	return errors.Join(stuck, x.dir().writeOwned(x.confirmedFile(), formatLSN(f.position)))
+	return x.dir().writeOwned(x.confirmedFile(), formatLSN(position))
 }
 
 // unblockReplay ends a pause, a conflict with queries or a delay.

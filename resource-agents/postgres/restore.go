@@ -142,6 +142,10 @@ func (x restorer) trackRestore(ctx context.Context, r arbitration.Record, f fact
 
 // restoreCommand is the restore_command in the configuration files of the running server.
 func (x restorer) restoreCommand(ctx context.Context) string {
+	if x.isLoginBypassed() {
+		command, _ := x.programs().fileSetting(ctx, "restore_command")
+		return command
+	}
 	command, _ := x.pg().sql(ctx,
 		"select setting from pg_file_settings where lower(name) = 'restore_command' order by seqno desc limit 1")
 	return command

@@ -61,7 +61,12 @@ func (x baseBackup) complete(ctx context.Context, from string) error {
 		return err
 	}
 	// Whom it follows from now on is for the next monitor to say.
-	if err := x.pg().set(ctx, "primary_conninfo", "", "primary_slot_name", ""); err != nil {
+	noSource := []string{"primary_conninfo", "", "primary_slot_name", ""}
+	err := x.engine.set(ctx, noSource...)
+	if x.bypassLogin(err) {
+		err = x.engine.set(ctx, noSource...)
+	}
+	if err != nil {
 		return err
 	}
 	return errors.Join(os.Remove(x.dir().copying()), os.RemoveAll(x.savedConfig()))

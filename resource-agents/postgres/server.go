@@ -116,10 +116,10 @@ func (x process) launch(ctx context.Context, args []string) error {
 		case <-time.After(often):
 		}
 		_, err := x.engine.sql(ctx, "select 1")
-		if err == nil || classifyRefusal(err) != "" {
+		if watch.observe(monotonic()); watch.isComplete(err) {
 			return nil
 		}
-		if watch.stuck(monotonic()) {
+		if watch.idle > idle {
 			return x.lifecycle().silence(ctx, err)
 		}
 	}
@@ -152,6 +152,12 @@ func ended(pid int, limit time.Duration) {
 	}
 	defer unix.Close(fd)
 	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(limit.Milliseconds()))
+}
+
+// isStarting reports whether the postmaster has accepted no connections since it was started.
+func (x process) isStarting() bool {
+	raw, _ := os.ReadFile(x.file("postmaster.pid"))
+	return last(string(raw)) == "starting"
 }
 
 // socket is where the running server listens on this node.

@@ -104,6 +104,9 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 		if isTerminated || pgconn.Timeout(err) && x.process().terminateBlockedLogins() {
 			return nil, errLoginBlocked
 		}
+		if refusal(err) == notNow && x.isSnapshotPending() {
+			return nil, errSnapshotPending
+		}
 		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
 			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
 		}

@@ -147,7 +147,7 @@ func (x watermarks) checkCandidate(ctx context.Context, c configuration, all []a
 	if x.isOpenGauss() {
 		return nil
 	}
-	if pg, ok := x.postgres(); ok && !x.isCatalogLocked() {
+	if pg, ok := x.postgres(); ok && !x.isLoginBypassed() {
 		if streamed, _ := pg.sql(ctx, streamedSQL); streamed == "t" {
 			return nil
 		}
@@ -163,8 +163,8 @@ func (x watermarks) checkCandidate(ctx context.Context, c configuration, all []a
 	if err := x.checkWitnesses(c.record, results); err != nil {
 		return err
 	}
-	// A start without standby.signal would have released the lock on a catalog.
-	if c.record.Generation == 0 || c.record.Primary == x.node || x.isVouchedFor(marks) || x.isCatalogLocked() {
+	// A start without standby.signal would have ended the transaction that blocks the logins.
+	if c.record.Generation == 0 || c.record.Primary == x.node || x.isVouchedFor(marks) || x.isLoginBypassed() {
 		return nil
 	}
 	return checkMatches(c.record.Rule, []string{x.node}, results)

@@ -19,6 +19,37 @@ type walScanner struct {
 	bufferStart uint64
 }
 
+// scanStart selects where a scan of the WAL begins. It finds only the gaps after that.
+type scanStart int
+
+const (
+	fromRedo          scanStart = iota // where a start begins to replay
+	fromRecoveryPoint                  // up to which the server is known to have replayed
+	fromNewestRecord
+)
+
+// findWALEnd returns where this node's WAL ends, or errIncomplete if its data files are ahead of that.
+func (x timelineFiles) findWALEnd(from scanStart) (uint64, error) {
+	c, err := x.dir().control()
+	if err != nil {
+		return 0, err
+	}
+	w, first := x.listWAL(), c.redo
+	history := w.history(fork{x.newestTerm(false), anyPosition})
+	limit := [...]uint64{fromRedo: 0, fromRecoveryPoint: c.position, fromNewestRecord: anyPosition}[from]
+	if records := w.readLastSample(history, limit).records; len(records) > 0 {
+		first = max(first, records[len(records)-1].start)
+	}
+	end, err := w.findEnd(history, first)
+	if now, _ := x.dir().control(); now.redo > first { // a restartpoint may have removed WAL during the scan
+		return x.findWALEnd(from)
+	}
+	if err == nil && end < c.position {
+		err = errIncomplete
+	}
+	return end, err
+}
+
 // findEnd returns the position up to which a server can replay a timeline history, beginning with the record at
 // first. It syncs the files that it reads, so all WAL before the result is on disk.
 func (w walDirectory) findEnd(history []fork, first uint64) (end uint64, err error) {
@@ -32,7 +63,7 @@ func (w walDirectory) findEnd(history []fork, first uint64) (end uint64, err err
 		case err != nil:
 			return 0, fmt.Errorf("cannot read the WAL at %s: %w", formatLSN(start), err)
 		case next == 0 && end == 0:
-			return 0, fmt.Errorf("invalid WAL record at %s", formatLSN(start))
+			return 0, fmt.Errorf("invalid WAL record at %s: %w", formatLSN(start), errIncomplete)
 		case next == 0:
 			return end, nil
 		}

@@ -2,6 +2,7 @@ package matrix
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -50,6 +51,31 @@ var (
 	rejectAgent  = misconfigureServer("pg_hba.conf", "local all all reject", "refuses the agent")
 	blockReloads = misconfigureServer("postgresql.conf", "wrok_mem = 1", "ignores every reload")
 )
+
+// openSubtransactions keeps a transaction with more than 64 subtransactions open across a checkpoint, as a batch job
+// with an exception handler does. A standby that starts from that checkpoint accepts no connections until it ends.
+func openSubtransactions(r *rig) {
+	conn, err := postgres.Connect(r.ctx, r.owner.Addr(0).String())
+	r.must(err)
+	r.background.Go(func() {
+		for r.idle(long) {
+		}
+		conn.Close(r.ctx)
+	})
+	_, err = postgres.Query(r.ctx, conn, "begin; create table batch (n int);"+
+		strings.Repeat("savepoint s; insert into batch values (1);", 100))
+	r.must(err)
+	r.mustQuery(r.owner, "checkpoint")
+	const redo = "select redo_lsn from pg_control_checkpoint()"
+	newest, err := postgres.Ask(r.ctx, r.owner.Addr(0).String(), redo)
+	r.must(err)
+	for _, n := range trial.Others(r.nodes, r.owner) {
+		r.await(n.Name+" has a restartpoint", func() bool {
+			own, _ := postgres.Ask(r.ctx, n.Addr(0).String(), "checkpoint; "+redo)
+			return own == newest
+		})
+	}
+}
 
 // misconfigureServer adds a line to one of a server's files, until the repair.
 func misconfigureServer(file, line, alarm string) action {
