@@ -112,6 +112,8 @@ func (x *set) restartOrder(named []string, pending bool) (order []string, err er
 			why = "it is being copied, rewound or recovered"
 		case !ok:
 			why = "its agent has not reported, or cannot restart it in place"
+		case h.Login != "" && h.Login != arbitration.LoginFull:
+			why = strings.Join(h.Alarms, "; ")
 		case h.Config.Error != "":
 			why = "it would not start again: " + h.Config.Error
 		case m.Primary:
@@ -157,7 +159,9 @@ func (x *set) restartServer(ctx context.Context, s *session.Session, node string
 
 // lacksSince says what does not work yet as it did before the restart on a node, "" if everything does.
 func (x *set) lacksSince(before *set, restarted string) string {
-	if h, _ := x.report(restarted); h.Config.Digest == "" {
+	if h, _ := x.report(restarted); h.Login == arbitration.LoginPending {
+		return strings.Join(h.Alarms, "; ")
+	} else if h.Config.Digest == "" {
 		return restarted + " has not reported"
 	}
 	primary, _ := x.report(x.primary())

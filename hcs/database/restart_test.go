@@ -28,6 +28,10 @@ func (x *set) change(node string, change func(*arbitration.Health)) *set {
 	return x
 }
 
+func refuseConnections(h *arbitration.Health) {
+	h.Login, h.Alarms = arbitration.LoginPending, []string{"hot standby awaits a snapshot"}
+}
+
 func TestRestartOrder(t *testing.T) {
 	pending := func(h *arbitration.Health) { h.Config.PendingRestart = []string{"shared_buffers"} }
 	typo := func(h *arbitration.Health) { h.Config.Error = "postgresql.conf:3" }
@@ -43,6 +47,8 @@ func TestRestartOrder(t *testing.T) {
 		{healthySet(), []string{"n4"}, false, "shop is not running on n4"},
 		{healthySet().change("n2", typo), nil, false,
 			"cannot restart shop on n2: it would not start again: postgresql.conf:3. Nothing was restarted"},
+		{healthySet().change("n3", refuseConnections), nil, false,
+			"cannot restart shop on n3: hot standby awaits a snapshot. Nothing was restarted"},
 	} {
 		order, err := c.x.restartOrder(c.named, c.pending)
 		got := strings.Join(order, " ")
@@ -64,6 +70,7 @@ func TestRestart_WaitsForReplication(t *testing.T) {
 		"n1 is not streaming": healthySet().change("n2", func(h *arbitration.Health) { h.Senders = nil }),
 
 		"n1 has not become synchronous again": dropped,
+		"hot standby awaits a snapshot":       healthySet().change("n1", refuseConnections),
 	} {
 		if got := now.lacksSince(healthySet(), "n1"); got != want {
 			t.Errorf("got %q, want %q", got, want)
