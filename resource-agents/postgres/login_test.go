@@ -43,6 +43,7 @@ func TestRefusedLogins_StopNoServer(t *testing.T) {
 	c.expect(nodeB, "show session_preload_libraries", "")
 	delete(c.params, "settings")
 
+	c.useUnprivilegedReplication()
 	hba := c.data(nodeA) + "/pg_hba.conf"
 	c.run("sed", "-i", "1i local all all reject", hba)
 	c.ask(nodeA, "select pg_reload_conf()")
@@ -63,6 +64,57 @@ func TestRefusedLogins_StopNoServer(t *testing.T) {
 	c.powerOff(nodeA)
 	c.promote(nodeB)
 	c.awaitAnswer(nodeB, "select count(*), pg_is_in_recovery() from t", "1|f")
+}
+
+// useUnprivilegedReplication leaves the agent no superuser's login over the network.
+func (c *testCluster) useUnprivilegedReplication() {
+	c.t.Helper()
+	c.ask(nodeA, "create role replicator replication login; grant execute on function "+
+		"pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) to replicator")
+	c.params["replication_user"] = "replicator"
+	c.awaitAnswer(nodeA, "select count(*) from pg_stat_replication where usename = 'replicator' and sync_state = "+
+		"'quorum'", fmt.Sprint(len(c.nodes)-1))
+	c.awaitMembers(c.nodes...)
+}
+
+// A pg_hba.conf that was rolled out to all nodes left no primary after the next failure.
+func TestRefusedLocalLogin_DoesNotPreventAFailover(t *testing.T) {
+	for _, method := range []string{"reject", "scram-sha-256"} {
+		t.Run(method, func(t *testing.T) {
+			c := newCluster(t, "", nodeA, nodeB, nodeC)
+			c.ask(nodeA, "insert into t values (1)")
+			for _, node := range c.nodes {
+				c.run("sed", "-i", "1i local all all "+method, c.data(node)+"/pg_hba.conf")
+				c.alterSystem(node, "work_mem", "5MB") // waits for the reload
+			}
+			for _, node := range c.nodes {
+				if c.must(node, "monitor"); c.health(node).Login != "" || c.health(node).ClientRefusal() != "" {
+					t.Errorf("%s reports %+v", node, c.health(node))
+				}
+			}
+			c.powerOff(nodeA)
+			c.promote(nodeB)
+			c.powerOn(nodeA)
+			c.awaitMembers(nodeA, nodeB, nodeC)
+			c.expect(nodeB, "insert into t values (2); select count(*) from t", "2")
+		})
+	}
+}
+
+// The node's name may lead to another server, which must not get this node's promotion or settings.
+func TestRefusedLocalLogin_QueriesNoOtherServer(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.run("sed", "-i", "1i local all all reject", c.data(nodeB)+"/pg_hba.conf")
+	c.alterSystem(nodeB, "work_mem", "5MB")
+	c.params["conninfo"] = "hostaddr=" + nodeA
+	err := c.call(nodeB, "monitor", func(ctx context.Context, x *instance) error {
+		_, err := x.engine.sql(ctx, "insert into public.t values (1)")
+		return err
+	})
+	if classifyRefusal(err) != arbitration.LoginRefused {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	c.expect(nodeA, "select count(*) from t", "0")
 }
 
 func (c *testCluster) fillConnections(node string) {

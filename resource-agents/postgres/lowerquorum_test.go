@@ -32,6 +32,7 @@ func (c *testCluster) beginCommit() (isAcknowledged func() bool) {
 
 func (c *testCluster) rejectAgent() {
 	c.t.Helper()
+	c.useUnprivilegedReplication()
 	c.run("sed", "-i", "1i local all all reject", c.data(nodeA)+"/pg_hba.conf")
 	c.ask(nodeA, "select pg_reload_conf()")
 	c.await("the refusal is reported", func() bool { return c.health(nodeA).Login == arbitration.LoginRefused })

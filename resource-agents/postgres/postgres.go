@@ -60,7 +60,8 @@ func parameters() []ocf.Param {
 		{Name: "port", Type: ocf.Integer, Default: "5432", Min: 1, Short: "TCP port",
 			Long: "The port on which the server listens, the same on every node."},
 		{Name: "user", Type: ocf.Text, Default: "postgres", Short: "Operating system user",
-			Long: "The user as whom the server runs. The agent connects as the database user of the same name, through the server's unix socket."},
+			Long: "The user as whom the server runs. The agent connects as the database user of the same name, " +
+				"through the server's unix socket. If that is refused, it connects as replication_user."},
 		{Name: "replication_user", Type: ocf.Text, Default: "postgres", Check: checkWord, Reloadable: true,
 			Short: "Database user for replication",
 			Long: "The database user with which replicas connect to the primary. It needs the attribute REPLICATION, " +

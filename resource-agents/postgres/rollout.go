@@ -89,6 +89,9 @@ func (x managedConfig) checkSession(ctx context.Context) error {
 	if classifyRefusal(err) != arbitration.LoginRefused {
 		return nil
 	}
+	if _, err := x.pg().queryOverNetwork(ctx); err == nil { // only the unix socket is closed to it
+		return nil
+	}
 	return errors.New(describeRefusal(err))
 }
 

@@ -5,18 +5,18 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
-// sql asks the server of this node, and returns its answer: a line for each row, with | between the columns. Each statement is a transaction of
-// its own.
+// sql asks the server of this node, and returns its answer: a line for each row, with | between the columns. Each
+// statement is a transaction of its own.
 func (x postgreSQL) sql(ctx context.Context, statements ...string) (string, error) {
 	conn, release, err := x.session(ctx)
-	if errors.Is(err, errPassword) {
-		return x.psql(ctx, statements)
-	}
 	if err != nil {
-		return "", err
+		return x.retryWithPsql(ctx, statements, err)
 	}
 	defer release()
 	var lines []string
@@ -28,6 +28,32 @@ func (x postgreSQL) sql(ctx context.Context, statements ...string) (string, erro
 		lines = append(lines, rows...)
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n")), nil
+}
+
+// retryWithPsql runs statements after a failed login: with a password, or else over the network.
+func (x postgreSQL) retryWithPsql(ctx context.Context, statements []string, loginErr error) (out string, err error) {
+	if err = loginErr; errors.Is(err, errPassword) {
+		out, err = x.psql(ctx, statements)
+	}
+	if classifyRefusal(err) == arbitration.LoginRefused {
+		if out, err := x.queryOverNetwork(ctx, statements...); err == nil {
+			return out, nil
+		}
+	}
+	return out, err
+}
+
+// queryOverNetwork logs in to this node's server as to the others. Its first statement fails unless the node's name
+// leads to this postmaster, and the user is a superuser: others get incomplete statistics without an error.
+func (x postgreSQL) queryOverNetwork(ctx context.Context, statements ...string) (string, error) {
+	pidFile, err := os.ReadFile(x.file("postmaster.pid"))
+	if err != nil {
+		return "", err
+	}
+	check := fmt.Sprintf(`select where 0 = 1 / (current_setting('is_superuser')::bool
+ and pg_read_binary_file('postmaster.pid') = decode('%x', 'hex'))::int`, pidFile)
+	return x.programs().remote(ctx, x.node, "dbname=postgres application_name=holdfast",
+		append([]string{check}, statements...)...)
 }
 
 // psql is sql where the server wants a password.

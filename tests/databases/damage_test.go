@@ -215,7 +215,7 @@ func fillReplica(w *world, primary *lab.Node) error {
 	}
 }
 
-// refuseAgent makes a replica reject logins on its unix socket.
+// refuseAgent makes a replica reject logins on its unix socket, and from its own addresses.
 func refuseAgent(w *world, primary *lab.Node) error {
 	replica := w.anyReplica(primary)
 	edit := func(script string) error {
@@ -223,8 +223,8 @@ func refuseAgent(w *world, primary *lab.Node) error {
 			w.pgdata)
 		return err
 	}
-	w.after(func() error { return edit("1d") })
-	return edit("1i local all all reject")
+	w.after(func() error { return edit("1,2d") })
+	return edit(`1i local all all reject\nhost all all samehost reject`)
 }
 
 // failPromotion cuts the primary's power, and lets the promotion of the first replica fail once: the agent cannot write

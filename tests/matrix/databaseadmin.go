@@ -47,10 +47,24 @@ func (r *rig) awaitDatabaseAlarm(text string) {
 	})
 }
 
+const rejectLocalLogins = "local all all reject"
+
 var (
-	rejectAgent  = misconfigureServer("pg_hba.conf", "local all all reject", "refuses the agent")
-	blockReloads = misconfigureServer("postgresql.conf", "wrok_mem = 1", "ignores every reload")
+	rejectAgent = misconfigureServer("pg_hba.conf", "refuses the agent", rejectLocalLogins,
+		"host all all samehost reject")
+	blockReloads = misconfigureServer("postgresql.conf", "ignores every reload", "wrok_mem = 1")
 )
+
+// closeSockets rolls out a pg_hba.conf without local logins to every node, and never repairs it.
+func closeSockets(r *rig) {
+	for _, n := range r.nodes {
+		r.mustRun(n, formatServerEdit("pg_hba.conf", "1i "+rejectLocalLogins))
+		r.await(n.Name+" refuses local logins", func() bool {
+			_, err := r.runScript(n, "psql -h /tmp -U postgres -c select 2>&1 | grep rejects", commandTimeout)
+			return err == nil
+		})
+	}
+}
 
 // openSubtransactions keeps a transaction with more than 64 subtransactions open across a checkpoint, as a batch job
 // with an exception handler does. A standby that starts from that checkpoint accepts no connections until it ends.
@@ -77,17 +91,19 @@ func openSubtransactions(r *rig) {
 	}
 }
 
-// misconfigureServer adds a line to one of a server's files, until the repair.
-func misconfigureServer(file, line, alarm string) action {
-	edit := func(command string) string {
-		return fmt.Sprintf("cd %s && sed -i '%s' %s && pkill -HUP -o -x postgres", postgres.Data, command, file)
-	}
+// formatServerEdit returns a script that applies a command of sed to one of a server's files, and reloads it.
+func formatServerEdit(file, command string) string {
+	return fmt.Sprintf("cd %s && sed -i '%s' %s && pkill -HUP -o -x postgres", postgres.Data, command, file)
+}
+
+// misconfigureServer adds lines to one of a server's files, until the repair.
+func misconfigureServer(file, alarm string, lines ...string) action {
 	return func(r *rig, n *lab.Node) {
-		r.mustRun(n, edit("1i "+line))
+		r.mustRun(n, formatServerEdit(file, "1i "+strings.Join(lines, `\n`)))
 		r.awaitDatabaseAlarm(alarm)
 		r.atRepair(func() {
-			for _, n := range r.listPowered() { // a base backup may have copied it
-				r.tryRun(n, edit("/^"+line+"/d"))
+			for _, n := range r.listPowered() { // a base backup may have copied them
+				r.tryRun(n, formatServerEdit(file, "/^"+strings.Join(lines, "/d; /^")+"/d"))
 			}
 		})
 	}

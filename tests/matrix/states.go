@@ -54,6 +54,7 @@ var states = []state{
 	{name: "slots-full", enter: exhaustSlots, database: true},
 	{name: "login-refused", enter: func(r *rig) { rejectAgent(r, r.owner) }, database: true},
 	{name: "login-refused-dc", enter: func(r *rig) { rejectAgent(r, r.dc) }, database: true},
+	{name: "sockets-closed", enter: closeSockets, database: true},
 	{name: "subtransactions", enter: openSubtransactions, database: true},
 	{name: "reload-ignored", enter: func(r *rig) { blockReloads(r, r.owner) }, database: true},
 	{name: "reload-ignored-dc", enter: func(r *rig) { blockReloads(r, r.dc) }, database: true},
