@@ -91,6 +91,44 @@ func openSubtransactions(r *rig) {
 	}
 }
 
+// batchJob has the statements that small inserts do not cover: records of several pages, open subtransactions across
+// a checkpoint, exclusive locks, and files that come and go.
+var batchJob = []string{
+	"create table if not exists bulk (n int primary key, t text)",
+	"create unlogged table if not exists staging (n int)",
+	"begin; truncate bulk, staging;" + strings.Repeat("savepoint s; insert into staging values (1);", 70),
+	"insert into bulk select n, repeat('x', 200) from generate_series(1, 5000) n",
+	"checkpoint",
+	"select pg_logical_emit_message(false, 'batch', repeat('x', 1000000))",
+	"create temporary table scratch on commit drop as table bulk",
+	"commit",
+	"vacuum full bulk",
+	"reindex table concurrently bulk",
+	"create database batch template template0",
+	"drop database batch",
+}
+
+// runBatchJobs repeats batchJob on whichever server is the primary. Errors are expected.
+func runBatchJobs(r *rig) {
+	syncSetup(r)
+	r.background.Go(func() {
+		for r.idle(blip) {
+			conn, err := postgres.Connect(r.ctx, r.formatDatabaseAddress())
+			if err != nil {
+				continue
+			}
+			for i := 0; i < len(batchJob) && !conn.IsClosed() && r.idle(commitInterval); i++ {
+				_, _ = postgres.Query(r.ctx, conn, batchJob[i])
+			}
+			conn.Close(r.ctx)
+		}
+	})
+	r.await("a batch job has committed", func() bool {
+		out, _ := postgres.Ask(r.ctx, r.formatDatabaseAddress(), "select count(*) from bulk")
+		return out == "5000"
+	})
+}
+
 // formatServerEdit returns a script that applies a command of sed to one of a server's files, and reloads it.
 func formatServerEdit(file, command string) string {
 	return fmt.Sprintf("cd %s && sed -i '%s' %s && pkill -HUP -o -x postgres", postgres.Data, command, file)
