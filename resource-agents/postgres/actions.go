@@ -86,7 +86,9 @@ func (x lifecycle) startServer(ctx context.Context) error {
 	m.Term, m.Position, m.Claim = x.engine.term(f), f.position, x.dir().claimed()
 	if x.isPostgres() {
 		h := x.inspector().baseHealth(f.position)
-		if h.Unused = !x.isLoginBypassed() && x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
+		if replica, ok := x.engine.(*blockedReplica); ok {
+			h = replica.completeReport(f, h)
+		} else if h.Unused = x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
 			h.Replay = arbitration.ReplayStuck
 		}
 		x.peers().publishHealth(ctx, h)

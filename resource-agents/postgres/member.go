@@ -154,6 +154,9 @@ func (x election) lockNow(ctx context.Context, next string) error {
 		func() (err error) { c, err = x.peers().configured(ctx); return err },
 		func() (err error) { all, err = x.peers().members(ctx); return err })
 	if x.bypassLogin(err) {
+		if !x.peers().isRecorded(ctx) { // no commit relies on it, and the promotion would wait for its restart
+			return nil
+		}
 		return x.lockNow(ctx, next)
 	} else if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -85,6 +86,57 @@ func TestPendingSnapshot_ReplicaConfirmsCommitsAndTakesOver(t *testing.T) {
 	c.powerOff(nodeA)
 	c.promote(nodeB)
 	c.expect(nodeB, "select count(*), pg_is_in_recovery() from t", "1|f")
+}
+
+func TestPendingSnapshot_DelaysNoFailoverToAnotherReplica(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB, nodeC)
+	c.overflowSnapshot()
+	c.must(nodeC, "stop")
+	c.must(nodeC, "start")
+	c.awaitAnswer(nodeA, "select count(*) from pg_stat_replication where state = 'streaming'", "2")
+	c.must(nodeA, "monitor")
+	c.awaitMembers(nodeA, nodeB)
+	running := c.process(nodeC).postmaster()
+	c.powerOff(nodeA)
+	if c.promote(nodeB); c.process(nodeC).postmaster() != running {
+		t.Error("the promotion has waited for the restart of a replica on which no commit relies")
+	}
+	c.awaitMembers(nodeB, nodeC)
+}
+
+// The new primary's WAL begins at the checkpoint of its predecessor, on an earlier timeline.
+func TestPendingSnapshot_RecoversFromACrashRightAfterAFailover(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.overflowSnapshot()
+	c.powerOff(nodeA)
+	for _, p := range childrenOf(c.process(nodeB).postmaster()) {
+		if title := readTitle(p.PID); strings.Contains(title, "checkpointer") || strings.Contains(title, "writer") {
+			_ = syscall.Kill(p.PID, syscall.SIGSTOP) // they would write a complete snapshot
+		}
+	}
+	c.notifyPromotion("pre", nodeB)
+	c.must(nodeB, "promote")
+	c.ask(nodeB, "set synchronous_commit = local; insert into t values (1)")
+	c.powerOff(nodeB)
+	c.powerOn(nodeB)
+	c.wantPendingSnapshot(nodeB)
+	c.promote(nodeB)
+	c.expect(nodeB, "select count(*), pg_is_in_recovery() from t", "1|f")
+}
+
+func TestPendingSnapshot_EndsALongRecovery(t *testing.T) {
+	c := newCluster(t, "", nodeA)
+	c.overflowSnapshot()
+	c.powerOff(nodeA)
+	c.powerOn(nodeA)
+	if err := c.call(nodeA, "start", func(ctx context.Context, x *instance) error { // as if the start had not waited
+		return x.lifecycle().replay(ctx, arbitration.Member{Node: nodeA})
+	}); err != nil {
+		t.Fatal(err)
+	}
+	c.await("it is a candidate", func() bool { return c.score(nodeA) > 0 })
+	c.promote(nodeA)
+	c.expect(nodeA, "select pg_is_in_recovery()", "f")
 }
 
 func TestPendingSnapshot_ReplicaWithRemovedWALIsResynced(t *testing.T) {

@@ -287,12 +287,16 @@ func (x quorum) present(ctx context.Context, here, counted []string) ([]string, 
 			names = append(names, r.node)
 		}
 	}
-	// A member that cannot be locked would keep the others from being promoted.
-	lockable := slices.DeleteFunc(slices.Clone(names), func(node string) bool {
-		return node != x.node && !x.reports[node].IsLockable()
-	})
-	if len(lockable) > max(1, x.call.Int("min_standbys")) {
-		return lockable, nil
+	// A member that cannot be locked would keep the others from being promoted. One that has to restart for it would
+	// delay them.
+	isQuickToLock := func(h arbitration.Health) bool { return h.IsLockable() && h.Login != arbitration.LoginPending }
+	for _, isPreferred := range []func(arbitration.Health) bool{isQuickToLock, arbitration.Health.IsLockable} {
+		preferred := slices.DeleteFunc(slices.Clone(names), func(node string) bool {
+			return node != x.node && !isPreferred(x.reports[node])
+		})
+		if len(preferred) > max(1, x.call.Int("min_standbys")) {
+			return preferred, nil
+		}
 	}
 	return names, nil
 }
