@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -151,7 +152,7 @@ func (x *blockedReplica) promote(ctx context.Context, _ uint64) (facts, error) {
 // completeReport adds to a report what is known without a login, and keeps the rest from the last report.
 func (x *blockedReplica) completeReport(f facts, h arbitration.Health) arbitration.Health {
 	last := x.reports[x.node]
-	h.Unused, h.Config, h.Archive, h.Slots = last.Unused, last.Config, last.Archive, last.Slots
+	h.Unused, h.Config, h.Slots, h.Archive = last.Unused, last.Config, last.Slots, cmp.Or(last.Archive, h.Archive)
 	h.Login, h.Alarms = classifyRefusal(x.refusal), []string{formatRefusalAlarm(x.refusal)}
 	h.Source, h.Replayed = f.source, 0 // the files do not tell how far the server has replayed them
 	if f.streaming {

@@ -262,7 +262,8 @@ func (x inspector) reportPrimary(ctx context.Context, c configuration, h arbitra
 	x.reports[x.node] = h
 	readiness := x.snapshot(c, all).Readiness()
 	for _, m := range all {
-		if why := readiness.NetworkObstacle(m.Node); why != "" && !m.Dead {
+		hasOwnAlarm := x.reports[m.Node].Login == arbitration.LoginPending // PostgreSQL's refusal names another cause
+		if why := readiness.NetworkObstacle(m.Node); why != "" && !m.Dead && !hasOwnAlarm {
 			h.Alarms = append(h.Alarms, m.Node+" "+why)
 		}
 	}

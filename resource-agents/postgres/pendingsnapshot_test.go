@@ -94,7 +94,11 @@ func TestPendingSnapshot_DelaysNoFailoverToAnotherReplica(t *testing.T) {
 	c.must(nodeC, "stop")
 	c.must(nodeC, "start")
 	c.awaitAnswer(nodeA, "select count(*) from pg_stat_replication where state = 'streaming'", "2")
-	c.must(nodeA, "monitor")
+	for range 2 { // a probe counts when it has failed twice
+		if alarms := c.must(nodeA, "monitor"); strings.Contains(alarms, "rejects") {
+			t.Errorf("the primary repeats the replica's alarm: %s", alarms)
+		}
+	}
 	c.awaitMembers(nodeA, nodeB)
 	running := c.process(nodeC).postmaster()
 	c.powerOff(nodeA)

@@ -66,16 +66,12 @@ func closeSockets(r *rig) {
 	}
 }
 
-// openSubtransactions keeps a transaction with more than 64 subtransactions open across a checkpoint, as a batch job
-// with an exception handler does. A standby that starts from that checkpoint accepts no connections until it ends.
+// openSubtransactions keeps a transaction with more than 64 subtransactions open until the repair, as a batch job with
+// an exception handler does. A standby that starts from a checkpoint within it accepts no connections until it ends.
 func openSubtransactions(r *rig) {
 	conn, err := postgres.Connect(r.ctx, r.owner.Addr(0).String())
 	r.must(err)
-	r.background.Go(func() {
-		for r.idle(long) {
-		}
-		conn.Close(r.ctx)
-	})
+	r.atRepair(func() { conn.Close(r.ctx) })
 	_, err = postgres.Query(r.ctx, conn, "begin; create table batch (n int);"+
 		strings.Repeat("savepoint s; insert into batch values (1);", 100))
 	r.must(err)
