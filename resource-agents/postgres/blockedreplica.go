@@ -142,7 +142,7 @@ func (x *blockedReplica) promote(ctx context.Context, _ uint64) (facts, error) {
 	if _, err := x.programs().run(ctx, "pg_ctl", "promote", "--no-wait", "-D", x.data); err != nil {
 		return facts{}, err
 	}
-	for (x.standby() || x.process().isStarting()) && x.process().postmaster() != 0 && x.time(ctx) {
+	for p := x.process(); (x.standby() || p.hasStatus(statusStarting)) && p.postmaster() != 0 && x.time(ctx); {
 		_ = pause(ctx, 10*time.Millisecond) // time reports a cancellation
 	}
 	x.engine = x.postgreSQL

@@ -147,3 +147,18 @@ func TestLock_EndsASuspendedReceiver(t *testing.T) {
 	c.promote(nodeB)
 	c.expect(nodeB, "select pg_is_in_recovery()", "f")
 }
+
+// The monitor waited for a primary in a smart shutdown as if it were recovering, while no client could connect.
+func TestMonitor_DoesNotWaitForAServerThatShutsDown(t *testing.T) {
+	c := newCluster(t, "", nodeA)
+	c.openSession(nodeA)
+	c.signalPrimary(syscall.SIGTERM)
+	c.awaitUnmonitored("the shutdown has begun", func() bool { return c.process(nodeA).hasStatus(statusStopping) })
+	c.meta["timeout"] = "3600000"
+	if err := c.call(nodeA, "monitor", func(ctx context.Context, x *instance) error {
+		wantText(t, "the monitor", fmt.Sprint(monitor(ctx, x)), "the database system is shutting down")
+		return ctx.Err()
+	}); err != nil {
+		t.Errorf("the monitor has waited for the server: %v", err)
+	}
+}

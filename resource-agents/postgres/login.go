@@ -49,7 +49,7 @@ func classifyRefusal(err error) arbitration.Login {
 // until it replays a complete snapshot, which only a primary writes.
 func (x postgreSQL) isSnapshotPending() bool {
 	// The server updates pg_control before it renames backup_label, so that is read first.
-	if !x.standby() || !x.process().isStarting() || x.restorer().isBackup() {
+	if !x.standby() || !x.process().hasStatus(statusStarting) || x.restorer().isBackup() {
 		return false
 	}
 	c, err := x.dir().control()

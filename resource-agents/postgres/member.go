@@ -55,7 +55,8 @@ func (x supervisor) awake(ctx context.Context) (facts, error) {
 		if err == nil || classifyRefusal(err) != "" || time.Since(since) > limit {
 			return f, err
 		}
-		mayPass := refusal(err) == notNow || time.Since(since) < retryWindow && x.process().postmaster() != 0
+		isRecovering := refusal(err) == notNow && !x.process().hasStatus(statusStopping)
+		mayPass := isRecovering || time.Since(since) < retryWindow && x.process().postmaster() != 0
 		if !isFirst && !mayPass || pause(ctx, 100*time.Millisecond) != nil {
 			return f, err
 		}

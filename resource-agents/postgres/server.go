@@ -154,11 +154,18 @@ func ended(pid int, limit time.Duration) {
 	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(limit.Milliseconds()))
 }
 
-// isStarting reports whether the postmaster has accepted no connections since it was started.
-func (x process) isStarting() bool {
+// hasStatus reports whether postmaster.pid ends with a status. The crash of a backend does not change it.
+func (x process) hasStatus(status postmasterStatus) bool {
 	raw, _ := os.ReadFile(x.file("postmaster.pid"))
-	return last(string(raw)) == "starting"
+	return last(string(raw)) == string(status)
 }
+
+type postmasterStatus string
+
+const (
+	statusStarting postmasterStatus = "starting" // it has accepted no connections yet
+	statusStopping postmasterStatus = "stopping"
+)
 
 // socket is where the running server listens on this node.
 func (x process) socket() (dir, port string, err error) {
