@@ -87,7 +87,7 @@ func (x lifecycle) startServer(ctx context.Context) error {
 	if x.isPostgres() {
 		h := x.inspector().baseHealth(f.position)
 		if replica, ok := x.engine.(*blockedReplica); ok {
-			h = replica.completeReport(f, h)
+			h = replica.completeReport(ctx, f, h)
 		} else if h.Unused = x.inspector().isUnused(ctx); x.replayer().confirmedPosition() != 0 {
 			h.Replay = arbitration.ReplayStuck
 		}

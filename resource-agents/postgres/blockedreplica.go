@@ -150,13 +150,17 @@ func (x *blockedReplica) promote(ctx context.Context, _ uint64) (facts, error) {
 }
 
 // completeReport adds to a report what is known without a login, and keeps the rest from the last report.
-func (x *blockedReplica) completeReport(f facts, h arbitration.Health) arbitration.Health {
+func (x *blockedReplica) completeReport(ctx context.Context, f facts, h arbitration.Health) arbitration.Health {
 	last := x.reports[x.node]
 	h.Unused, h.Config, h.Slots, h.Archive = last.Unused, last.Config, last.Slots, cmp.Or(last.Archive, h.Archive)
 	h.Login, h.Alarms = classifyRefusal(x.refusal), []string{formatRefusalAlarm(x.refusal)}
-	h.Source, h.Replayed = f.source, 0 // the files do not tell how far the server has replayed them
-	if f.streaming {
-		h.Stream = arbitration.Streaming
+	h.Replayed = 0 // the files do not tell how far the server has replayed them
+
+	// Only the title of a WAL receiver shows that it streams, and update_process_title may be off.
+	if f.streaming || f.receiver == 0 {
+		if err := x.inspector().inspectStream(ctx, f, &h); err != nil {
+			x.call.Logf("%v", err)
+		}
 	}
 	if !x.replayer().isReplayed(f) {
 		h.Replay = arbitration.ReplayStuck

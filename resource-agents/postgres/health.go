@@ -85,7 +85,7 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 		h.Disk = arbitration.DiskFull
 	}
 	if replica, ok := x.engine.(*blockedReplica); ok {
-		return replica.completeReport(f, h), true
+		return replica.completeReport(ctx, f, h), true
 	}
 	h.Unused = c.record.Generation == 0 && x.inspector().isUnused(ctx)
 	probes := make(chan []arbitration.Probe, 1)

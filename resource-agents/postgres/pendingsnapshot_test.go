@@ -88,6 +88,20 @@ func TestPendingSnapshot_ReplicaConfirmsCommitsAndTakesOver(t *testing.T) {
 	c.expect(nodeB, "select count(*), pg_is_in_recovery() from t", "1|f")
 }
 
+// The transaction's end would not reach this replica, so its alarm alone would mislead.
+func TestPendingSnapshot_ReplicaReportsABrokenStream(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.overflowSnapshot()
+	c.must(nodeB, "stop")
+	c.must(nodeB, "start")
+	c.await("it streams", func() bool { return c.health(nodeB).Stream == arbitration.Streaming })
+	c.run("sed", "-i", "1i host replication all 127.0.0.0/8 reject", c.data(nodeA)+"/pg_hba.conf")
+	c.alterSystem(nodeA, "work_mem", "5MB") // waits for the reload
+	c.ask(nodeA, formatTerminateSender(nodeB))
+	c.await("it reports the broken stream", func() bool { return c.health(nodeB).Stream == arbitration.Disconnected })
+	wantText(t, "the alarms", strings.Join(c.health(nodeB).Alarms, "; "), "pg_hba.conf rejects")
+}
+
 func TestPendingSnapshot_DelaysNoFailoverToAnotherReplica(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB, nodeC)
 	c.overflowSnapshot()
