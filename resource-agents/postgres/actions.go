@@ -69,7 +69,7 @@ func (x lifecycle) startServer(ctx context.Context) error {
 	}
 	f, err := x.engine.facts(ctx)
 	if x.bypassLogin(err) {
-		if _, err := x.wal().findWALEnd(fromRedo); errors.Is(err, errIncomplete) {
+		if _, err := x.wal().findWALEnd(fromReplay); errors.Is(err, errIncomplete) {
 			return x.surrender(ctx, m)
 		}
 		f, err = x.engine.facts(ctx)

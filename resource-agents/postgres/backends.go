@@ -64,6 +64,18 @@ func (x process) terminateBlockedLogins() (found bool) {
 	return found
 }
 
+var replayTitle = regexp.MustCompile(` startup +(?:recovering|waiting for) ([0-9A-F]{24})`)
+
+// readReplaySegment returns the WAL segment that replay has reached since the server's start, "" if that is unknown.
+func (x process) readReplaySegment() string {
+	for _, p := range childrenOf(x.postmaster()) {
+		if match := replayTitle.FindStringSubmatch(readTitle(p.PID)); match != nil {
+			return match[1]
+		}
+	}
+	return ""
+}
+
 // findStuckCommit returns the LSN of the oldest commit up to a position, if that waits for replicas throughout
 // progressTimeout. Otherwise it returns 0.
 func (x process) findStuckCommit(ctx context.Context, upTo uint64) (oldest uint64) {

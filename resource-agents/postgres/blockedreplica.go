@@ -130,7 +130,7 @@ func (x *blockedReplica) retire(context.Context) {}
 func (x *blockedReplica) checkReplay(ctx context.Context) error {
 	f, err := x.facts(ctx)
 	if err == nil {
-		f.replayed, err = x.wal().findWALEnd(fromRedo)
+		f.replayed, err = x.wal().findWALEnd(fromReplay)
 	}
 	if err != nil || x.replayer().isReplayed(f) {
 		return err

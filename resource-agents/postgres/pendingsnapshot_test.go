@@ -69,7 +69,7 @@ func TestPendingSnapshot_RecoversFromABlackout(t *testing.T) {
 }
 
 func TestPendingSnapshot_ReplicaConfirmsCommitsAndTakesOver(t *testing.T) {
-	c := newCluster(t, "", nodeA, nodeB)
+	c := newCluster(t, "update_process_title=off\n", nodeA, nodeB) // the other tests have titles
 	c.overflowSnapshot()
 	c.must(nodeB, "stop")
 	c.awaitMembers(nodeA)
@@ -207,6 +207,23 @@ func TestPendingSnapshot_IgnoresUnsyncedWALAfterAHole(t *testing.T) {
 	c.wantPendingSnapshot(nodeA)
 	c.promote(nodeA)
 	c.expect(nodeA, "select count(*), pg_is_in_recovery() from t", "1|f")
+}
+
+// A batch job can write more WAL after a checkpoint than a promotion has time to read.
+func TestPendingSnapshot_PromotionDoesNotRereadReplayedWAL(t *testing.T) {
+	c := newCluster(t, "", nodeA)
+	c.overflowSnapshot()
+	c.switchWAL(nodeA)
+	replayed := lsn(c.ask(nodeA, "select pg_current_wal_insert_lsn()"))
+	for range 3 {
+		c.switchWAL(nodeA)
+	}
+	c.powerOff(nodeA)
+	c.powerOn(nodeA)
+	c.wantPendingSnapshot(nodeA)
+	c.eraseWALPage(nodeA, replayed) // a scan would end there
+	c.promote(nodeA)
+	c.expect(nodeA, "select count(*), pg_is_in_recovery() from t", "4|f")
 }
 
 // A server that lacks WAL for its data files refuses connections in the same way.

@@ -23,8 +23,8 @@ type walScanner struct {
 type scanStart int
 
 const (
-	fromRedo          scanStart = iota // where a start begins to replay
-	fromRecoveryPoint                  // up to which the server is known to have replayed
+	fromReplay        scanStart = iota // the segment that the server is replaying, or else the redo point
+	fromRecoveryPoint                  // up to which the data files have been replayed, possibly before a restart
 	fromNewestRecord
 )
 
@@ -36,7 +36,17 @@ func (x timelineFiles) findWALEnd(from scanStart) (uint64, error) {
 	}
 	w, first := x.listWAL(), c.redo
 	history := w.history(fork{x.newestTerm(false), anyPosition})
-	limit := [...]uint64{fromRedo: 0, fromRecoveryPoint: c.position, fromNewestRecord: anyPosition}[from]
+	var limit uint64
+	switch from {
+	case fromReplay:
+		if name := x.process().readReplaySegment(); name != "" {
+			limit = w.segmentStart(name)
+		}
+	case fromRecoveryPoint:
+		limit = c.position
+	case fromNewestRecord:
+		limit = anyPosition
+	}
 	if records := w.readLastSample(history, limit).records; len(records) > 0 {
 		first = max(first, records[len(records)-1].start)
 	}
