@@ -52,8 +52,9 @@ func (x postgreSQL) queryOverNetwork(ctx context.Context, statements ...string) 
 	}
 	check := fmt.Sprintf(`select where 0 = 1 / (current_setting('is_superuser')::bool
  and pg_read_binary_file('postmaster.pid') = decode('%x', 'hex'))::int`, pidFile)
-	return x.programs().remote(ctx, x.node, "dbname=postgres application_name=holdfast",
-		append([]string{check}, statements...)...)
+	// Not remote: that reads the members' reports, which an action loads beside its first query.
+	conninfo := x.programs().conninfo(x.node) + " dbname=postgres application_name=holdfast"
+	return x.programs().run(ctx, "psql", formatPsqlArgs(conninfo, append([]string{check}, statements...))...)
 }
 
 // psql is sql where the server wants a password.
@@ -89,11 +90,15 @@ func (x programs) clientSettings() map[string]string {
 
 // remote asks the server of another node.
 func (x programs) remote(ctx context.Context, node, more string, statements ...string) (string, error) {
-	args := []string{"-XAtq", "-v", "ON_ERROR_STOP=1", "-w", "-d", x.conninfo(node) + " " + more}
+	return x.runClient(ctx, node, "psql", formatPsqlArgs(x.conninfo(node)+" "+more, statements)...)
+}
+
+func formatPsqlArgs(conninfo string, statements []string) []string {
+	args := []string{"-XAtq", "-v", "ON_ERROR_STOP=1", "-w", "-d", conninfo}
 	for _, s := range statements {
 		args = append(args, "-c", s)
 	}
-	return x.runClient(ctx, node, "psql", args...)
+	return args
 }
 
 // runClient runs a program that connects to the server of a node. It does not wait for a primary whose node has left.
