@@ -153,13 +153,17 @@ func (x postgreSQL) startAsPrimary(ctx context.Context) error {
 }
 
 // replaying says how much the process that replays the log has read, and whether it runs, or waits for a disk or
-// for a program such as restore_command.
+// for a program such as restore_command. A process that waits for missing WAL reads its last pages again at each retry,
+// but has no segment open in between. It then counts as having read nothing.
 func (x postgreSQL) replaying() (read uint64, busy bool) {
 	for _, p := range childrenOf(x.process().postmaster()) {
 		if !slices.ContainsFunc(proc.Cmdline(p.PID), func(s string) bool { return strings.Contains(s, "startup") }) {
 			continue
 		}
-		return bytesRead(p.PID), p.State == 'R' || p.State == 'D' || len(childrenOf(p.PID)) > 0
+		if hasOpenSegment(p.PID) {
+			read = bytesRead(p.PID)
+		}
+		return read, p.State == 'R' || p.State == 'D' || len(childrenOf(p.PID)) > 0
 	}
 	return 0, false
 }

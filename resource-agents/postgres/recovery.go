@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,10 +36,17 @@ type recovery struct {
 	idle time.Duration // from then until the last observation
 }
 
+// walRetryDuration is longer than one attempt of a waiting server to find more WAL.
+const walRetryDuration = 30 * time.Millisecond
+
 // observe samples the server's progress. One that only looks for more WAL reads a few pages each time.
 func (r *recovery) observe(now time.Duration) {
 	const little = 1 << 20
 	read, busy := r.x.engine.replaying()
+	if busy && r.busy != 0 && now-r.busy > time.Second {
+		time.Sleep(walRetryDuration) // a sample that has hit a retry must not restart the timeout
+		read, busy = r.x.engine.replaying()
+	}
 	if r.busy == 0 || busy || read < r.read || read > r.read+little {
 		r.read, r.busy = read, now
 	}
@@ -65,6 +75,17 @@ func bytesRead(pid int) uint64 {
 	count, _, _ := strings.Cut(strings.TrimPrefix(string(raw), "rchar: "), "\n")
 	read, _ := strconv.ParseUint(count, 10, 64)
 	return read
+}
+
+var segmentPath = regexp.MustCompile(`/[0-9A-F]{24}$`)
+
+// hasOpenSegment reports whether a process has a WAL segment open. So does one whose files cannot be listed.
+func hasOpenSegment(pid int) bool {
+	links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is well-formed
+	return len(links) == 0 || slices.ContainsFunc(links, func(link string) bool {
+		path, err := os.Readlink(link)
+		return err != nil || segmentPath.MatchString(path)
+	})
 }
 
 // begin starts the server as a replica that receives from nobody. As long as nobody was ever promoted it waits to the end, since the others may have an older
