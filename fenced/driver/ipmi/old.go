@@ -12,8 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fenced/driver/power"
 )
 
-// oldSession is a session of IPMI 1.5, by the library. Of IPMI 2.0 it believes unsigned answers, and a broken one
-// ends the process; see package lanplus.
+// oldSession is an IPMI 1.5 session, which uses go-ipmi's client. Package lanplus implements IPMI 2.0.
 type oldSession struct {
 	*card
 	client *client.Client
