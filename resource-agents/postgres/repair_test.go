@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -277,4 +278,22 @@ func TestRepair_FallsBackDespiteFastRetries(t *testing.T) {
 		t.Errorf("it did not wait for the removed WAL: %s", said)
 	}
 	p.replicates()
+}
+
+// A server on a slow link waits most of the time too, and must not be taken for one that lacks WAL.
+func TestReplaying_CountsTheReadsOfAStreamingServer(t *testing.T) {
+	c := newCluster(t, "", nodeA, nodeB)
+	c.ask(nodeA, "create table streamed as select 1")
+	c.awaitAnswer(nodeB, "select count(*) from pg_tables where tablename = 'streamed'", "1")
+	if err := c.call(nodeB, "observe", func(_ context.Context, x *instance) error {
+		for range 1000 {
+			if read, busy := x.engine.replaying(); !busy && read > 0 {
+				return nil
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+		return errors.New("the waiting server counts as having read nothing")
+	}); err != nil {
+		t.Fatal(err)
+	}
 }
