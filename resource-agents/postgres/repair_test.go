@@ -269,9 +269,9 @@ func TestRepair_OfWhatLacksItsLog(t *testing.T) {
 // A waiting server reads its last WAL pages again at each retry. That is no progress, however often it retries.
 func TestRepair_FallsBackDespiteFastRetries(t *testing.T) {
 	defer func(d time.Duration) { idle = d }(idle)
-	idle = 8 * time.Second
+	idle = 10 * time.Second
 	p := newPair(t)
-	p.set("wal_retrieve_retry_interval=100ms\n")
+	p.set("wal_retrieve_retry_interval=20ms\n")
 	p.forget()
 	said := p.within(4*time.Minute, func(ctx context.Context, x postgreSQL) error { return x.repair(ctx, otherNode, "") })
 	if !strings.Contains(said, "cannot be rewound: "+errIncomplete.Error()) {
