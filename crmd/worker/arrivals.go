@@ -5,10 +5,9 @@ import "github.com/holdfast-ha/holdfast/cib/lrm"
 // arrivals are the resources that may have been live-migrated to this node, whatever its history says.
 type arrivals map[string]Started
 
-// take removes a resource, and returns how to probe it. An older DC does not say that, and a connection does not exist
-// before its migrate_from.
-func (a arrivals) take(rsc string) (s Started, ok bool) {
+// find returns how to probe a resource. An older DC does not say that, and a connection does not exist before its
+// migrate_from.
+func (a arrivals) find(rsc string) (s Started, ok bool) {
 	s = a[rsc]
-	delete(a, rsc)
 	return s, s.Class != "" && !lrm.IsConnectionAgent(s.Class, s.Provider, s.Type)
 }

@@ -29,8 +29,11 @@ func (w *Worker) delete(o api.Order) []Output {
 		out = slices.Concat(out, l.endBlock(), l.acknowledgeFailure())
 	}
 	// The configuration may have changed since a migration began, so the next probe also tries its parameters.
-	if s, isExpected := w.expects.take(o.Rsc); isExpected && w.neverRanHere(o.Rsc) {
+	if s, isExpected := w.expects.find(o.Rsc); isExpected && w.neverRanHere(o.Rsc) {
 		w.runs[o.Rsc], out = &run{Started: s}, append(out, Remember{s})
+	}
+	if o.Meta["migrate_target"] == w.node { // any other deletion may come while the migration is still in flight
+		delete(w.expects, o.Rsc)
 	}
 	w.forget(o.Rsc)
 	w.deleted(o)

@@ -27,6 +27,18 @@ func TestEnlist_NamesWhatIsExpectedUntilItIsTakenOver(t *testing.T) {
 	}
 }
 
+func TestDelete_EndsAnExpectationOnlyForItsProbe(t *testing.T) {
+	w := enlisted(t)
+	give(t, w, api.Order{Kind: api.OrderExpect, Key: "1:1:0:u", Rsc: "d1"})
+	if give(t, w, api.Order{Kind: api.OrderDelete, Rsc: "d1"}); w.sent()["d1"] != w.node {
+		t.Error("a refresh has ended the expectation")
+	}
+	give(t, w, api.Order{Kind: api.OrderDelete, Rsc: "d1", Meta: map[string]string{"migrate_target": w.node}})
+	if len(w.sent()) > 0 {
+		t.Error("every new DC would probe the resource again")
+	}
+}
+
 func TestWithdraw_KeepsALateOrderFromBeingCarriedOut(t *testing.T) {
 	w := enlisted(t)
 	start := api.Order{Kind: api.OrderOp, Key: "1:1:0:u", Rsc: "d1", Task: "start"}

@@ -271,3 +271,49 @@ func TestLiveMigration_FaultsHaveNoLateEffects(t *testing.T) {
 		h.settle()
 	})
 }
+
+// The refresh deletes the source's record of the migration, and has the target probed before the machine arrives.
+func TestLiveMigration_TargetIsProbedAgainAfterARefresh(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		h := newHypervisors(t)
+		source, isProbeSlow := h.where("vm1")[0], rapid.Bool().Draw(t, "slow probe")
+		target := hypervisorNames[(slices.Index(hypervisorNames, source)+1)%3]
+		h.preferred["vm1"], h.mayRestart["vm1"] = target, true
+		h.applyConfiguration()
+		h.forceReplan()
+		migration := h.running[slices.IndexFunc(h.running, func(op submitted) bool { return op.order.Rsc == "vm1" })]
+		h.lasts = func(o api.Order) bool { return o.Class != "stonith" && o.Interval == 0 }
+		h.preferred["vm1"] = source
+		h.applyConfiguration()
+		h.step(controller.Cleanup{Request: api.CleanupRequest{Resource: "vm1", Refresh: true}})
+		h.forceReplan()
+		probe := h.running[slices.IndexFunc(h.running, func(op submitted) bool {
+			return op.order.Rsc == "vm1" && op.node == target
+		})]
+		if !isProbeSlow {
+			h.end(probe)
+		}
+		h.handOver(migration)
+		h.thinks = rapid.Bool().Draw(t, "slow plan")
+		h.endOperation(migration, rapid.Bool().Draw(t, "fails"))
+		if rapid.Bool().Draw(t, "new DC") {
+			h.takeOver(h.drawNode())
+		}
+		if isProbeSlow {
+			for range rapid.IntRange(0, 8).Draw(t, "other results") {
+				h.thinks = false
+				h.decide()
+				h.pass(time.Second)
+				if i := slices.IndexFunc(h.running, func(op submitted) bool { return op.node != target }); i >= 0 {
+					h.endOperation(h.running[i], false)
+				}
+			}
+			// Its answer dates from before the handover.
+			delete(h.active, "vm1@"+target)
+			h.thinks = true
+			h.end(probe)
+			h.active["vm1@"+target] = true
+		}
+		h.settle()
+	})
+}

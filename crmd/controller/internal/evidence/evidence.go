@@ -74,8 +74,8 @@ func Find(from Sources, g *graph.Graph, relations Relations) *Doubts {
 		d.add(p, d.plan.probes[p] != nil)
 	}
 	for a := range from.Flights.All() {
-		if a.IsProbe() || from.Migrations.NeedsProbeAfter(a) {
-			d.add(lrm.Place{Node: a.Node, Resource: a.Order.Rsc}, d.plan.locating[a.Work] != nil)
+		if isOutdated := from.Migrations.NeedsProbeAfter(a); isOutdated || a.IsProbe() {
+			d.add(lrm.Place{Node: a.Node, Resource: a.Order.Rsc}, !isOutdated && d.plan.locating[a.Work] != nil)
 		}
 		// The plan does not wait for it if the resource is unmanaged by now.
 		d.nodes[a.Node] = d.nodes[a.Node] || a.ChangesState()

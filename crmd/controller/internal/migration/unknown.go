@@ -73,8 +73,7 @@ func (m *Machine) reprobe() {
 	for _, resource := range slices.Sorted(maps.Keys(m.orphaned)) {
 		node := m.orphaned[resource]
 		here := m.flights.List(node, resource)
-		// What arrives after a stop has begun stays, so the probe comes after the stop.
-		if !m.members.Member(node).IsReady() || slices.ContainsFunc(here, isTask("stop")) {
+		if !m.members.Member(node).IsReady() || slices.ContainsFunc(here, mayMissArrival) {
 			continue
 		}
 		delete(m.orphaned, resource)
@@ -84,10 +83,14 @@ func (m *Machine) reprobe() {
 			continue
 		}
 		n.DeleteResource(resource)
-		m.out.Add(effect.Send{Node: node, Order: api.Order{Kind: api.OrderDelete, Rsc: resource}})
+		m.out.Add(effect.Send{Node: node, Order: api.Order{Kind: api.OrderDelete, Rsc: resource,
+			Meta: map[string]string{"migrate_target": node}}}) // the node no longer has to expect the resource
 		m.out.Notef("sent", resource, "%s may have migrated to %s; probing it there", resource, node)
 	}
 }
+
+// mayMissArrival reports whether an action can report "stopped" for a resource that arrives after it has begun.
+func mayMissArrival(a *inflight.Action) bool { return a.Task == "stop" || a.IsProbe() }
 
 func isTask(task string) func(*inflight.Action) bool {
 	return func(a *inflight.Action) bool { return a.Task == task }
@@ -127,9 +130,12 @@ func (m *Machine) IsTarget(node string) bool {
 	})
 }
 
-// NeedsProbeAfter reports whether an action is a stop after which an interrupted migration has to be probed.
+// NeedsProbeAfter reports whether the target of an interrupted migration has to be probed when an action has ended.
 func (m *Machine) NeedsProbeAfter(a *inflight.Action) bool {
-	return a.Task == "stop" && m.orphaned[a.Order.Rsc] == a.Node
+	resource := a.Order.Rsc
+	isEarlyProbe := a.IsProbe() && m.sent[resource].Meta["migrate_target"] == a.Node &&
+		m.closing[resource] != a.Order.Key
+	return isEarlyProbe || mayMissArrival(a) && m.orphaned[resource] == a.Node
 }
 
 // AddToPlanInput adds what the scheduler cannot conclude from the operation history.
