@@ -273,7 +273,9 @@ func TestRepair_FallsBackDespiteFastRetries(t *testing.T) {
 	p := newPair(t)
 	p.set("wal_retrieve_retry_interval=20ms\n")
 	p.forget()
-	said := p.within(4*time.Minute, func(ctx context.Context, x postgreSQL) error { return x.repair(ctx, otherNode, "") })
+	said := p.within(4*time.Minute, func(ctx context.Context, x postgreSQL) error {
+		return x.repair(ctx, otherNode, "")
+	})
 	if !strings.Contains(said, "cannot be rewound: "+errIncomplete.Error()) {
 		t.Errorf("it did not wait for the removed WAL: %s", said)
 	}
@@ -285,15 +287,12 @@ func TestReplaying_CountsTheReadsOfAStreamingServer(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)
 	c.ask(nodeA, "create table streamed as select 1")
 	c.awaitAnswer(nodeB, "select count(*) from pg_tables where tablename = 'streamed'", "1")
-	if err := c.call(nodeB, "observe", func(_ context.Context, x *instance) error {
-		for range 1000 {
-			if read, busy := x.engine.replaying(); !busy && read > 0 {
-				return nil
+	c.awaitUnmonitored("the reads of the waiting server count", func() bool {
+		return c.call(nodeB, "observe", func(_ context.Context, x *instance) error {
+			if read, busy := x.engine.replaying(); busy || read == 0 {
+				return errors.New("it is busy, or counts as having read nothing")
 			}
-			time.Sleep(10 * time.Millisecond)
-		}
-		return errors.New("the waiting server counts as having read nothing")
-	}); err != nil {
-		t.Fatal(err)
-	}
+			return nil
+		}) == nil
+	})
 }
