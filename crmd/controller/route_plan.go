@@ -52,6 +52,7 @@ func (m *Machine) routePlan(o effect.Output) bool {
 	case plan.Finished:
 		if tell[plan.Input](m, m.plans, o); !m.plans.IsPlanning() {
 			tell[remote.Input](m, m.remotes, remote.Finished{})
+			tell[notification.Input](m, m.notifications, notification.Finished{})
 		}
 	default:
 		return false
@@ -112,6 +113,8 @@ func (m *Machine) routeActions(o effect.Output) bool {
 	case inflight.Launch:
 		o.Action.Order = m.migrations.AdaptOrder(o.Action.Node, o.Action.Order)
 		tell[migration.Input](m, m.migrations, migration.Dispatched{Action: &o.Action})
+		tell[notification.Input](m, m.notifications,
+			notification.Dispatched{Node: o.Action.Node, Order: o.Action.Order})
 		tell[inflight.Input](m, m.flights, o)
 	case inflight.Input: // the actions of fences
 		tell(m, m.flights, o)

@@ -1,6 +1,8 @@
-// Package notification sends the post-notifications of clones that no plan contains: those of a transition that was
-// superseded, and those that an earlier DC owed. The scheduler only plans notifications for what is still to be done,
-// so a database replica would not follow its new primary before the next monitor.
+// Package notification sends the post-notifications of clones that no plan contains. The scheduler only plans
+// notifications for what is still to be done, and only to instances that it knows to be active, so a database replica
+// would not follow its new primary before the next monitor.
+//
+// An instance that got a pre-notification is owed the post-notification until that is dispatched, or its own stop.
 package notification
 
 import (
@@ -31,72 +33,98 @@ type (
 		Node string
 		Open []api.Order
 	}
+	// Dispatched is an order that was sent to a node.
+	Dispatched struct {
+		Node  string
+		Order api.Order
+	}
 	// Superseded hands over a transition for which another is being planned. Its actions may end before that begins.
 	Superseded struct{ Engine *transition.Engine }
 	// Done is the result of an action of the last transition.
 	Done effect.Done
-	// Planned begins a new transition. If it awaits probes, what an earlier DC owed waits for the next one.
+	// Planned begins a new transition. If it awaits probes, what is owed waits for its end.
 	Planned struct {
 		Graph        *graph.Graph
 		AwaitsProbes bool
 	}
+	// Finished is the end of a transition that no other follows.
+	Finished struct{}
 )
 
 func (Reset) input()      {}
 func (Joined) input()     {}
+func (Dispatched) input() {}
 func (Superseded) input() {}
 func (Done) input()       {}
 func (Planned) input()    {}
+func (Finished) input()   {}
 
 // Machine knows the notifications that are owed.
 type Machine struct {
 	c          *cluster.State
 	members    *join.Machine
 	superseded *transition.Engine
-	inherited  map[string][]api.Order // by node
-	// delegated are inherited notifications that the last plan contains, until it has sent them.
-	delegated []delegation
-	out       effect.List
-}
-
-type delegation struct {
-	node   string
-	pre    api.Order
-	action int // the planned post-notification
+	owed       map[string][]api.Order // pre-notifications by node, one for each resource and operation
+	lastID     int                    // of the actions in the current transition, so that keys are unique
+	out        effect.List
 }
 
 // New returns a machine that owes nothing.
 func New(c *cluster.State, members *join.Machine) *Machine {
-	return &Machine{c: c, members: members, inherited: make(map[string][]api.Order)}
+	return &Machine{c: c, members: members, owed: make(map[string][]api.Order)}
 }
 
 // Step takes an input and returns what follows from it.
 func (m *Machine) Step(now time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Reset:
-		m.superseded, m.delegated = nil, nil
-		clear(m.inherited)
-	case Joined: // this DC's own transitions follow up its own notifications
-		m.delegated = slices.DeleteFunc(m.delegated, func(d delegation) bool { return d.node == in.Node })
-		m.inherited[in.Node] = slices.DeleteFunc(slices.Clone(in.Open), func(o api.Order) bool {
-			key, err := lrm.ParseKey(o.Key)
-			return err != nil || key.UUID == m.c.UUID
-		})
+		m.superseded = nil
+		clear(m.owed)
+	case Joined:
+		m.owed[in.Node] = slices.Clone(in.Open)
+	case Dispatched:
+		m.trackOrder(in.Node, in.Order)
 	case Superseded:
 		m.superseded = in.Engine
 		m.superseded.Yield()
 		m.advanceSuperseded(now, transition.Wake{})
 	case Done:
-		m.endDelegation(in.Action)
 		m.advanceSuperseded(now, transition.Done(in))
 	case Planned:
 		m.keepFenceNotices()
-		m.reclaimDelegated()
-		if m.superseded = nil; !in.AwaitsProbes {
-			m.sendInherited(in.Graph)
+		m.superseded, m.lastID = nil, 0
+		for _, s := range in.Graph.Synapses {
+			m.lastID = max(m.lastID, s.Action.ID)
 		}
+		if !in.AwaitsProbes {
+			m.sendOwed(in.Graph)
+		}
+	case Finished:
+		m.sendOwed(&graph.Graph{})
 	}
 	return m.out.Take()
+}
+
+func (m *Machine) trackOrder(node string, o api.Order) {
+	switch {
+	case o.Task == "stop":
+		m.owed[node] = slices.DeleteFunc(m.owed[node], func(pre api.Order) bool { return pre.Rsc == o.Rsc })
+	case o.Task == graph.TaskNotify && o.Meta["notify_type"] == "pre":
+		m.addOwed(node, o)
+	case o.Task == graph.TaskNotify:
+		m.removeOwed(node, o)
+	}
+}
+
+func (m *Machine) addOwed(node string, o api.Order) {
+	m.removeOwed(node, o)
+	m.owed[node] = append(m.owed[node], o)
+}
+
+func (m *Machine) removeOwed(node string, o api.Order) {
+	m.owed[node] = slices.DeleteFunc(m.owed[node], func(pre api.Order) bool {
+		return pre.Rsc == o.Rsc && pre.Meta["notify_operation"] == o.Meta["notify_operation"]
+	})
 }
 
 func (m *Machine) advanceSuperseded(now time.Time, in transition.Input) {
@@ -121,30 +149,9 @@ func (m *Machine) keepFenceNotices() {
 	for _, a := range m.superseded.ListWaiting() {
 		if a.Kind != graph.Pseudo && a.Meta("notify_type") == "post" && a.Meta("notify_operation") == "stop" &&
 			slices.ContainsFunc(strings.Fields(a.Meta("notify_stop_uname")), m.isDown) {
-			m.inherited[a.Node] = append(m.inherited[a.Node], inflight.NewOrder(m.c, a, 0))
+			m.addOwed(a.Node, inflight.NewOrder(m.c, a, 0))
 		}
 	}
-}
-
-func (m *Machine) endDelegation(action int) {
-	m.delegated = slices.DeleteFunc(m.delegated, func(d delegation) bool { return d.action == action })
-}
-
-// reclaimDelegated takes over the notifications that the last plan has not sent. The next one may lack them.
-func (m *Machine) reclaimDelegated() {
-	if m.superseded != nil {
-		for _, a := range m.superseded.Pending() {
-			m.endDelegation(a.ID)
-		}
-	}
-	for _, d := range m.delegated {
-		if !slices.ContainsFunc(m.inherited[d.node], func(o api.Order) bool {
-			return o.Rsc == d.pre.Rsc && o.Meta["notify_operation"] == d.pre.Meta["notify_operation"]
-		}) {
-			m.inherited[d.node] = append(m.inherited[d.node], d.pre)
-		}
-	}
-	m.delegated = nil
 }
 
 // isDown reports whether a node was fenced or has shut down, and has not joined since.
@@ -161,29 +168,27 @@ var outcomes = map[string]struct {
 	"promote": {"promoted", lrm.RCPromoted}, "demote": {"demoted", lrm.RCOK},
 }
 
-func (m *Machine) sendInherited(g *graph.Graph) {
-	id := 0
-	for _, s := range g.Synapses {
-		id = max(id, s.Action.ID)
-	}
-	owed := m.inherited
-	m.inherited = make(map[string][]api.Order)
+// sendOwed sends the notifications whose operation is over, unless the plan does. It drops those of an operation that
+// has not happened once a plan has nothing to do for the resource.
+func (m *Machine) sendOwed(g *graph.Graph) {
+	owed := m.owed
+	m.owed = make(map[string][]api.Order)
 	for _, node := range slices.Sorted(maps.Keys(owed)) {
 		for _, o := range owed[node] {
-			if a := findPlanned(g, node, o); a != nil {
-				m.delegated = append(m.delegated, delegation{node, o, a.ID})
+			if isPlanned(g, node, o) {
+				m.addOwed(node, o)
 				continue
 			}
 			isPerformed, isPending := m.checkOperation(o)
-			if isPending {
-				m.inherited[node] = append(m.inherited[node], o)
+			if isPending || !isPerformed && hasAction(g, o.Rsc) {
+				m.addOwed(node, o)
 			}
 			if !isPerformed || !m.members.Member(node).IsReady() {
 				continue
 			}
-			id++
+			m.lastID++
 			task := o.Meta["notify_operation"]
-			o.Key, o.Meta = m.c.TransitionKey(&graph.Action{ID: id}).String(), maps.Clone(o.Meta)
+			o.Key, o.Meta = m.c.TransitionKey(&graph.Action{ID: m.lastID}).String(), maps.Clone(o.Meta)
 			o.Meta["notify_type"], o.Meta["notify_key_type"] = "post", "post"
 			o.Meta["notify_key_operation"] = outcomes[task].name
 			m.out.Add(inflight.Launch{Action: inflight.Unplanned(node, o),
@@ -193,16 +198,19 @@ func (m *Machine) sendInherited(g *graph.Graph) {
 	}
 }
 
-// findPlanned returns the post-notification of a plan that follows up a pre-notification, or nil.
-func findPlanned(g *graph.Graph, node string, pre api.Order) *graph.Action {
-	for _, s := range g.Synapses {
+// isPlanned reports whether a plan has the post-notification that follows up a pre-notification.
+func isPlanned(g *graph.Graph, node string, pre api.Order) bool {
+	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool {
 		a := s.Action
-		if a.Task == graph.TaskNotify && a.Node == node && a.Resource != nil && a.Resource.ID == pre.Rsc &&
-			a.Meta("notify_type") == "post" && a.Meta("notify_operation") == pre.Meta["notify_operation"] {
-			return a
-		}
-	}
-	return nil
+		return a.Task == graph.TaskNotify && a.Node == node && a.Resource != nil && a.Resource.ID == pre.Rsc &&
+			a.Meta("notify_type") == "post" && a.Meta("notify_operation") == pre.Meta["notify_operation"]
+	})
+}
+
+func hasAction(g *graph.Graph, rsc string) bool {
+	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool {
+		return s.Action.Resource != nil && s.Action.Resource.ID == rsc
+	})
 }
 
 // checkOperation reports whether the announced operation is the last thing that has happened to its instances, or a

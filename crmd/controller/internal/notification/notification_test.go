@@ -15,6 +15,12 @@ import (
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
+// newNotification returns a notification of the promotion of db on n2.
+func newNotification(when string) api.Order {
+	return api.Order{Key: "1:1:0:earlier", Rsc: "db", Task: "notify",
+		Meta: map[string]string{"notify_type": when, "notify_operation": "promote", "notify_promote_uname": "n2"}}
+}
+
 func TestInherited_IsSentOnlyAfterItsOperation(t *testing.T) {
 	for task, want := range map[string]int{"promote": 1, "start": 0} {
 		c := fixture.NewLed()
@@ -22,8 +28,7 @@ func TestInherited_IsSentOnlyAfterItsOperation(t *testing.T) {
 		c.EditStatus("n2").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id",
 			"db").Append(last.XML())))
 		m := notification.New(c.State, c.Members)
-		m.Step(fixture.Now, notification.Joined{Node: "n3", Open: []api.Order{{Key: "1:1:0:earlier", Rsc: "db",
-			Task: "notify", Meta: map[string]string{"notify_operation": "promote", "notify_promote_uname": "n2"}}}})
+		m.Step(fixture.Now, notification.Joined{Node: "n3", Open: []api.Order{newNotification("pre")}})
 		sent := effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: &graph.Graph{}}))
 		if len(sent) != want || want == 1 && sent[0].Action.Order.Meta["notify_type"] != "post" {
 			t.Errorf("after a %s: %+v", task, sent)
@@ -38,11 +43,14 @@ func TestInherited_OutlastsThePlansThatDoNotSendIt(t *testing.T) {
 			{Name: "CRM_meta_notify_type", Value: "post"}, {Name: "CRM_meta_notify_operation", Value: "promote"}}}}}}
 	for name, tc := range map[string]struct {
 		first      *graph.Graph
-		done, want int
+		dispatched api.Order
+		want       int
 	}{
-		"not planned":          {&graph.Graph{}, 0, 1},
-		"planned and not sent": {post, 0, 1},
-		"planned and sent":     {post, 7, 0},
+		"not planned":          {&graph.Graph{}, api.Order{}, 1},
+		"planned and not sent": {post, api.Order{}, 1},
+		"planned and sent":     {post, newNotification("post"), 0},
+		"instance stopped":     {post, api.Order{Rsc: "db", Task: "stop"}, 0},
+		"another one stopped":  {post, api.Order{Rsc: "web", Task: "stop"}, 1},
 	} {
 		c := fixture.NewLed()
 		setPromotion := func(status lrm.Status) {
@@ -54,14 +62,32 @@ func TestInherited_OutlastsThePlansThatDoNotSendIt(t *testing.T) {
 		countSent := func(g *graph.Graph) int {
 			return len(effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: g})))
 		}
-		m.Step(fixture.Now, notification.Joined{Node: "n3", Open: []api.Order{{Key: "1:1:0:earlier", Rsc: "db",
-			Task: "notify", Meta: map[string]string{"notify_operation": "promote", "notify_promote_uname": "n2"}}}})
+		m.Step(fixture.Now, notification.Joined{Node: "n3", Open: []api.Order{newNotification("pre")}})
 		setPromotion(lrm.Pending)
 		before := countSent(tc.first)
 		setPromotion(lrm.Done)
-		m.Step(fixture.Now, notification.Done{Action: tc.done, OK: true})
+		m.Step(fixture.Now, notification.Dispatched{Node: "n3", Order: tc.dispatched})
 		if got, again := countSent(&graph.Graph{}), countSent(&graph.Graph{}); got != tc.want || before+again != 0 {
 			t.Errorf("%s: sent %d, %d and %d, want 0, %d and 0", name, before, got, again, tc.want)
+		}
+	}
+}
+
+func TestDispatched_IsOwedWhileThePlansWorkOnTheResource(t *testing.T) {
+	for probed, want := range map[string]int{"db": 1, "web": 0} {
+		c := fixture.NewLed()
+		m := notification.New(c.State, c.Members)
+		m.Step(fixture.Now, notification.Dispatched{Node: "n3", Order: newNotification("pre")})
+		probe := &graph.Action{Kind: graph.Resource, Task: "monitor", Node: "n2",
+			Resource: &graph.Primitive{ID: probed}}
+		early := m.Step(fixture.Now,
+			notification.Planned{Graph: &graph.Graph{Synapses: []*graph.Synapse{{Action: probe}}}})
+		found := lrm.Op{ID: "db_last_0", Task: "monitor", RC: lrm.RCPromoted}
+		c.EditStatus("n2").SetResource(livestatus.NewResource(cibxml.New("lrm_resource", "id",
+			"db").Append(found.XML())))
+		sent := effect.Of[inflight.Launch](m.Step(fixture.Now, notification.Planned{Graph: &graph.Graph{}}))
+		if len(early) > 0 || len(sent) != want {
+			t.Errorf("after a probe of %s: sent %d and %d, want 0 and %d", probed, len(early), len(sent), want)
 		}
 	}
 }
