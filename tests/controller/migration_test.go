@@ -317,3 +317,29 @@ func TestLiveMigration_TargetIsProbedAgainAfterARefresh(t *testing.T) {
 		h.settle()
 	})
 }
+
+func TestLiveMigration_FailedArrivalKeepsTheStopOrder(t *testing.T) {
+	r := &replans{simulation: simulate(t, noResources), begun: make(map[string]bool)}
+	dependent := &randomResource{id: "b", migrates: true, member: true}
+	first := &randomResource{id: "a", migrates: true, next: dependent}
+	r.rscs, r.orders = []*randomResource{first, dependent}, []randomOrder{{first: first, then: dependent}}
+	r.apply()
+	r.lasts = func(o api.Order) bool { return o.Task != "monitor" }
+	r.refuses = func(o api.Order) lrm.RC {
+		if o.Task == "migrate_from" {
+			return lrm.RCError
+		}
+		return lrm.RCOK
+	}
+	first.avoid = r.where("a")[0]
+	r.apply()
+	var tasks []string
+	for len(r.running) > 0 {
+		r.check()
+		tasks = append(tasks, r.running[0].order.Task)
+		r.end(r.running[0])
+	}
+	if on := r.where("b"); !slices.Contains(tasks, "migrate_from") || len(on) != 1 || on[0] == first.avoid {
+		t.Errorf("after %v, the group runs on %v", tasks, on)
+	}
+}

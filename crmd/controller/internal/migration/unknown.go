@@ -120,6 +120,10 @@ func (m *Machine) FindTarget(stop *graph.Action) (target string, hasArrived bool
 		!isActiveOn(sent.MigrateTarget) {
 		return "", false
 	}
+	// The resource may still run on the source, so that stop has to wait for its dependents like any other.
+	if arrival := m.c.StatusOf(sent.MigrateTarget).Resource(id).MigrateFrom(); arrival != nil && arrival.Failed() {
+		return "", false
+	}
 	return sent.MigrateTarget, true
 }
 
