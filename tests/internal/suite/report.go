@@ -164,17 +164,22 @@ func findSkipMessage(output []string) string {
 // quotedLines is how much of a failed test's output the summary repeats. CI keeps only the tail of a run.
 const quotedLines = 24
 
+var rapidSeed = regexp.MustCompile(`-rapid\.seed=\d+`)
+
 // quoteMessages returns the first two lines of each of a test's last messages. "go test" does not mark the one that
-// reports the failure: progress messages precede it, and the transcripts of cleanup functions follow it.
+// reports the failure: progress messages precede it, and the transcripts of cleanup functions follow it. The seed of a
+// property test comes before its whole log, and is always kept.
 func quoteMessages(output []string) string {
-	var quotes []string
+	var seeds, quotes []string
 	for i, line := range output {
 		isSecondLine := i > 0 && logLine.MatchString(output[i-1]) && strings.HasPrefix(line, continuationIndent)
-		if isSecondLine || logLine.MatchString(line) {
+		if seed := rapidSeed.FindString(line); seed != "" {
+			seeds = append(seeds, "\n      to reproduce: "+seed)
+		} else if isSecondLine || logLine.MatchString(line) {
 			quotes = append(quotes, fmt.Sprintf("\n      %.300s", strings.TrimSpace(line)))
 		}
 	}
-	return strings.Join(quotes[max(0, len(quotes)-quotedLines):], "")
+	return strings.Join(append(seeds, quotes[max(0, len(quotes)-quotedLines):]...), "")
 }
 
 // requireRun records a failure for each test that did not run. "go test -run" passes when a name matches nothing.

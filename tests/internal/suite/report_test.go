@@ -43,6 +43,10 @@ func TestReport_CountsWhatGoTestDid(t *testing.T) {
 			for i := 0; i < 99; i++ { t.Log("progress") }
 			t.Fatal("wrong answer")
 		}`
+		failsProperty = `func TestFail(t *testing.T) {
+			t.Error("[rapid] failed after 7 tests\nTo reproduce, specify -rapid.failfile=f (or -rapid.seed=42)")
+			for i := 0; i < 99; i++ { t.Log("draw") }
+		}`
 	)
 	listed := allowlist{{Message: "pcs is not", Packages: []string{"p"}}}
 	for _, c := range []struct {
@@ -66,6 +70,8 @@ func TestReport_CountsWhatGoTestDid(t *testing.T) {
 		{name: "failure between progress messages and logs", tests: passes + failsLate,
 			want: "\n      p_test.go:7: wrong answer\n      p_test.go:5: transcript\n      of\n\n",
 			last: "1 passed, 1 failed, 0 skipped"},
+		{name: "failed property with a long log", tests: passes + failsProperty,
+			want: "p TestFail\n      to reproduce: -rapid.seed=42\n", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "crash", tests: passes + `func TestCrash(t *testing.T) { go panic("boom"); select {} }`,
 			want: "panic: boom", last: "1 passed, 1 failed, 0 skipped"},
 		{name: "compile error", tests: "func TestBroken(t *testing.T) { missing() }",
