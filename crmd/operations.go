@@ -62,6 +62,10 @@ func (o *operations) act(out []worker.Output) {
 			o.started.Keep(x.Started)
 		case worker.Forget:
 			o.started.Drop(x.Rsc)
+		case worker.RememberArrival:
+			o.started.Arrivals().Keep(x.Started)
+		case worker.ForgetArrival:
+			o.started.Arrivals().Drop(x.Rsc)
 		case worker.Submit:
 			o.submit(x)
 		case worker.Cancel:

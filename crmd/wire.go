@@ -193,6 +193,11 @@ func (d *Daemon) openExecutor() (err error) {
 		return err
 	}
 	d.worker.Recall(resources)
+	arrivals, err := d.started.Arrivals().Load()
+	if err != nil {
+		return err
+	}
+	d.worker.RecallArrivals(arrivals)
 	d.attributes.recall(time.Now())
 	if err := os.Remove(dirs.Left()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -33,6 +33,9 @@ type file struct {
 	worker.Started
 }
 
+// Arrivals returns the files of the resources that may be live-migrated to this node.
+func (f *Files) Arrivals() *Files { return &Files{Dir: filepath.Join(f.Dir, "arrivals"), Log: f.Log} }
+
 func (f *Files) path(rsc string) string {
 	return filepath.Join(f.Dir, url.PathEscape(rsc)+".json")
 }

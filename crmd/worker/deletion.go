@@ -33,7 +33,7 @@ func (w *Worker) delete(o api.Order) []Output {
 		w.runs[o.Rsc], out = &run{Started: s}, append(out, Remember{s})
 	}
 	if o.Meta["migrate_target"] == w.node { // any other deletion may come while the migration is still in flight
-		delete(w.expects, o.Rsc)
+		out = append(out, w.expects.remove(o.Rsc)...)
 	}
 	w.forget(o.Rsc)
 	w.deleted(o)

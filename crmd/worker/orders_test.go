@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/api"
@@ -59,5 +60,28 @@ func TestOrders_AnOperationThatHasEndedIsNotWaitedFor(t *testing.T) {
 	out, err := w.Orders(api.Orders{DC: w.DC(), Generation: gen, Orders: []api.Order{stop}})
 	if up := w.Unsent().Updates; err != nil || len(out) > 0 || len(up) != 1 || !up[0].Event.Cancelled {
 		t.Errorf("it does %+v and reports %+v: %v", out, up, err)
+	}
+}
+
+func TestExpect_OutlastsARestartUntilItEnds(t *testing.T) {
+	for _, end := range []api.Order{
+		{Kind: api.OrderOp, Key: "2:1:0:u", Rsc: "d1", Task: "migrate_from"},
+		{Kind: api.OrderOp, Key: "2:1:0:u", Rsc: "d1", Task: "start"},
+		{Kind: api.OrderOp, Key: "2:1:0:u", Rsc: "d1", Task: "stop"},
+		{Kind: api.OrderDelete, Rsc: "d1", Meta: map[string]string{"migrate_target": enlisted(t).node}},
+	} {
+		out := give(t, enlisted(t), api.Order{Kind: api.OrderExpect, Key: "1:1:0:u", Rsc: "d1", Class: "ocf",
+			Provider: "heartbeat", Type: "VirtualDomain"})
+		if len(out) != 1 {
+			t.Fatalf("the expectation is not stored: %+v", out)
+		}
+		restarted := enlisted(t)
+		restarted.RecallArrivals([]Started{out[0].(RememberArrival).Started})
+		if restarted.sent()["d1"] != restarted.node {
+			t.Fatal("a new DC would not learn of the migration")
+		}
+		if !slices.Contains(give(t, restarted, end), Output(ForgetArrival{"d1"})) || len(restarted.sent()) > 0 {
+			t.Errorf("the expectation outlasts %+v", end)
+		}
 	}
 }

@@ -104,7 +104,7 @@ func (w *Worker) Result(r Result) []Output {
 	}
 	delete(w.ordered, o.Key)
 	if o.Task == "stop" {
-		w.untold(o.Rsc)
+		w.told.dropResource(o.Rsc)
 	}
 	w.hist.Record(h)
 	out = append(out, w.runs[o.Rsc].trackBlock(r, h.Op.Failed())...)

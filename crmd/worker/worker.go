@@ -107,7 +107,7 @@ type Worker struct {
 	deletions map[string][]api.Order
 
 	// told are notifications before an operation, until the ones after it come.
-	told map[subject]api.Order
+	told openNotifications
 
 	seen     map[string]bool
 	seenKeys []string
@@ -128,7 +128,7 @@ func New(node, session string, cores int) *Worker {
 		running: make(map[string]api.Order), recurring: make(map[string]map[string]api.Order),
 		cancels: make(map[string]string), limits: make(map[string]int64),
 		runs: make(map[string]*run), probes: make(map[string]Result), refusals: make(map[string]*refusal), ordered: make(map[string]map[string]string),
-		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(map[subject]api.Order), seen: make(map[string]bool),
+		during: make(map[string]events), deletions: make(map[string][]api.Order), told: make(openNotifications), seen: make(map[string]bool),
 		expects: make(arrivals), calls: make(map[string]int)}
 }
 
@@ -152,7 +152,7 @@ func (w *Worker) Enlist(e api.Enlist) (api.Enlisted, error) {
 	for _, rsc := range w.hist.Known() {
 		answer.History = append(answer.History, w.hist.Element(rsc).Compact())
 	}
-	answer.Unseen, answer.Sent, answer.Told = w.unseen(), w.sent(), w.waiting()
+	answer.Unseen, answer.Sent, answer.Told = w.unseen(), w.sent(), w.told.listOrders()
 	for _, o := range w.running {
 		answer.Running = append(answer.Running, o)
 	}
@@ -219,9 +219,8 @@ func (w *Worker) order(o api.Order) []Output {
 	case api.OrderClearFail:
 		return clearFailure(w, o)
 	case api.OrderExpect:
-		w.expects[o.Rsc] = startedWith(o)
 		w.report(o.Rsc, &api.OpEvent{Key: o.Key, Rsc: o.Rsc})
-		return nil
+		return w.expects.add(o)
 	case api.OrderWithdraw:
 		w.takenBack(o)
 		return nil
@@ -242,15 +241,15 @@ func (w *Worker) order(o api.Order) []Output {
 
 func (w *Worker) op(o api.Order) []Output {
 	ordered := o.Timeout
-	if o.Task == "migrate_from" || o.Task == "start" || o.Task == "stop" {
-		delete(w.expects, o.Rsc)
-	}
 	if ends(o.Task) {
 		w.ordered[o.Key] = o.Params
 	} else if o.Task == "notify" {
-		w.tell(o)
+		w.told.trackOrder(o)
 	}
 	submit, out := w.begin(o)
+	if begins(o.Task) || o.Task == "stop" {
+		out = append(out, w.expects.remove(o.Rsc)...)
+	}
 	w.limit(&submit.Order)
 	o = submit.Order
 	w.running[o.Key] = o

@@ -39,11 +39,12 @@ type node struct {
 	crm       *crm
 	fencer    *fencer
 
-	// disk, fences and records outlast a loss of power, run, attrs and met do not.
-	disk    replica
-	fences  fencerDisk
-	records []attrs.Entry // of the remote nodes
-	run     map[string]worker.Started
+	// disk, fences and records outlast a loss of power, run, arrivals, attrs and met do not.
+	disk     replica
+	fences   fencerDisk
+	records  []attrs.Entry // of the remote nodes
+	run      map[string]worker.Started
+	arrivals map[string]worker.Started
 	// These outlast a restart of crmd: the attributes, the members that may run resources, and the tickets.
 	attrs    []attrs.Entry
 	met      []controller.Met
@@ -66,6 +67,7 @@ func (n *node) boot() {
 		return
 	}
 	n.power, n.paused, n.left, n.run = true, false, false, make(map[string]worker.Started)
+	n.arrivals = make(map[string]worker.Started)
 	n.attrs, n.met, n.tickets, n.hosted = nil, nil, controller.Tickets{}, nil
 	n.election = controller.ElectionMemory{}
 	n.boots++

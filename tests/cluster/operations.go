@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,6 +38,7 @@ func newRunner(p *process, owner runnerOwner) runner {
 	r := runner{process: p, owner: owner, session: p.n.c.name()}
 	r.worker = worker.New(p.n.name, r.session, cores)
 	r.worker.Recall(p.n.recall())
+	r.worker.RecallArrivals(slices.Collect(maps.Values(p.n.arrivals)))
 	return r
 }
 
@@ -83,6 +85,10 @@ func (d *runner) act(out []worker.Output) {
 			d.n.run[x.Started.Resource] = x.Started
 		case worker.Forget:
 			delete(d.n.run, x.Rsc)
+		case worker.RememberArrival:
+			d.n.arrivals[x.Started.Resource] = x.Started
+		case worker.ForgetArrival:
+			delete(d.n.arrivals, x.Rsc)
 		case worker.Submit:
 			x.Order = d.submitted(x)
 			d.execute(opqueue.Submit{Op: x.Op()})

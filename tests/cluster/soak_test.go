@@ -75,7 +75,7 @@ func TestSoak_NothingGrows(t *testing.T) {
 func (c *Cluster) holds() map[string]int {
 	var machines []any
 	for _, n := range c.nodes[:2] {
-		machines = append(machines, n.net.Engine, n.crm.machine, n.crm.worker, &n.crm.queue, n.fencer.plan, n.fencer.exec, n.run)
+		machines = append(machines, n.net.Engine, n.crm.machine, n.crm.worker, &n.crm.queue, n.fencer.plan, n.fencer.exec, n.run, n.arrivals)
 	}
 	return count(machines...)
 }

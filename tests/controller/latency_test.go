@@ -1,7 +1,6 @@
 package controller_test
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -49,11 +48,10 @@ type slowCluster struct {
 }
 
 type slowNode struct {
-	queue   *opqueue.Queue
-	started map[string]worker.Started // survives a restart of crmd
+	queue *opqueue.Queue
 }
 
-func newSlowNode() *slowNode { return &slowNode{&opqueue.Queue{}, map[string]worker.Started{}} }
+func newSlowNode() *slowNode { return &slowNode{&opqueue.Queue{}} }
 
 type simulatedTimer struct {
 	at   time.Time
@@ -168,12 +166,8 @@ func (c *slowCluster) deliverAction(node string) {
 }
 
 func (c *slowCluster) apply(node string, outputs []worker.Output) {
-	for _, o := range outputs {
+	for _, o := range c.records[node].store(outputs) {
 		switch o := o.(type) {
-		case worker.Remember:
-			c.nodes[node].started[o.Started.Resource] = o.Started
-		case worker.Forget:
-			delete(c.nodes[node].started, o.Rsc)
 		case worker.Leave:
 			c.leave(node)
 		case worker.Submit:
@@ -229,8 +223,8 @@ func (c *slowCluster) restartDaemon(node string) {
 }
 
 func (c *slowCluster) replaceDaemon(node string) {
-	c.nodes[node].queue, c.workers[node] = &opqueue.Queue{}, worker.New(node, newUUID(), 2)
-	c.workers[node].Recall(slices.Collect(maps.Values(c.nodes[node].started)))
+	c.nodes[node].queue = &opqueue.Queue{}
+	c.restartWorker(node)
 }
 
 func (c *slowCluster) moveDC(node string) {
@@ -294,7 +288,8 @@ func (c *slowCluster) leave(node string) {
 func (c *slowCluster) reboot() {
 	node := c.lost.Name
 	c.powerOff(node)
-	c.nodes[node], c.workers[node] = newSlowNode(), worker.New(node, newUUID(), 2)
+	c.nodes[node] = newSlowNode()
+	c.bootWorker(node)
 	c.boot(c.downtime)
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/api"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
 	"github.com/holdfast-ha/holdfast/crmd/controller"
-	"github.com/holdfast-ha/holdfast/crmd/worker"
 )
 
 var hypervisorNames = []string{"n1", "n2", "n3"}
@@ -237,8 +236,29 @@ func (h *hypervisors) resetNode(node string) {
 		h.settle()
 	}
 	members[i].Incarnation++
-	h.workers[node] = worker.New(node, fmt.Sprint("boot-", members[i].Incarnation), 2)
+	h.bootWorker(node)
 	h.changeView(members)
+}
+
+// restartDaemon kills a node's crmd with its agents.
+func (h *hypervisors) restartDaemon(node string) {
+	h.log("crmd restarts on %s", node)
+	for _, vm := range h.machines {
+		h.mayRestart[vm] = h.mayRestart[vm] || len(h.running) > 0
+	}
+	h.running = slices.DeleteFunc(h.running, func(op submitted) bool { return op.node == node })
+	h.restartWorker(node)
+	thinks := h.thinks
+	h.thinks = true // so that no action overtakes the join
+	if node == h.dc {
+		h.takeOver(hypervisorNames[(slices.Index(hypervisorNames, node)+1)%3])
+	} else {
+		h.step(controller.CRMGone{Node: node, Reason: "connection reset"})
+		h.pass(time.Second)
+	}
+	if h.thinks = thinks; !thinks {
+		h.decide()
+	}
 }
 
 func TestLiveMigration_ChangesRestartNoMachine(t *testing.T) {
@@ -256,7 +276,9 @@ func TestLiveMigration_FaultsHaveNoLateEffects(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := newHypervisors(t)
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
-			switch rapid.IntRange(0, 7).Draw(t, "fault") {
+			switch rapid.IntRange(0, 8).Draw(t, "fault") {
+			case 8:
+				h.restartDaemon(h.drawNode())
 			case 6:
 				h.failMigration()
 			case 7:
@@ -292,6 +314,14 @@ func TestLiveMigration_TargetIsProbedAgainAfterARefresh(t *testing.T) {
 		})]
 		if !isProbeSlow {
 			h.end(probe)
+		}
+		if !isProbeSlow && rapid.Bool().Draw(t, "crmd restarts") {
+			h.restartDaemon(target)
+			for _, op := range slices.Clone(h.running) {
+				if op.node == target {
+					h.end(op)
+				}
+			}
 		}
 		h.handOver(migration)
 		h.thinks = rapid.Bool().Draw(t, "slow plan")

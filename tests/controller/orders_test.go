@@ -34,7 +34,7 @@ func TestOrders_StartOnItsWayIsStoppedFirst(t *testing.T) {
 			late := s.late
 			s.holds, s.late = func(string, api.Order) bool { return false }, nil
 			if broken {
-				s.step(controller.CRMGone{Node: node, Session: "s-" + node, Reason: "timeout"})
+				s.step(controller.CRMGone{Node: node, Session: s.workers[node].Unsent().Session, Reason: "timeout"})
 			} else {
 				for _, o := range late {
 					s.deliver(o)

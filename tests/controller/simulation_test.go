@@ -61,7 +61,8 @@ type simulation struct {
 	// skew is how far each node's clock is ahead.
 	skew map[string]time.Duration
 	// fences are the requests that have no answer yet.
-	fences []api.FenceRequest
+	fences  []api.FenceRequest
+	records map[string]*runDirectory // by node
 }
 
 type submitted struct {
@@ -71,13 +72,13 @@ type submitted struct {
 
 func simulate(t rapid.TB, configuration string) *simulation {
 	s := &simulation{t: t, dc: "n1", term: 1, now: time.Unix(1000000, 0), workers: make(map[string]*worker.Worker), active: make(map[string]bool),
-		promoted: make(map[string]bool), clones: make(map[string]bool),
+		promoted: make(map[string]bool), clones: make(map[string]bool), records: make(map[string]*runDirectory),
 		holds: func(string, api.Order) bool { return false }, lasts: func(api.Order) bool { return false }}
 	s.m = s.machine()
 	v := api.View{Ring: api.RingID{Rep: 1, Seq: 1}, Local: 1, Cluster: "shop", Token: 1000, TokenInterval: 200, Quorum: api.Quorum{Quorate: true}}
 	names := []string{"n1", "n2", "n3"}
 	for i, n := range names {
-		s.workers[n] = worker.New(n, "s-"+n, 2)
+		s.bootWorker(n)
 		v.Nodes = append(v.Nodes, api.ConfiguredNode{ID: api.NodeID(i + 1), Name: n, Votes: 1})
 		v.Members = append(v.Members, api.Member{ID: api.NodeID(i + 1), Name: n, Incarnation: 1, Votes: 1})
 	}
@@ -185,7 +186,7 @@ func (s *simulation) deliver(o controller.Send) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	for _, x := range out {
+	for _, x := range s.records[o.Node].store(out) {
 		switch x := x.(type) {
 		case worker.Cancel:
 			s.dying = append(s.dying, x)
@@ -247,7 +248,7 @@ func (s *simulation) finish(op submitted) {
 	s.log("%s of %s on %s: %s", op.order.Task, op.order.Rsc, op.node, rc)
 	result := worker.Result{Order: op.order, CallID: s.calls, Status: lrm.Done, RC: rc,
 		LastChange: s.now.Add(s.skew[op.node]).Unix(), Agent: s.agent}
-	for _, again := range s.workers[op.node].Result(result) {
+	for _, again := range s.records[op.node].store(s.workers[op.node].Result(result)) {
 		if x, ok := again.(worker.Submit); ok {
 			s.finish(submitted{op.node, x.Order})
 		}

@@ -130,6 +130,11 @@ func (d *Daemon) openExecutor() error {
 	resources, err := d.started.Load()
 	d.worker = worker.New(d.node, rand.Text(), runtime.NumCPU())
 	d.worker.Recall(resources)
+	if err != nil {
+		return err
+	}
+	arrivals, err := d.started.Arrivals().Load()
+	d.worker.RecallArrivals(arrivals)
 	return err
 }
 

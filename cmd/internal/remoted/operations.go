@@ -27,6 +27,10 @@ func (d *Daemon) perform(outputs []worker.Output) {
 			d.started.Keep(o.Started)
 		case worker.Forget:
 			d.started.Drop(o.Rsc)
+		case worker.RememberArrival:
+			d.started.Arrivals().Keep(o.Started)
+		case worker.ForgetArrival:
+			d.started.Arrivals().Drop(o.Rsc)
 		case worker.Submit:
 			wake(d.submitted)
 			if _, err := d.exec.Submit(o.Op()); err != nil {
