@@ -35,6 +35,7 @@ pass_gate() {
 	[ ! -e "$gate" ] || : >"$gate.reached"
 	while [ -e "$gate" ]; do sleep 0.2; done
 }
+fail_once() { ! rm "$dir/fail-${1:-$op}" 2>/dev/null; }
 hand_over() {
 	echo "$node $OCF_RESKEY_CRM_meta_migrate_target" >/run/lab/handover
 	while [ -e /run/lab/handover ]; do sleep 0.1; done
@@ -44,7 +45,7 @@ hand_over() {
 run_operation() {
 	case $type.$op in
 	app.start) start_process writer 82 && pass_gate && start_process listener 80 ;;
-	app.stop) stop_process listener && ! rm $dir/fail-stop 2>/dev/null && pass_gate && stop_process writer ;;
+	app.stop) stop_process listener && fail_once && pass_gate && stop_process writer ;;
 	app.monitor | app.probe) pass_gate && is_running listener || return 7 ;;
 	db.start) : >$dir/replica ;;
 	db.promote) start_process primary 81 && pass_gate && : >$dir/promoted ;;
@@ -59,8 +60,8 @@ run_operation() {
 	vm.release) stop_process vm ;;
 	vm.stop) stop_process vm && sleep 0.3 ;; # in which the guest loses power
 	vm.monitor | vm.probe) is_running vm || return 7 ;;
-	vm.migrate_to) pass_gate copy && hand_over && pass_gate ;;
-	vm.migrate_from) pass_gate && is_running vm ;;
+	vm.migrate_to) pass_gate copy && fail_once copy && hand_over && pass_gate && fail_once ;;
+	vm.migrate_from) pass_gate && fail_once && is_running vm ;;
 	storage.start) : >$dir/mounted ;;
 	storage.stop) pass_gate unmount && ! is_running vm && rm -f $dir/mounted ;;
 	storage.probe | vm.prepare) [ -e $dir/mounted ] || return 7 ;;

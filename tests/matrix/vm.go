@@ -108,6 +108,15 @@ func holdMigration(step string, pickNode func(*rig) *lab.Node) func(*rig) {
 	}
 }
 
+// failMigration is holdMigration, after which the operation fails.
+func failMigration(step string, pickNode func(*rig) *lab.Node) func(*rig) {
+	return func(r *rig) {
+		holdMigration(step, pickNode)(r)
+		r.mustRun(pickNode(r), ": >/run/matrix/fail-"+step)
+		r.withEvidence(func(e *judge.Evidence) { e.MigrationFails = true })
+	}
+}
+
 func pickSource(r *rig) *lab.Node { return r.owner }
 func pickTarget(r *rig) *lab.Node { return r.dc }
 

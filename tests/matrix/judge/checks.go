@@ -221,6 +221,9 @@ func checkContinuity(e Evidence) string {
 
 // findNeedlessBoot allows no planned change to reboot the virtual machine, because it can migrate.
 func findNeedlessBoot(e Evidence) string {
+	if e.MigrationFails {
+		return ""
+	}
 	for _, at := range e.VMBoots {
 		if at >= e.Injected && !slices.ContainsFunc(e.Harms, func(h NodeEvent) bool { return h.At <= at }) {
 			return fmt.Sprintf("the virtual machine was rebooted at %.1f s", at.Seconds())

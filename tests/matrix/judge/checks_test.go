@@ -77,6 +77,9 @@ func TestEvaluate_EachCheckFailsAlone(t *testing.T) {
 		{"answers only before the repair", Recovery, func(e *Evidence) { e.FaultsEnded = 41 * s }},
 		{"VM boots after a harm", none, func(e *Evidence) { e.VMBoots = []time.Duration{0, 30 * s} }},
 		{"VM boots unharmed", Continuity, func(e *Evidence) { e.Injected, e.VMBoots = 5*s, []time.Duration{6 * s} }},
+		{"VM boots after a failed migration", none, func(e *Evidence) {
+			e.Injected, e.VMBoots, e.MigrationFails = 5*s, []time.Duration{6 * s}, true
+		}},
 		{"no client", Recovery, func(e *Evidence) { e.Requests = nil }},
 		{"healthy in an outage", Truthful, sayHealthy(20 * s)},
 		{"healthy before the next monitor", none, sayHealthy(14 * s)},

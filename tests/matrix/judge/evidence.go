@@ -10,6 +10,8 @@ type Evidence struct {
 	Sightings []Sighting
 	// VMBoots are the times at which the virtual machine has started other than by a live migration.
 	VMBoots []time.Duration
+	// MigrationFails says that the test has made a live migration fail. That justifies a reboot, but no fence.
+	MigrationFails bool
 	// Acknowledged are the markers of the configuration changes whose command succeeded.
 	Acknowledged []string
 	// Announcements are the texts in which the cluster reports discarded changes.
