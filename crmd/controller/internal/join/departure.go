@@ -15,6 +15,10 @@ import (
 // markDeparted records in the status section how a node has left. It is idempotent.
 func (m *Machine) markDeparted(d api.Departed) {
 	m.restoreState(status.NodeOf(d.ID, d.Name), d.Incarnation)
+	// A member can join again while the order to shut down is on its way, which makes it expected as a member.
+	if d.How == api.DepartureLeft && m.members[d.Name].isLeaving() {
+		markLeaving(m.c.EditStatus(d.Name))
+	}
 	key, clean := status.NodeOf(d.ID, d.Name), m.c.LeftCleanly(d)
 	was := m.c.Status.Find(key).State()
 	delete(m.members, d.Name)
@@ -111,12 +115,21 @@ func classifyLoss(d api.Departed) api.EvidenceCode {
 	return ""
 }
 
+func (x *Member) isLeaving() bool {
+	return x != nil && x.leavingSession != "" && x.leavingSession == x.Session
+}
+
+func markLeaving(n *livestatus.Node) {
+	n.Update(livestatus.State{Expected: livestatus.Down, Join: livestatus.Down, Origin: "shutdown"})
+}
+
 // shutDown lets a member leave. From now on its absence is expected.
 func (m *Machine) shutDown(a *graph.Action) {
-	ready := m.members[a.Node].IsReady()
+	x := m.members[a.Node]
+	ready := x.IsReady()
 	if ready {
-		m.c.EditStatus(a.Node).Update(livestatus.State{Expected: livestatus.Down, Join: livestatus.Down,
-			Origin: "shutdown"})
+		x.leavingSession = x.Session
+		markLeaving(m.c.EditStatus(a.Node))
 		m.out.Notef("shutdown", a.Node, "%s has stopped its resources and is leaving", a.Node)
 		m.out.Add(effect.Send{Node: a.Node,
 			Order: api.Order{Kind: api.OrderShutdown, Key: m.c.TransitionKey(a).String()}})

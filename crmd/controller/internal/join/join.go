@@ -64,6 +64,7 @@ type Member struct {
 	suspect        bool           // it may have followed another DC, and has not answered since
 	isStalled      bool           // a Request has timed out since its last join
 	inherited      bool           // it was a member before this node became the DC, and has not answered since
+	leavingSession string         // the session that was told to shut down
 }
 
 // IsReady reports whether the member takes actions. Of any other it is unknown whether it runs what the status says.
