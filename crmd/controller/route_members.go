@@ -71,6 +71,7 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 	case join.Ended:
 		tell[incarnation.Input](m, m.incarnations, incarnation.Ended(o))
 	case join.LeftCleanly:
+		tell[ophistory.Input](m, m.histories, ophistory.Left(o))
 		tell[plan.Input](m, m.plans, plan.NodeLeft(o))
 	case join.FencedEarlier:
 		tell[fence.Input](m, m.fences, fence.Inherited(o))

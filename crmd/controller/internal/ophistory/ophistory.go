@@ -27,6 +27,8 @@ type (
 		Node   string
 		Answer *api.Enlisted
 	}
+	// Left is a clean shutdown of a member.
+	Left struct{ Node string }
 	// Update changes the history of one resource. Recorded follows, unless it is unreadable.
 	Update join.Update
 	// Cleanup deletes histories, so that the resources are probed again. Cleaned follows.
@@ -53,6 +55,7 @@ func (Refresh) input()     {}
 func (Clear) input()       {}
 func (Added) input()       {}
 func (Joined) input()      {}
+func (Left) input()        {}
 func (Update) input()      {}
 func (Cleanup) input()     {}
 func (ShowRemoved) input() {}
@@ -95,6 +98,8 @@ func (m *Machine) Step(_ time.Time, in Input) []effect.Output {
 		delete(m.unprobed, in.Node)
 	case Joined:
 		m.replaceHistory(in.Node, in.Answer)
+	case Left:
+		m.abandonProbes(in.Node)
 	case Update:
 		m.update(in)
 	case Cleanup:

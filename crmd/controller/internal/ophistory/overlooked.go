@@ -95,6 +95,20 @@ func (m *Machine) assumeRunning(node, id string, configured *catalogue) {
 	m.assumed = true
 }
 
+// abandonProbes counts the unprobed resources of a node that has shut down as running. A shutdown waits for the probes,
+// but a history can be lost after it was ordered. A connection has ended with its crmd.
+func (m *Machine) abandonProbes(node string) {
+	if u := m.unprobed[node]; u != nil {
+		configured := newCatalogue(m.c.Effective())
+		for _, id := range slices.Sorted(maps.Keys(u.resources)) {
+			if !m.c.StatusOf(node).Resource(id).IsActive() && !u.resources[id].IsConnection() {
+				m.assumeRunning(node, id, configured)
+			}
+		}
+	}
+	delete(m.unprobed, node)
+}
+
 // listProbed returns where a probe is planned or in flight.
 func (m *Machine) listProbed(g *graph.Graph) map[lrm.Place]bool {
 	probed := make(map[lrm.Place]bool)
