@@ -72,6 +72,7 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 		tell[incarnation.Input](m, m.incarnations, incarnation.Ended(o))
 	case join.LeftCleanly:
 		tell[ophistory.Input](m, m.histories, ophistory.Left(o))
+		tell[migration.Input](m, m.migrations, migration.Left(o))
 		tell[plan.Input](m, m.plans, plan.NodeLeft(o))
 	case join.FencedEarlier:
 		tell[fence.Input](m, m.fences, fence.Inherited(o))

@@ -1,6 +1,7 @@
 package controller_test
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -64,5 +65,23 @@ func TestCrossing_ResourceIsAddedAgainWhileItsNodeLeaves(t *testing.T) {
 		if c.run(time.Minute); c.active["app@"+node] && c.lost.Name == node {
 			c.t.Fatalf("%s has left with a managed resource, and was not fenced", node)
 		}
+	})
+}
+
+// The target is in maintenance when the migration fails, so nothing stops the machine there.
+func TestCrossing_TargetOfAFailedMigrationLeavesInMaintenance(t *testing.T) {
+	runCrossings(t, "vm", func(c *crossing) {
+		c.failNext, c.durations["migrate_to"] = "migrate_to", 10*time.Second
+		source := c.where("vm")[0]
+		c.inject("standby", "", source)
+		c.await("migrate_to")
+		for _, op := range c.nodes[source].queue.Pending() {
+			c.maintained = cmp.Or(op.Op.Meta["migrate_target"], c.maintained)
+		}
+		c.events = append(c.events, "node-maintenance")
+		c.reconfigure()
+		c.run(30 * time.Second)
+		c.inject("shutdown", "", c.maintained)
+		c.run(time.Minute)
 	})
 }

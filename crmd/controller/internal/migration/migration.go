@@ -55,6 +55,8 @@ type (
 	}
 	// Reconnected says that a member may have missed orders.
 	Reconnected struct{ Node string }
+	// Left is a clean shutdown of a member.
+	Left struct{ Node string }
 	// Fenced comes before the node's history is deleted.
 	Fenced struct{ Node string }
 )
@@ -69,6 +71,7 @@ func (Complete) input()     {}
 func (Reprobe) input()      {}
 func (Joined) input()       {}
 func (Reconnected) input()  {}
+func (Left) input()         {}
 func (Fenced) input()       {}
 
 // Machine is the DC's record of live migrations.
@@ -126,6 +129,8 @@ func (m *Machine) Step(_ time.Time, in Input) []effect.Output {
 				m.out.Replan("Node join: " + in.Node)
 			}
 		}
+	case Left:
+		m.assumeArrived(in.Node)
 	case Fenced:
 		m.findInterrupted(in.Node)
 	}

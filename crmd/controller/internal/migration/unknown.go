@@ -27,6 +27,18 @@ func (m *Machine) findInterrupted(node string) {
 	}
 }
 
+// assumeArrived counts the open migrations to a node that has shut down as running there. Only an unmanaged resource
+// is not stopped before that, and the scheduler ignores an offline target. A node without a record was fenced since.
+func (m *Machine) assumeArrived(node string) {
+	for _, resource := range slices.Sorted(maps.Keys(m.sent)) {
+		r := m.c.StatusOf(node).Resource(resource)
+		if m.sent[resource].Meta["migrate_target"] == node && r != nil && !r.IsActive() && !r.IsConnection() {
+			m.c.EditStatus(node).SetResource(r.AsStarted())
+			m.out.Notef("sent", resource, "%s may have migrated to %s: assuming that it is running", resource, node)
+		}
+	}
+}
+
 // findUndelivered records what has migrated to a node that never got its migrate_from, and so does not know.
 func (m *Machine) findUndelivered(node string, a *api.Enlisted) {
 	for resource, target := range a.Sent {
