@@ -45,7 +45,11 @@ func editPlanInput(doc *cibxml.Element, edit func(*lrm.PlanInput)) *cibxml.Eleme
 	status := doc.Child("status")
 	in := lrm.ParsePlanInput(status)
 	edit(&in)
-	return doc.WithChild(status, lrm.WithoutPlanInput(status).WithChild(nil, in.XML()))
+	edited := lrm.WithoutPlanInput(status)
+	if e := in.XML(); e != nil {
+		edited = edited.WithChild(nil, e)
+	}
+	return doc.WithChild(status, edited)
 }
 
 // isStuckWithoutQuorum reports whether no-quorum-policy demands a stop or a demotion that the plan never reaches.

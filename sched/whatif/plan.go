@@ -27,7 +27,7 @@ type Decision struct {
 // corrects the scheduler, which decides as Pacemaker's does and serves crm_simulate unchanged:
 //   - What needs a remote node is left out while a member's version does not know them.
 //   - A failure does not expire before its recovery, and the expiry of a failed stop retries it.
-//   - multiple-active=stop_unexpected spares only a healthy instance.
+//   - multiple-active=stop_unexpected spares only a healthy instance that need not restart.
 //   - A renamed resource does not start while it cannot be stopped under its old name.
 //   - A resource is restarted instead of live-migrated where the migration would start a second copy.
 //   - A promoted instance that is unmanaged, as on a node in maintenance, counts against promoted-max.
@@ -45,6 +45,10 @@ func Plan(in sched.Input, opt sched.Options) *Decision {
 		r = sched.Schedule(in, opt)
 	}
 	if ids := findWronglySpared(r); len(ids) > 0 {
+		in.Doc = overridden(in.Doc, ids, "multiple-active", "stop_start")
+		r = sched.Schedule(in, opt)
+	}
+	if ids := findSparedRestarts(in, r, opt); len(ids) > 0 {
 		in.Doc = overridden(in.Doc, ids, "multiple-active", "stop_start")
 		r = sched.Schedule(in, opt)
 	}
