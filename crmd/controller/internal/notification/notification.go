@@ -171,16 +171,17 @@ var outcomes = map[string]struct {
 // sendOwed sends the notifications whose operation is over, unless the plan does. It drops those of an operation that
 // has not happened once a plan has nothing to do for the resource.
 func (m *Machine) sendOwed(g *graph.Graph) {
+	posts, resources := indexPlan(g)
 	owed := m.owed
 	m.owed = make(map[string][]api.Order)
 	for _, node := range slices.Sorted(maps.Keys(owed)) {
 		for _, o := range owed[node] {
-			if isPlanned(g, node, o) {
+			if posts[postNotification{node, o.Rsc, o.Meta["notify_operation"]}] {
 				m.addOwed(node, o)
 				continue
 			}
 			isPerformed, isPending := m.checkOperation(o)
-			if isPending || !isPerformed && hasAction(g, o.Rsc) {
+			if isPending || !isPerformed && resources[o.Rsc] {
 				m.addOwed(node, o)
 			}
 			if !isPerformed || !m.members.Member(node).IsReady() {
@@ -198,19 +199,23 @@ func (m *Machine) sendOwed(g *graph.Graph) {
 	}
 }
 
-// isPlanned reports whether a plan has the post-notification that follows up a pre-notification.
-func isPlanned(g *graph.Graph, node string, pre api.Order) bool {
-	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool {
-		a := s.Action
-		return a.Task == graph.TaskNotify && a.Node == node && a.Resource != nil && a.Resource.ID == pre.Rsc &&
-			a.Meta("notify_type") == "post" && a.Meta("notify_operation") == pre.Meta["notify_operation"]
-	})
-}
+// postNotification names the one that an instance gets after an operation.
+type postNotification struct{ node, resource, operation string }
 
-func hasAction(g *graph.Graph, rsc string) bool {
-	return slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool {
-		return s.Action.Resource != nil && s.Action.Resource.ID == rsc
-	})
+// indexPlan returns the post-notifications of a plan, and the resources for which it has any action.
+func indexPlan(g *graph.Graph) (posts map[postNotification]bool, resources map[string]bool) {
+	posts, resources = make(map[postNotification]bool), make(map[string]bool)
+	for _, s := range g.Synapses {
+		a := s.Action
+		if a.Resource == nil {
+			continue
+		}
+		resources[a.Resource.ID] = true
+		if a.Task == graph.TaskNotify && a.Meta("notify_type") == "post" {
+			posts[postNotification{a.Node, a.Resource.ID, a.Meta("notify_operation")}] = true
+		}
+	}
+	return posts, resources
 }
 
 // checkOperation reports whether the announced operation is the last thing that has happened to its instances, or a
