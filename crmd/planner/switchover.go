@@ -15,6 +15,7 @@ import (
 // cloneSteps is what a plan does with the instances of a promotable clone.
 type cloneSteps struct {
 	demotes, promotes, isForced bool
+	moves                       bool  // an instance that could stay
 	starts                      []int // indexes of steps
 }
 
@@ -29,6 +30,8 @@ func findCloneSteps(r *sched.Result) map[string]cloneSteps {
 		switch a.Task {
 		case "start":
 			c.starts = append(c.starts, i)
+		case "stop":
+			c.moves = c.moves || !isForced(r, a) && r.Assignment.Location(a.Rsc, false) != a.Node
 		case "demote":
 			c.demotes, c.isForced = true, c.isForced || isForced(r, a)
 		case "promote":
@@ -49,7 +52,8 @@ func isPromotableInstance(x *model.Resource) bool {
 }
 
 // postponeSwitchovers returns a plan that starts instances and keeps their primaries, with the indexes of those starts.
-// It returns the given plan if that has no such switchover, or if a primary cannot stay.
+// It returns the given plan if that has no such switchover, or if a primary cannot stay. Nor does it postpone one
+// for an optional move: the next ban could move the instance back, forever.
 func postponeSwitchovers(in sched.Input, d *whatif.Decision) (_ *whatif.Decision, starts []int) {
 	postponed := make(map[string]bool)
 	for id, c := range findCloneSteps(d.Result) {
@@ -64,7 +68,7 @@ func postponeSwitchovers(in sched.Input, d *whatif.Decision) (_ *whatif.Decision
 	first := whatif.Plan(in, sched.Options{})
 	steps := findCloneSteps(first.Result)
 	for id := range postponed {
-		if steps[id].demotes || len(steps[id].starts) == 0 {
+		if steps[id].demotes || steps[id].moves || len(steps[id].starts) == 0 {
 			return d, nil
 		}
 		starts = append(starts, steps[id].starts...)
