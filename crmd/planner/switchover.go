@@ -15,7 +15,7 @@ import (
 // cloneSteps is what a plan does with the instances of a promotable clone.
 type cloneSteps struct {
 	demotes, promotes, isForced bool
-	moves                       bool  // an instance that could stay
+	moves                       bool  // an instance leaves its node although nothing forces it to
 	starts                      []int // indexes of steps
 }
 
@@ -52,8 +52,8 @@ func isPromotableInstance(x *model.Resource) bool {
 }
 
 // postponeSwitchovers returns a plan that starts instances and keeps their primaries, with the indexes of those starts.
-// It returns the given plan if that has no such switchover, or if a primary cannot stay. Nor does it postpone one
-// for an optional move: the next ban could move the instance back, forever.
+// It returns the given plan if that has no such switchover, or if a primary cannot stay. It also does if the interim
+// plan would move an instance, because the bans change the placement and successive plans could move it forever.
 func postponeSwitchovers(in sched.Input, d *whatif.Decision) (_ *whatif.Decision, starts []int) {
 	postponed := make(map[string]bool)
 	for id, c := range findCloneSteps(d.Result) {

@@ -27,8 +27,8 @@ func (m *Machine) findInterrupted(node string) {
 	}
 }
 
-// assumeArrived counts the open migrations to a node that has shut down as running there. Only an unmanaged resource
-// is not stopped before that, and the scheduler ignores an offline target. A node without a record was fenced since.
+// assumeArrived counts a resource as running on a migration target that has shut down without stopping it, as in
+// maintenance. The scheduler ignores an offline target. A target without a history of the resource was fenced since.
 func (m *Machine) assumeArrived(node string) {
 	for _, resource := range slices.Sorted(maps.Keys(m.sent)) {
 		r := m.c.StatusOf(node).Resource(resource)

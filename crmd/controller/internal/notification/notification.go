@@ -199,7 +199,7 @@ func (m *Machine) sendOwed(g *graph.Graph) {
 	}
 }
 
-// postNotification names the one that an instance gets after an operation.
+// postNotification identifies a post-notification by its recipient and its operation.
 type postNotification struct{ node, resource, operation string }
 
 // indexPlan returns the post-notifications of a plan, and the resources for which it has any action.
