@@ -70,7 +70,9 @@ func (m *Machine) routeMembers(o effect.Output) bool {
 		tell[ophistory.Input](m, m.histories, ophistory.Update(o))
 	case join.Ended:
 		tell[incarnation.Input](m, m.incarnations, incarnation.Ended(o))
-	case join.LeftCleanly:
+	case join.Leaving: // the status must be complete before the node leaves, because it may be the DC
+		tell[migration.Input](m, m.migrations, migration.Left(o))
+	case join.LeftCleanly: // a join since then has replaced the node's history
 		tell[ophistory.Input](m, m.histories, ophistory.Left(o))
 		tell[migration.Input](m, m.migrations, migration.Left(o))
 		tell[plan.Input](m, m.plans, plan.NodeLeft(o))

@@ -54,6 +54,7 @@ func TestCrossing_ResourceIsAddedAgainWhileItsNodeLeaves(t *testing.T) {
 		node := c.maintainOwner()
 		c.inject("remove", "", "")
 		c.inject("restart", "", node)
+		c.inject("takeover", "", c.pick(node, c.dc)) // the next DC knows only what the status says
 		c.run(time.Minute)
 		release := c.holdShutdown(node)
 		c.maintained, c.mayFence[node] = "", true
@@ -73,6 +74,8 @@ func TestCrossing_TargetOfAFailedMigrationLeavesInMaintenance(t *testing.T) {
 	runCrossings(t, "vm", func(c *crossing) {
 		c.failNext, c.durations["migrate_to"] = "migrate_to", 10*time.Second
 		source := c.where("vm")[0]
+		c.inject("takeover", "", c.pick("n1", "n3", "n3")) // the target may be the DC
+		c.run(time.Minute)
 		c.inject("standby", "", source)
 		c.await("migrate_to")
 		for _, op := range c.nodes[source].queue.Pending() {

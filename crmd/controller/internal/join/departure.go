@@ -131,7 +131,7 @@ func (m *Machine) shutDown(a *graph.Action) {
 		x.leavingSession = x.Session
 		markLeaving(m.c.EditStatus(a.Node))
 		m.out.Notef("shutdown", a.Node, "%s has stopped its resources and is leaving", a.Node)
-		m.out.Add(effect.Send{Node: a.Node,
+		m.out.Add(Leaving{a.Node}, effect.Send{Node: a.Node,
 			Order: api.Order{Kind: api.OrderShutdown, Key: m.c.TransitionKey(a).String()}})
 	}
 	m.out.Add(effect.Done{Action: a.ID, OK: ready})

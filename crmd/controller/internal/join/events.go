@@ -94,6 +94,8 @@ type (
 		Node        string
 		Incarnation api.Incarnation
 	}
+	// Leaving says that a member has been told to shut down. It carries out no further action.
+	Leaving struct{ Node string }
 	// LeftCleanly says that the status has just recorded such a shutdown.
 	LeftCleanly struct{ Node string }
 	// FencedEarlier says that a lost node was fenced while nobody led, or before this node did.
@@ -133,6 +135,7 @@ func (Rejected) Effect()      {}
 func (Accepted) Effect()      {}
 func (Update) Effect()        {}
 func (Ended) Effect()         {}
+func (Leaving) Effect()       {}
 func (LeftCleanly) Effect()   {}
 func (FencedEarlier) Effect() {}
 func (Settled) Effect()       {}

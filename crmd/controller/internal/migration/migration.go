@@ -55,7 +55,7 @@ type (
 	}
 	// Reconnected says that a member may have missed orders.
 	Reconnected struct{ Node string }
-	// Left is a clean shutdown of a member.
+	// Left is a clean shutdown of a member, both when it is ordered and when it is over.
 	Left struct{ Node string }
 	// Fenced comes before the node's history is deleted.
 	Fenced struct{ Node string }

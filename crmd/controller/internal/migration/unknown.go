@@ -27,7 +27,7 @@ func (m *Machine) findInterrupted(node string) {
 	}
 }
 
-// assumeArrived counts a resource as running on a migration target that has shut down without stopping it, as in
+// assumeArrived counts a resource as running on a migration target that shuts down without stopping it, as in
 // maintenance. The scheduler ignores an offline target. A target without a history of the resource was fenced since.
 func (m *Machine) assumeArrived(node string) {
 	for _, resource := range slices.Sorted(maps.Keys(m.sent)) {

@@ -64,7 +64,7 @@ func isReload(a *inflight.Action) bool { return lrm.Reloads(a.Task) }
 // probed, so its history is the only record of what it may still be running, and of a shutdown lock. Naming the node
 // releases the lock.
 func (m *Machine) mustRetain(n *livestatus.Node, r *livestatus.Resource, req api.CleanupRequest) bool {
-	if m.members.Member(n.Key().Name) != nil && n.State().Expected != livestatus.Down {
+	if m.canProbe(n.Key().Name) {
 		return false
 	}
 	return r.IsLocked() && req.Node == "" || r.IsActive() && !n.IsRemote() && m.c.IsFencingEnabled()

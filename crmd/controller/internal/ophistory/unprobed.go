@@ -46,6 +46,11 @@ func (m *Machine) markProbed(node string, r *livestatus.Resource) {
 // IsProbe reports whether an action is a monitor that does not recur.
 func IsProbe(a *graph.Action) bool { return a.Resource != nil && transition.Class(a) == "probe" }
 
+// canProbe reports whether a node is a member that has not been told to shut down.
+func (m *Machine) canProbe(node string) bool {
+	return m.members.Member(node) != nil && m.c.StatusOf(node).State().Expected != livestatus.Down
+}
+
 func (m *Machine) showRemoved() {
 	var configured *catalogue
 	for _, node := range slices.Sorted(maps.Keys(m.unprobed)) {
@@ -58,7 +63,7 @@ func (m *Machine) showRemoved() {
 				configured = newCatalogue(m.c.Effective())
 			}
 			switch shown := m.c.StatusOf(node).Resource(id); {
-			case shown == u.resources[id] && configured.has(id): // it was added again, and can be probed
+			case shown == u.resources[id] && configured.has(id) && m.canProbe(node): // it was added again
 				m.c.EditStatus(node).DeleteResource(id)
 			case shown == nil && !configured.has(id):
 				m.c.EditStatus(node).SetResource(u.resources[id])
