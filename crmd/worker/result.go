@@ -16,6 +16,10 @@ func (w *Worker) result(r Result) history.Result {
 	if err != nil {
 		key = lrm.Key{Action: r.CallID, Transition: -1, UUID: lrm.NoUUID}
 	}
+	// A promotion applies no new parameter, so its digest must not hide a restart or a reload that is still due.
+	if l := w.runs[o.Rsc]; o.Task == "promote" && l != nil && !l.over && l.sameAgent(o) {
+		o.Params = l.Params
+	}
 	params := make(map[string]string, len(o.Params)+len(o.Meta))
 	for n, v := range o.Params {
 		params[n] = v

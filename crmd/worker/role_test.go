@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -45,5 +46,24 @@ func TestFailedProbe_KeepsTheLastKnownRole(t *testing.T) {
 				t.Errorf("after %q and a probe with status %v: promoted is %t", steps, status, got)
 			}
 		}
+	}
+}
+
+// The scheduler compares the digest of the last record with the configuration, to find what it has to restart.
+func TestPromotion_KeepsTheDigestOfTheStart(t *testing.T) {
+	w := enlisted(t)
+	var digests []string
+	for i, task := range []string{"start", "promote"} {
+		o := op(i+1, task, 0)
+		o.Params = map[string]string{"port": strconv.Itoa(5432 + i)}
+		submitted := give(t, w, o)[0].(Submit).Order
+		if submitted.Params["port"] != o.Params["port"] {
+			t.Errorf("the %s got %v, want the configured parameters", task, submitted.Params)
+		}
+		w.Result(Result{Order: submitted, CallID: i + 1, Status: lrm.Done})
+		digests = append(digests, lrm.ParseOp(w.hist.Element("d1").Find("lrm_rsc_op", "d1_last_0")).Digest)
+	}
+	if digests[0] == "" || digests[1] != digests[0] {
+		t.Errorf("the start and the promotion have the digests %q", digests)
 	}
 }
