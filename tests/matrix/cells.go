@@ -38,6 +38,7 @@ var sample = []string{
 	"watchdog/healthy/maintenance-stop-other",
 	"two/fence-broken/partition-15s-other",
 	"guest/vm-copying/restart-crmd-other",
+	"vm/vm-sent-fails/restart-stack-target-in-maintenance",
 }
 
 // peerSampleSize is the size of the standard selection on Pacemaker.
@@ -54,6 +55,8 @@ func (c cell) isApplicable(peer bool) bool {
 		return false
 	case (c.state.vm || c.event.has(needsVM)) && !c.cluster.vm,
 		c.cluster.vm && (!c.state.vm && c.state.name != "healthy" || !slices.Contains(vmFamilies, c.event.family)):
+		return false
+	case c.cluster.remote && c.event.variant == "-target-in-maintenance": // a guest's connection cannot follow it there
 		return false
 	case c.state.volume && c.event.has(snapshots): // the restore would replace the broken disk
 		return false

@@ -185,6 +185,7 @@ var events = append(expandTargets([]event{
 	{"database", "-restart", restartDatabase, needsDatabase},
 	{"database", "-reinit", reinitReplica, needsDatabase | needsPair},
 	{"standby", "-revoked", revokeStandby, needsVM},
+	{"restart-stack", "-target-in-maintenance", restartTargetInMaintenance, needsVM | holdfastOnly},
 	{"container", "-crash-all", crashAllContainers, needsBundle},
 	{"cleanup", "", cleanUpFailure, 0},
 	{"remove", "", removeOwner, holdfastOnly},

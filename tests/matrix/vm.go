@@ -130,3 +130,16 @@ func revokeStandby(r *rig, _ *lab.Node) {
 	r.sleep(short)
 	r.must(os.Remove(gate))
 }
+
+// restartTargetInMaintenance puts the DC, which is the target of any migration, into maintenance. When the migration is
+// over, the DC stops its daemons for a while, and leaves running what has arrived.
+func restartTargetInMaintenance(r *rig, n *lab.Node) {
+	setMaintenance := "crm_attribute -n maintenance -N " + n.Name + " -v "
+	r.mustRun(n, setMaintenance+"true")
+	r.atRecovery(setMaintenance + "false")
+	r.await("no operation is held", func() bool { return !slices.ContainsFunc(r.gates, fileExists) })
+	r.sleep(short)
+	r.stopStack(n)
+	r.sleep(long)
+	r.mustRun(n, r.stack.start)
+}
