@@ -53,7 +53,7 @@ func isPromotableInstance(x *model.Resource) bool {
 
 // postponeSwitchovers returns a plan that starts instances and keeps their primaries, with the indexes of those starts.
 // It returns the given plan if that has no such switchover, or if a primary cannot stay. It also does if the interim
-// plan would move an instance, because the bans change the placement and successive plans could move it forever.
+// plan would move an instance: the scheduler's placement can oscillate, and each postponement asks for another plan.
 func postponeSwitchovers(in sched.Input, d *whatif.Decision) (_ *whatif.Decision, starts []int) {
 	postponed := make(map[string]bool)
 	for id, c := range findCloneSteps(d.Result) {
