@@ -130,6 +130,22 @@ func TestEnd_NobodyWaitsAnyMore(t *testing.T) {
 	})
 }
 
+func TestEnd_DropsQueuedAndLaterCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := New(8, errOver)
+		executed, flushed := 0, 0
+		q.Enqueue(func(time.Time) { executed++; q.End() })
+		q.Enqueue(func(time.Time) { t.Error("a queued call was executed after End") })
+		go q.Run(t.Context(), Owner{After: func() { flushed = executed }})
+		synctest.Wait()
+		if flushed != 1 {
+			t.Errorf("After saw %d calls, want the one that was executed before End", flushed)
+		}
+		q.Enqueue(func(time.Time) { t.Error("a call that was enqueued after End was executed") })
+		synctest.Wait()
+	})
+}
+
 func TestEnqueue_LosesNothingBeyondTheBound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := New(2, errOver)

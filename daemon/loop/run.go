@@ -29,7 +29,7 @@ func (q *Queue) Run(ctx context.Context, o Owner) {
 	for {
 		select {
 		case f := <-q.calls:
-			o.do(f)
+			q.execute(o, f)
 			q.drain(o)
 		case <-timer.C:
 			o.do(o.Wake)
@@ -46,7 +46,16 @@ func (q *Queue) Run(ctx context.Context, o Owner) {
 // drain executes what has piled up, but not what comes meanwhile, so that the deadline is kept.
 func (q *Queue) drain(o Owner) {
 	for range len(q.calls) {
-		o.do(<-q.calls)
+		q.execute(o, <-q.calls)
+	}
+}
+
+// execute runs a queued call, or drops it after End. Run's select does not prefer the end to a call that is ready.
+func (q *Queue) execute(o Owner, f Call) {
+	select {
+	case <-q.ended:
+	default:
+		o.do(f)
 	}
 }
 
