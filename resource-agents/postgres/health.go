@@ -111,7 +111,7 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 	}
 	errs = append(errs, x.programs().writeServiceFile(reconnect))
 	if f.primary {
-		h.Alarms = append(h.Alarms, x.quorum().checkKinds(ctx)...)
+		h.Alarms = slices.Concat(h.Alarms, x.quorum().checkKinds(ctx), x.checkLoginDatabase(ctx))
 		errs = append(errs, x.inspector().inspectCommits(ctx, f, &h),
 			x.slots().holdBackLogicalSlots(ctx, c.record.Rule, h.Slots))
 	} else {

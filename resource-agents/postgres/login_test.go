@@ -101,6 +101,79 @@ func TestRefusedLocalLogin_DoesNotPreventAFailover(t *testing.T) {
 	}
 }
 
+// These statements reach every replica through the WAL, and only a primary can undo them.
+func TestClosedDatabase_DoesNotPreventAFailover(t *testing.T) {
+	for name, tc := range map[string]struct {
+		close, reopen string
+		needsPassword bool
+	}{
+		"dropped": {close: "drop database postgres with (force)", reopen: "create database postgres"},
+		"no connections": {close: "alter database postgres allow_connections false",
+			reopen: "alter database postgres allow_connections true"},
+		"renamed, with a password": {close: "alter database postgres rename to old",
+			reopen: "alter database old rename to postgres", needsPassword: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, "", nodeA, nodeB, nodeC)
+			if tc.needsPassword {
+				c.requireLocalPassword()
+			}
+			askShop := func(node, statement string) string {
+				return c.run("psql", "-XAtqw", "-h", node, "-p", c.port, "-U", "postgres", "-c", statement, "shop")
+			}
+			c.ask(nodeA, "create database shop")
+			askShop(nodeA, "create table orders as select 1")
+			askShop(nodeA, tc.close)
+			c.powerOff(nodeA) // before any monitor
+			c.promote(nodeB)
+			c.awaitMembers(nodeB, nodeC)
+			if got := askShop(nodeB, "insert into orders values (2); select count(*) from orders"); got != "2" {
+				t.Errorf("the new primary has %s orders, want 2", got)
+			}
+			wantText(t, "the primary", c.must(nodeB, "monitor"), "cannot log in to the database postgres")
+
+			c.powerOn(nodeA)
+			c.must(nodeA, "monitor")
+			askShop(nodeB, tc.reopen)
+			c.awaitMembers(nodeA, nodeB, nodeC)
+			c.await("the alarm ends", func() bool { return c.must(nodeB, "monitor") == "" })
+		})
+	}
+}
+
+// PostgreSQL reports a database whose files are missing with the same code as a dropped one.
+func TestDamagedDatabase_IsNotTakenForADroppedOne(t *testing.T) {
+	for _, needsPassword := range []bool{false, true} {
+		t.Run(fmt.Sprint("password=", needsPassword), func(t *testing.T) {
+			c := newCluster(t, "", nodeA, nodeB)
+			if needsPassword {
+				c.requireLocalPassword()
+			}
+			dir := c.data(nodeB) + "/base/" + c.ask(nodeA, "select oid from pg_database where datname = 'postgres'")
+			c.awaitAnswer(nodeB, "select count(*) from t", "0")
+			c.run("mv", dir, dir+".lost")
+			wantText(t, "the replica", c.must(nodeB, "monitor"), `database "postgres" does not exist`)
+			if got := c.health(nodeB).Login; got != arbitration.LoginRefused {
+				t.Errorf("the replica reports the login as %q, want it refused", got)
+			}
+		})
+	}
+}
+
+// requireLocalPassword makes the agent use psql on the unix socket.
+func (c *testCluster) requireLocalPassword() {
+	c.t.Helper()
+	c.ask(nodeA, "alter role postgres password 'secret'")
+	c.run("sh", "-ec", "umask 77; echo '*:*:*:postgres:secret' >"+c.other+".pgpass; echo PGPASSFILE="+c.other+
+		".pgpass >"+c.other+".env")
+	c.params["environment_file"] = c.other + ".env"
+	for _, node := range c.nodes {
+		c.awaitAnswer(node, "select rolpassword is not null from pg_authid where rolname = 'postgres'", "t")
+		c.run("sed", "-i", "1i local all all md5", c.data(node)+"/pg_hba.conf")
+		c.alterSystem(node, "work_mem", "5MB") // waits for the reload
+	}
+}
+
 // The node's name may lead to another server, which must not get this node's promotion or settings.
 func TestRefusedLocalLogin_QueriesNoOtherServer(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)

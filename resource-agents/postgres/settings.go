@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -63,15 +64,17 @@ func (x postgreSQL) psql(ctx context.Context, statements []string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	args := []string{"-XAtq", "-v", "ON_ERROR_STOP=1", "-d", "postgres", "-h", dir, "-p", port}
-	for _, s := range statements {
-		args = append(args, "-c", s)
-	}
-	out, err := x.programs().run(ctx, "psql", args...)
-	if err != nil && ctx.Err() == nil && x.accepts(ctx) { // psql does not tell the error code
-		err = fmt.Errorf("%w: %w", errPsqlRefused, err)
-	}
-	return out, err
+	return tryLoginDatabases(func(database string, checks ...string) (string, error) {
+		args := []string{"-XAtq", "-v", "ON_ERROR_STOP=1", "-d", database, "-h", dir, "-p", port}
+		for _, s := range slices.Concat(checks, statements) {
+			args = append(args, "-c", s)
+		}
+		out, err := x.programs().run(ctx, "psql", args...)
+		if err != nil && ctx.Err() == nil && x.accepts(ctx) { // psql does not tell the error code
+			err = fmt.Errorf("%w: %w", errPsqlRefused, err)
+		}
+		return out, err
+	})
 }
 
 // clientSettings override, for the agent's connections, what administrators set for their clients. A replica refuses

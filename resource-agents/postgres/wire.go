@@ -57,13 +57,14 @@ func dial(ctx context.Context, path string, who *syscall.Credential) (c net.Conn
 	return c, err
 }
 
-// login opens a connection to the database postgres on the server that has its socket in a directory.
-func login(ctx context.Context, dir, port, user string, who *syscall.Credential, settings map[string]string) (*pgconn.PgConn, error) {
+// login opens a connection to the server that has its socket in a directory.
+func login(ctx context.Context, dir, port, user string, who *syscall.Credential, settings map[string]string,
+) (*pgconn.PgConn, error) {
 	c, err := pgconn.ParseConfig("sslmode=disable")
 	if err != nil {
 		return nil, err
 	}
-	c.Host, c.User, c.Password, c.Database, c.Fallbacks = dir, user, "", "postgres", nil
+	c.Host, c.User, c.Password, c.Fallbacks = dir, user, "", nil
 	c.RuntimeParams = maps.Clone(settings)
 	c.RuntimeParams["application_name"] = "holdfast"
 	c.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -71,7 +72,20 @@ func login(ctx context.Context, dir, port, user string, who *syscall.Credential,
 	}
 	ctx, cancel := context.WithTimeout(ctx, connecting)
 	defer cancel()
-	conn, err := pgconn.ConnectConfig(ctx, c)
+	conn, err := tryLoginDatabases(func(database string, checks ...string) (*pgconn.PgConn, error) {
+		c.Database = database
+		conn, err := pgconn.ConnectConfig(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		for _, check := range checks {
+			if _, err := query(ctx, conn, check); err != nil {
+				hangUp(conn)
+				return nil, err
+			}
+		}
+		return conn, nil
+	})
 	if refusal(err) == invalidPassword {
 		return nil, errPassword
 	}
