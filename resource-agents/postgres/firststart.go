@@ -13,9 +13,10 @@ import (
 // Before the first promotion nothing says which database is the right one, and packages create one on every node.
 // Positions of different databases do not compare. If only one of them has ever been used, it is chosen.
 
-// isUnused reports whether the database has no objects besides those of initdb, which have OIDs below 16384.
+// isUnused reports whether the database has no objects besides those of initdb, which have OIDs below 16384. A login
+// to template1 cannot tell.
 func (x inspector) isUnused(ctx context.Context) bool {
-	out, err := x.pg().sql(ctx, `select exists(select from pg_database where oid >= 16384)
+	out, err := x.pg().sql(ctx, `select exists(select from pg_database where oid >= 16384) or `+postgresClosedSQL+`
  or exists(select from pg_class where oid >= 16384) or exists(select from pg_authid where oid >= 16384)`)
 	return err == nil && out == "f"
 }

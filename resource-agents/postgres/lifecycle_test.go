@@ -166,3 +166,18 @@ func TestLastFatal_SkipsRefusedClients(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// The agent's login to template1 does not show the tables of the renamed database.
+func TestFirstStart_RenamedDatabaseCountsAsUsed(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	sockets := c.startByHand(c.data(nodeA), "")
+	c.ask(sockets, "create table orders ()")
+	c.run("psql", "-Xqw", "-h", sockets, "-p", c.port, "-U", "postgres", "-c", "alter database postgres rename to shop",
+		"template1")
+	c.stop(c.data(nodeA))
+	c.must(nodeA, "start")
+	c.must(nodeA, "monitor")
+	if h := c.health(nodeA); h.Login != "" || h.System == "" || h.Unused {
+		t.Errorf("got %+v, want the report of a used database", h)
+	}
+}
