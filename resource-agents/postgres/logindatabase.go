@@ -16,14 +16,14 @@ const postgresClosedSQL = `not exists(select from pg_database
 // fallbackCheck fails if the refusal has another cause, such as missing files, which must rule out a promotion.
 const fallbackCheck = "set search_path = pg_catalog; select where 0 = 1 / (" + postgresClosedSQL + ")::int"
 
-// tryLoginDatabases repeats a refused login with template1. The login has to run the checks first. If that is refused
-// too, the first error counts.
+// tryLoginDatabases repeats a refused login with template1. The login has to run the checks first. If that fails, the
+// first error counts, because it shows a working server. Only a lack of connections is passed on, so that one is freed.
 func tryLoginDatabases[T any](login func(database string, checks ...string) (T, error)) (T, error) {
 	result, err := login("postgres")
 	if classifyRefusal(err) != arbitration.LoginRefused {
 		return result, err
 	}
-	if result, err := login("template1", fallbackCheck); classifyRefusal(err) != arbitration.LoginRefused {
+	if result, err := login("template1", fallbackCheck); err == nil || refusal(err) == tooManyClients {
 		return result, err
 	}
 	return result, err

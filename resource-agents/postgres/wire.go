@@ -72,10 +72,12 @@ func login(ctx context.Context, dir, port, user string, who *syscall.Credential,
 	}
 	ctx, cancel := context.WithTimeout(ctx, connecting)
 	defer cancel()
-	conn, err := tryLoginDatabases(func(database string, checks ...string) (*pgconn.PgConn, error) {
+	return tryLoginDatabases(func(database string, checks ...string) (*pgconn.PgConn, error) {
 		c.Database = database
 		conn, err := pgconn.ConnectConfig(ctx, c)
-		if err != nil {
+		if refusal(err) == invalidPassword {
+			return nil, errPassword
+		} else if err != nil {
 			return nil, err
 		}
 		for _, check := range checks {
@@ -86,10 +88,6 @@ func login(ctx context.Context, dir, port, user string, who *syscall.Credential,
 		}
 		return conn, nil
 	})
-	if refusal(err) == invalidPassword {
-		return nil, errPassword
-	}
-	return conn, err
 }
 
 // query runs one statement. It returns its rows as psql writes them, with | between the columns. NULL is empty.
