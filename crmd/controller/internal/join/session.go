@@ -71,6 +71,9 @@ func (m *Machine) takeAnswer(in Answered) {
 
 func (m *Machine) markJoined(now time.Time, in Joined) {
 	x, a := m.Member(in.Node), in.Answer
+	if !x.HasJoined && m.c.StatusOf(in.Node).State().IsLeaving() { // an earlier DC has told it to shut down
+		x.leavingSession = a.Session
+	}
 	x.phase, x.since, x.Problem, x.suspect, x.inherited, x.isStalled = ready, now, "", false, false, false
 	x.HasJoined, x.JoinedAt, x.Session, x.sequence = true, now, a.Session, a.Seq
 	x.Mode, x.Cores, x.Jobs = throttle.ParseMode(a.Mode), a.Cores, a.Jobs

@@ -51,6 +51,9 @@ func Stopped(origin string) State { return State{Absent, Offline, Down, Down, or
 // IsStopped reports whether the node was fenced or has shut down cleanly, and has not been seen since.
 func (s State) IsStopped() bool { return s.Presence == Absent && s.Expected == Down }
 
+// IsLeaving reports whether the node has been told to shut down, and has neither left nor joined a DC since.
+func (s State) IsLeaving() bool { return s.Controller == Online && s.Expected == Down }
+
 // Node is the state, the transient attributes and the operation history of one node.
 type Node struct {
 	section *Section
