@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"os"
 )
@@ -30,6 +31,9 @@ const (
 	stateInProduction    = 6
 )
 
+// The fields of pg_control take at least the first size, and fit into one disk sector.
+const minControlSize, maxControlSize = 224, 512
+
 // gaussControlVersion marks the pg_control of openGauss. It has the same states, at other offsets.
 const gaussControlVersion = 923
 
@@ -53,7 +57,7 @@ func (x dataDir) control() (controlFile, error) {
 }
 
 func parseControl(raw []byte) (controlFile, error) {
-	if len(raw) < 224 {
+	if len(raw) < minControlSize {
 		return controlFile{}, errControlFormat
 	}
 	order := binary.NativeEndian
@@ -76,6 +80,18 @@ func parseControl(raw []byte) (controlFile, error) {
 		c.timeline, c.position = max(c.timeline, uint64(order.Uint32(recovery[8:]))), minimum
 	}
 	return c, nil
+}
+
+// isControlIntact reports whether pg_control ends with its checksum, whose offset depends on the version.
+func (x dataDir) isControlIntact() bool {
+	raw, _ := os.ReadFile(x.file("global/pg_control"))
+	table := crc32.MakeTable(crc32.Castagnoli)
+	for end := minControlSize; end+4 <= min(len(raw), maxControlSize); end += 4 {
+		if crc32.Checksum(raw[:end], table) == binary.NativeEndian.Uint32(raw[end:]) {
+			return true
+		}
+	}
+	return false
 }
 
 // wasPrimary reports whether the server last ran as a primary.

@@ -22,13 +22,14 @@ func (x postgreSQL) forsaken(ctx context.Context, f facts, primary string) bool 
 	if err != nil {
 		return false
 	}
+	term := x.wal().newestTerm(false)
 	out, err := x.programs().remote(ctx, primary, "dbname=postgres",
-		x.wal().lackingSQL(parseForks(source.historyFile), source.timeline, x.wal().newestTerm(false), f.position))
-	// the role may not list WAL files
-	if err != nil && strings.Contains(x.process().recentFatal(), "has already been removed") {
-		out, err = "t", nil
+		x.wal().lackingSQL(parseForks(source.historyFile), source.timeline, term, f.position))
+	isRemoved := out == "t"
+	if err != nil { // the role may not list WAL files
+		isRemoved = x.wal().listWAL().isRemovedFrom(ctx, source, term, f.position)
 	}
-	if err != nil || out != "t" {
+	if !isRemoved {
 		return false
 	}
 	command := x.restorer().restoreCommand(ctx)

@@ -101,7 +101,7 @@ func (x managedConfig) installSettings(ctx context.Context) (changed bool, err e
 // checkConfig returns the error with which the server would refuse its configuration files and these arguments.
 func (x managedConfig) checkConfig(ctx context.Context, args ...string) error {
 	cmd, err := x.programs().command(ctx, "postgres",
-		slices.Concat([]string{"-C", "port"}, x.programs().serverArgs(), args)...)
+		slices.Concat([]string{"-C", "port", "-c", "lc_messages=C"}, x.programs().serverArgs(), args)...)
 	if err != nil {
 		return err
 	}

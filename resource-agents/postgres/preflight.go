@@ -69,10 +69,7 @@ func (x baseBackup) checkCopy(ctx context.Context, from string, away []string) e
 	if found := majorVersion.FindStringSubmatch(own); found != nil && found[1] != major {
 		return fmt.Errorf("%s runs PostgreSQL %s, and this node would use %s; set bindir", from, major, found[1])
 	}
-	// A file that root has left in the data directory fails every base backup. Not every role may look for one.
-	_, err = x.programs().remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
- from pg_ls_dir('.') f where not (pg_stat_file(f, true)).isdir`)
-	if err != nil && strings.Contains(err.Error(), "could not open") {
+	if err := x.checkSourceFiles(ctx, from); err != nil {
 		return err
 	}
 	var errs []error
@@ -89,6 +86,21 @@ func (x baseBackup) checkCopy(ctx context.Context, from string, away []string) e
 		}))
 	}
 	return errors.Join(errs...)
+}
+
+// checkSourceFiles finds a file that root has left in a server's data directory, which fails every base backup. Not
+// every role may look for one.
+func (x baseBackup) checkSourceFiles(ctx context.Context, from string) error {
+	mayRead, err := x.programs().remote(ctx, from, "dbname=postgres", `select
+ has_function_privilege('pg_ls_dir(text, boolean, boolean)', 'execute')
+ and has_function_privilege('pg_stat_file(text, boolean)', 'execute')
+ and has_function_privilege('pg_read_binary_file(text, bigint, bigint, boolean)', 'execute')`)
+	if err != nil || mayRead != "t" {
+		return err
+	}
+	_, err = x.programs().remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
+ from pg_ls_dir('.', false, false) f where not (pg_stat_file(f, true)).isdir`)
+	return err
 }
 
 // checkWritable returns an error if the server's user can neither write to a directory nor create it.

@@ -92,9 +92,23 @@ func (w walDirectory) readRemoteSample(ctx context.Context, s remoteServer, time
 		"select encode(pg_read_binary_file('pg_wal/%s', %d, %d, true), 'hex')", name, start%w.segmentSize, sampleSize))
 	data, _ := hex.DecodeString(out)
 	if err != nil { // replication must not depend on the privilege for that function
-		data, err = w.streamSample(ctx, s, name, start)
+		if data, err = w.streamSample(ctx, s, name, start); isSegmentRemoved(err, name) {
+			err = nil
+		}
 	}
 	return w.parseSample(start, data), err
+}
+
+// isRemovedFrom reports whether a server refuses to stream the WAL that a replica needs next.
+func (w walDirectory) isRemovedFrom(ctx context.Context, source remoteWAL, term, position uint64) bool {
+	for _, f := range source.history() {
+		if f.timeline >= term && f.at > position {
+			name := w.segmentName(f.timeline, position)
+			_, err := w.streamSample(ctx, source.remoteServer, name, position)
+			return isSegmentRemoved(err, name[8:]) // the last segment of a timeline is sent from the next one's file
+		}
+	}
+	return false
 }
 
 // streamSample needs only the privileges of a WAL receiver, but transfers the segment from its beginning.
@@ -121,7 +135,7 @@ func (w walDirectory) streamSample(ctx context.Context, s remoteServer, name str
 	}
 	_, err = s.run(ctx, "pg_receivewal", "-nw", "--no-sync", "-d", s.formatConninfo(""),
 		"-D", filepath.Join(data.Name(), dir), "--endpos", formatLSN(end-1))
-	if err != nil && !isSegmentRemoved(err, name) {
+	if err != nil {
 		return nil, err
 	}
 	return io.ReadAll(io.NewSectionReader(segment, int64(start%w.segmentSize), int64(end-start)))
@@ -129,6 +143,9 @@ func (w walDirectory) streamSample(ctx context.Context, s remoteServer, name str
 
 // isSegmentRemoved reads the output of pg_receivewal, in which the server's part can have any language.
 func isSegmentRemoved(err error, name string) bool {
+	if err == nil {
+		return false
+	}
 	_, fromServer, _ := strings.Cut(err.Error(), "unexpected termination of replication stream")
 	return strings.Contains(fromServer, name)
 }

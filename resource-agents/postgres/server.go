@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -93,6 +92,7 @@ func (x process) launch(ctx context.Context, args []string) error {
 		if err := os.Remove(x.file("postmaster.pid")); err != nil && !os.IsNotExist(err) {
 			return err
 		}
+		removeIfExists(x.file(collectorLogList)) // it would name the log of an earlier start
 	}
 	if err := cmd.Start(); err != nil {
 		return err
@@ -105,9 +105,8 @@ func (x process) launch(ctx context.Context, args []string) error {
 		select {
 		case err := <-ended:
 			messages, file := x.readStartLog(log.Name(), offset)
-			cause := cmp.Or(lastFatal(messages), last(messages))
-			err = ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), cause, file, err)
-			if !x.isOpenGauss() && hasFailedBeforeRecovery(messages) {
+			err = ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), findStartFailure(messages), file, err)
+			if !x.isOpenGauss() && x.dir().hasFailedBeforeRecovery(messages) {
 				return ocf.MarkRetryable(err)
 			}
 			return err

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"path/filepath"
@@ -32,9 +33,12 @@ func fileSize(path string) int64 {
 	return info.Size()
 }
 
+// collectorLogList is the file in which logging_collector names its logs.
+const collectorLogList = "current_logfiles"
+
 // collectorLog is the file to which logging_collector writes, "" without one.
 func (x process) collectorLog() string {
-	raw, _ := os.ReadFile(x.file("current_logfiles"))
+	raw, _ := os.ReadFile(x.file(collectorLogList))
 	first, _, _ := strings.Cut(string(raw), "\n")
 	_, path, _ := strings.Cut(first, " ")
 	if path == "" || filepath.IsAbs(path) {
@@ -43,8 +47,13 @@ func (x process) collectorLog() string {
 	return x.file(path)
 }
 
+// translatedFatal has the other words for FATAL and PANIC that lc_messages can select.
+const translatedFatal = `FATALE|FATALT|KATASTROFALNY|ÖLÜMCÜL \(FATAL\)|PANIKA?|PANICO|PÂNICO|KRİTİK|` +
+	`ВАЖНО|ФАТАЛЬНО|ПАНИКА|ПАНІКА|ფატალური|პანიკა|` +
+	`치명적오류|손상|致命错误|致命錯誤|灾难性错误|嚴重錯誤|比致命错误还过分的错误`
+
 var (
-	severity = regexp.MustCompile(`\b(LOG|FATAL|PANIC|DETAIL)(:  |,[0-9A-Z]{5},)`)
+	severity = regexp.MustCompile(`(?:\b(?:LOG|FATAL|PANIC|DETAIL)|(` + translatedFatal + `))(?::  |,[0-9A-Z]{5},)`)
 	// refusedClient matches errors that only tell a client to come back later.
 	refusedClient = regexp.MustCompile(`the database system is|terminating \w+ (process )?due to`)
 )
@@ -53,8 +62,12 @@ var (
 func lastFatal(log string) string {
 	var messages []string
 	for line := range strings.Lines(log) {
-		if at := severity.FindStringIndex(line); at != nil {
-			messages = append(messages, strings.Join(strings.Fields(line[at[0]:]), " "))
+		if at := severity.FindStringSubmatchIndex(line); at != nil {
+			text := line[at[0]:]
+			if at[2] >= 0 {
+				text = "FATAL" + line[at[3]:]
+			}
+			messages = append(messages, strings.Join(strings.Fields(text), " "))
 		}
 	}
 	for i, text := range slices.Backward(messages) {
@@ -73,10 +86,27 @@ func lastFatal(log string) string {
 	return ""
 }
 
+// childExit matches the postmaster's report that a child process has ended, in every translation.
+var childExit = regexp.MustCompile(`[(（]PID (\d+)`)
+
+// findStartFailure returns why a server has exited. The messages of a child that has failed go first, because
+// refusedClient knows only English.
+func findStartFailure(log string) string {
+	var ofChild strings.Builder
+	if match := childExit.FindStringSubmatch(log); match != nil {
+		for line := range strings.Lines(log) {
+			if strings.Contains(line, "["+match[1]+"]") { // as in the default log_line_prefix
+				ofChild.WriteString(line)
+			}
+		}
+	}
+	return cmp.Or(lastFatal(ofChild.String()), lastFatal(log), last(log))
+}
+
 // readStartLog returns the messages of a failed start that began at an offset of the log, and the file that has them.
 func (x process) readStartLog(path string, offset int64) (log, file string) {
 	log = readTail(path, offset)
-	if lastFatal(log) != "" || !strings.Contains(log, "redirecting log output") {
+	if lastFatal(log) != "" {
 		return log, path
 	}
 	if left := x.left(); len(left) > 0 { // the collector outlives the postmaster
@@ -84,7 +114,8 @@ func (x process) readStartLog(path string, offset int64) (log, file string) {
 	}
 	file = x.collectorLog()
 	collected := readTail(file, 0)
-	if collected = collected[max(0, strings.LastIndex(collected, "starting PostgreSQL")):]; lastFatal(collected) != "" {
+	const version = ", compiled by " // in the first message of each start, and never translated
+	if collected = collected[max(0, strings.LastIndex(collected, version)):]; lastFatal(collected) != "" {
 		return collected, file
 	}
 	return log, path

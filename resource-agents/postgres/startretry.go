@@ -3,8 +3,8 @@ package postgres
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
@@ -41,11 +41,9 @@ func (x lifecycle) classifyFailure(err error) error {
 	return err
 }
 
-// dataFailure matches the exit of a child process, such as the one that replays WAL, and a damaged pg_control.
-var dataFailure = regexp.MustCompile(`\(PID |PANIC|control file|PG_VERSION`)
-
 // hasFailedBeforeRecovery reports whether a postmaster's log shows that it gave up before it read the data: on its
 // settings, libraries, sockets or shared memory.
-func hasFailedBeforeRecovery(log string) bool {
-	return lastFatal(log) != "" && !dataFailure.MatchString(log)
+func (x dataDir) hasFailedBeforeRecovery(log string) bool {
+	isAboutData := childExit.MatchString(log) || strings.Contains(log, "PANIC") || strings.Contains(log, "PG_VERSION")
+	return lastFatal(log) != "" && !isAboutData && x.isControlIntact()
 }

@@ -25,11 +25,14 @@ func isRetryable(t *testing.T, err error) bool {
 }
 
 func TestStart_IsRetryableUnlessTheDataIsDamaged(t *testing.T) {
-	c := newMachines(t, "", nodeA)
+	newMachines(t, "", nodeA).checkFailedStarts()
+}
+
+func (c *testCluster) checkFailedStarts() {
 	check := func(fault string, want bool) {
-		t.Helper()
-		if got := isRetryable(t, c.try(nodeA, "start")); got != want {
-			t.Errorf("%s: retryable is %t, want %t", fault, got, want)
+		c.t.Helper()
+		if got := isRetryable(c.t, c.try(nodeA, "start")); got != want {
+			c.t.Errorf("%s: retryable is %t, want %t", fault, got, want)
 		}
 	}
 	c.configure(nodeA, "shared_preload_libraries = 'missing'")
@@ -40,8 +43,14 @@ func TestStart_IsRetryableUnlessTheDataIsDamaged(t *testing.T) {
 	c.configure(nodeA, "logging_collector = on\nlog_filename = 'all.log'")
 	check("missing WAL, with the logging collector", false)
 	c.run("mv", c.dir(nodeA)+"/pg_wal", c.data(nodeA))
+	c.run("cp", c.data(nodeA)+"/pg_hba.conf", c.dir(nodeA))
+	c.run("sed", "-i", "1i misspelt", c.data(nodeA)+"/pg_hba.conf")
+	check("an error in pg_hba.conf, which only the logging collector gets", true)
+	c.run("mv", c.dir(nodeA)+"/pg_hba.conf", c.data(nodeA))
 	c.configure(nodeA, "unix_socket_directories = '/nonexistent'")
 	check("no socket, with the logging collector", true)
+	c.run("dd", "if=/dev/zero", "of="+c.data(nodeA)+"/global/pg_control", "bs=8", "seek=3", "count=1", "conv=notrunc")
+	check("a wrong checksum in pg_control", false)
 }
 
 // A replica whose disk had hung during its start stayed down until a cleanup.
