@@ -159,9 +159,10 @@ func (m *mending) replayed(ctx context.Context, x *instance) error {
 	return x.lifecycle().surrender(ctx, lost)
 }
 
-// silence is the error of a server that does nothing and does not answer.
+// silence is the error of a server that does nothing and does not answer. One that has become ready lacks no WAL, even
+// if its socket cannot be reached.
 func (x lifecycle) silence(ctx context.Context, said error) error {
-	if x.engine.accepts(ctx) {
+	if x.process().hasStatus(statusReady) || x.engine.accepts(ctx) {
 		return ocf.Errorf(ocf.ErrGeneric, "%s is running, but refuses the agent's connection: %v", x.name(), said)
 	}
 	return errIncomplete

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -88,11 +89,8 @@ func (x process) launch(ctx context.Context, args []string) error {
 	offset := fileSize(log.Name())
 	cmd.Dir, cmd.Stdout, cmd.Stderr = x.data, log, log
 	cmd.SysProcAttr.Setsid = true
-	if x.postmaster() == 0 { // after a power cut, another process of the same user may have the number that is in there
-		if err := os.Remove(x.file("postmaster.pid")); err != nil && !os.IsNotExist(err) {
-			return err
-		}
-		removeIfExists(x.file(collectorLogList)) // it would name the log of an earlier start
+	if err := x.removeStaleFiles(); err != nil {
+		return err
 	}
 	if err := cmd.Start(); err != nil {
 		return err
@@ -115,6 +113,9 @@ func (x process) launch(ctx context.Context, args []string) error {
 		case <-time.After(often):
 		}
 		_, err := x.engine.sql(ctx, "select 1")
+		if errors.Is(err, errNoSocket) {
+			return ocf.MarkRetryable(err)
+		}
 		if watch.observe(monotonic()); watch.isComplete(err) {
 			return nil
 		}
@@ -122,6 +123,21 @@ func (x process) launch(ctx context.Context, args []string) error {
 			return x.lifecycle().silence(ctx, err)
 		}
 	}
+}
+
+// removeStaleFiles deletes what an earlier server has left in the data directory, or a copy has brought along. Another
+// process may have the PID in a lock file by now, and the list of logs would name those of an earlier start.
+func (x process) removeStaleFiles() error {
+	if x.postmaster() != 0 {
+		return nil
+	}
+	socketLock := ".s.PGSQL." + x.call.Text("port") + ".lock"
+	for _, name := range []string{"postmaster.pid", socketLock, collectorLogList} {
+		if err := os.Remove(x.file(name)); err != nil && !os.IsNotExist(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 // log opens the file for what the server says before its own logging begins.
@@ -163,8 +179,11 @@ type postmasterStatus string
 
 const (
 	statusStarting postmasterStatus = "starting" // it has accepted no connections yet
+	statusReady    postmasterStatus = "ready"
 	statusStopping postmasterStatus = "stopping"
 )
+
+var errNoSocket = errors.New("the agent needs a unix socket; set unix_socket_directories")
 
 // socket is where the running server listens on this node.
 func (x process) socket() (dir, port string, err error) {
@@ -174,8 +193,14 @@ func (x process) socket() (dir, port string, err error) {
 	}
 	lines := strings.Split(string(raw), "\n")
 	if len(lines) < 5 || lines[4] == "" {
+		if last(string(raw)) == string(statusReady) {
+			return "", "", errNoSocket
+		}
 		return "", "", fmt.Errorf("%s has no unix socket yet", x.name())
 	}
 	dir, _, _ = strings.Cut(strings.TrimSpace(lines[4]), ",")
+	if isAbstract := strings.HasPrefix(dir, "@"); !isAbstract && !filepath.IsAbs(dir) {
+		dir = filepath.Join(resolve(x.data), dir)
+	}
 	return dir, strings.TrimSpace(lines[3]), nil
 }
