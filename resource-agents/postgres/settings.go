@@ -81,7 +81,8 @@ func (x postgreSQL) psql(ctx context.Context, statements []string) (string, erro
 // serializable transactions, and another schema could shadow a function that the agent calls as a superuser.
 func (x programs) clientSettings() map[string]string {
 	settings := map[string]string{"statement_timeout": "0", "lock_timeout": "0", "role": "none",
-		"search_path": "pg_catalog", "default_transaction_isolation": "read committed"}
+		"search_path": "pg_catalog", "default_transaction_isolation": "read committed",
+		"standard_conforming_strings": "on", "client_encoding": "SQL_ASCII"} // paths and passwords pass unchanged
 	if x.dir().major() >= 14 {
 		settings["idle_session_timeout"] = "0"
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testport"
 )
 
 // What administrators set for their clients holds for the agent's connections too, unless the agent says otherwise.
@@ -69,4 +71,22 @@ func TestFailover_NeedsNothingFromTheDatabase(t *testing.T) {
 	c.powerOff(nodeA)
 	c.promote(nodeB)
 	c.expect(nodeB, "insert into t values (2) returning n", "2")
+}
+
+// A password with a backslash could not be set, and the paths of tablespaces arrived in another encoding.
+func TestSession_KeepsTextAsItIs(t *testing.T) {
+	p := newServer(t, strconv.Itoa(testport.Reserve(t)), "client_encoding=LATIN1\n", "--encoding=UTF8")
+	if major, _ := strconv.Atoi(strings.TrimSpace(p.run("cat", p.own+"/PG_VERSION"))); major < 19 {
+		p.set("standard_conforming_strings=off\n")
+	}
+	p.start(p.own, "''")
+	p.within(time.Minute, func(ctx context.Context, x postgreSQL) error {
+		statement := "select " + quote(`a\b`) + " || chr(246)"
+		direct, err := x.sql(ctx, statement)
+		byPsql, psqlErr := x.psql(ctx, []string{statement})
+		if want := `a\bö`; direct != want || byPsql != want {
+			t.Errorf("got %q and, from psql, %q; want %q", direct, byPsql, want)
+		}
+		return errors.Join(err, psqlErr)
+	})
 }
