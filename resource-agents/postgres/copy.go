@@ -60,10 +60,19 @@ func (x baseBackup) copy(ctx context.Context, from string) error {
 	if dir := x.walLocation(away); dir != "" {
 		args = append(args, "--waldir", dir)
 	}
+	if x.lacksFreeSlot(ctx, from) { // for a temporary one; this node's own slot holds the WAL too
+		args = append(args, "--no-slot")
+	}
 	if _, err := x.programs().run(ctx, "pg_basebackup", args...); err != nil {
 		return fmt.Errorf("cannot copy the database of %s: %w", from, err)
 	}
 	return nil
+}
+
+func (x baseBackup) lacksFreeSlot(ctx context.Context, node string) bool {
+	out, err := x.programs().remote(ctx, node, "dbname=postgres",
+		"select count(*) >= current_setting('max_replication_slots')::int from pg_replication_slots")
+	return err == nil && out == "t"
 }
 
 // compressing are the numbers of file systems on which a database may need less than its size: btrfs, ZFS, bcachefs.

@@ -91,3 +91,14 @@ func TestConflictSlot_EndsWithThePrimaryRole(t *testing.T) {
 	c.ask(nodeB, "insert into t values (1)")
 	c.awaitAnswer(nodeB, "select age(xmin) from pg_replication_slots where slot_name = "+quote(slot(nodeA)), "0")
 }
+
+// The manual asks for one slot for each other server, and one for the archive.
+func TestCopy_NeedsNoFreeSlot(t *testing.T) {
+	c := newCluster(t, "max_replication_slots=2\n", nodeA, nodeB)
+	c.ask(nodeA, "insert into t values (1)")
+	c.must(nodeB, "stop")
+	c.run("rm", "-r", c.data(nodeB))
+	c.must(nodeB, "start")
+	c.awaitAnswer(nodeB, "table t", "1")
+	c.awaitMembers(nodeA, nodeB)
+}
