@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"cmp"
+	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
@@ -58,15 +59,30 @@ var (
 	refusedClient = regexp.MustCompile(`the database system is|terminating \w+ (process )?due to`)
 )
 
+// parseMessage returns a line of a log from its severity on, "" if it has none.
+func parseMessage(line string) string {
+	var entry struct {
+		Severity string `json:"error_severity"`
+		Message  string `json:"message"`
+	}
+	if strings.HasPrefix(line, "{") && json.Unmarshal([]byte(line), &entry) == nil { // jsonlog
+		line = entry.Severity + ":  " + entry.Message
+	}
+	switch at := severity.FindStringSubmatchIndex(line); {
+	case at == nil:
+		return ""
+	case at[2] >= 0:
+		return "FATAL" + line[at[3]:]
+	default:
+		return line[at[0]:]
+	}
+}
+
 // lastFatal returns the last FATAL or PANIC message of a log with its detail, "" if there is none.
 func lastFatal(log string) string {
 	var messages []string
 	for line := range strings.Lines(log) {
-		if at := severity.FindStringSubmatchIndex(line); at != nil {
-			text := line[at[0]:]
-			if at[2] >= 0 {
-				text = "FATAL" + line[at[3]:]
-			}
+		if text := parseMessage(line); text != "" {
 			messages = append(messages, strings.Join(strings.Fields(text), " "))
 		}
 	}

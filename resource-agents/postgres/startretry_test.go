@@ -28,6 +28,14 @@ func TestStart_IsRetryableUnlessTheDataIsDamaged(t *testing.T) {
 	newMachines(t, "", nodeA).checkFailedStarts()
 }
 
+func TestStart_ReadsAJSONLog(t *testing.T) {
+	c := newMachines(t, "", nodeA)
+	if c.readMajorVersion() >= 15 {
+		c.configure(nodeA, "log_destination = jsonlog")
+	}
+	c.checkFailedStarts()
+}
+
 func (c *testCluster) checkFailedStarts() {
 	check := func(fault string, want bool) {
 		c.t.Helper()
