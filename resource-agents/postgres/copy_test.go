@@ -194,6 +194,15 @@ func TestForsaken_AfterSeveralFailovers(t *testing.T) {
 		replica.node, replica.data = "n2", p.other
 		p.run("sh", "-ec", "mkdir -p "+p.other+"/pg_wal "+p.other+"/global; cp "+p.own+"/global/pg_control "+p.other+"/global; touch "+p.other+"/pg_wal/"+name)
 		f := facts{position: position, replayed: position, whole: true}
+		p.run("mkdir", p.other+"/base")
+		source, err := replica.wal().identifyNode(ctx, p.sockets())
+		if err != nil {
+			return err
+		}
+		isRemoved := func() bool { return replica.wal().listWAL().isRemovedFrom(ctx, source, 1, position) }
+		if isRemoved() {
+			t.Error("WAL that the primary streams counts as removed")
+		}
 		if replica.forsaken(ctx, f, p.sockets()) || replica.strayed(ctx, f, arbitration.Member{Term: 1}, p.sockets()) {
 			t.Error("a replica that can go on is given up")
 		}
@@ -201,7 +210,7 @@ func TestForsaken_AfterSeveralFailovers(t *testing.T) {
 			t.Error("a replica that has gone on with the old timeline is not found")
 		}
 		p.run("sh", "-ec", "rm "+p.own+"/pg_wal/00000002"+name[8:])
-		if !replica.forsaken(ctx, f, p.sockets()) {
+		if !replica.forsaken(ctx, f, p.sockets()) || !isRemoved() {
 			t.Error("a replica that can never go on is not found")
 		}
 		return nil
