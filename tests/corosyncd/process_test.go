@@ -190,6 +190,19 @@ func formed(nodes []*node) {
 	}
 	for _, n := range nodes {
 		n.until("all members", members(len(nodes)))
+		n.untilCheckpointed()
+	}
+}
+
+// untilCheckpointed waits until the node has heard the others in its view. Before that, losing one costs it its quorum.
+func (n *node) untilCheckpointed() {
+	n.t.Helper()
+	for end := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+		if _, err := os.Stat(filepath.Join(n.dir, "corosyncd.checkpoint")); err == nil {
+			return
+		} else if time.Now().After(end) {
+			n.t.Fatalf("%s has no checkpoint: %v", n.name, err)
+		}
 	}
 }
 
