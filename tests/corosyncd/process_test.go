@@ -70,9 +70,15 @@ func (n *node) logged(text string) bool {
 // untilLogged waits for a line of the log, which nothing else waits for.
 func (n *node) untilLogged(text string) {
 	n.t.Helper()
-	for end := time.Now().Add(10 * time.Second); !n.logged(text); time.Sleep(5 * time.Millisecond) {
+	n.poll(fmt.Sprintf("does not say %q", text), func() bool { return n.logged(text) })
+}
+
+// poll waits for a condition that no view announces.
+func (n *node) poll(failure string, holds func() bool) {
+	n.t.Helper()
+	for end := time.Now().Add(10 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			n.t.Fatalf("%s does not say %q", n.name, text)
+			n.t.Fatalf("%s %s", n.name, failure)
 		}
 	}
 }
@@ -190,19 +196,11 @@ func formed(nodes []*node) {
 	}
 	for _, n := range nodes {
 		n.until("all members", members(len(nodes)))
-		n.untilCheckpointed()
-	}
-}
-
-// untilCheckpointed waits until the node has heard the others in its view. Before that, losing one costs it its quorum.
-func (n *node) untilCheckpointed() {
-	n.t.Helper()
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		if _, err := os.Stat(filepath.Join(n.dir, "corosyncd.checkpoint")); err == nil {
-			return
-		} else if time.Now().After(end) {
-			n.t.Fatalf("%s has no checkpoint: %v", n.name, err)
-		}
+		// It is written once the node has heard the others in its view. Until then, losing one costs it its quorum.
+		n.poll("has no checkpoint", func() bool {
+			_, err := os.Stat(filepath.Join(n.dir, "corosyncd.checkpoint"))
+			return err == nil
+		})
 	}
 }
 
