@@ -64,7 +64,7 @@ func login(ctx context.Context, dir, port, user string, who *syscall.Credential,
 	if err != nil {
 		return nil, err
 	}
-	c.Host, c.User, c.Password, c.Fallbacks = "/", user, "", nil // a path is not resolved, and DialFunc ignores it
+	c.Host, c.User, c.Password, c.Fallbacks = "/", user, "", nil // any path avoids a DNS lookup; DialFunc has the real one
 	c.RuntimeParams = maps.Clone(settings)
 	c.RuntimeParams["application_name"] = "holdfast"
 	c.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
