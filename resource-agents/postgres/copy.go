@@ -12,40 +12,46 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/holdfast-ha/holdfast/internal/atomicfile"
 )
+
+// planCopy finds out whether a base backup can succeed, and returns what the database has elsewhere.
+func (x baseBackup) planCopy(ctx context.Context, from string) (away []string, err error) {
+	hasDatabase := x.dir().version() != "" || exists(x.dir().copying())
+	err = checkTarget(x.data, func(name string) bool {
+		_, notLink := os.Readlink(x.file(name))
+		return hasDatabase || name == "pg_wal" && notLink == nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("nothing is copied: %w", err)
+	}
+	if _, err := x.primary(ctx, from); err != nil { // then this one may be needed
+		return nil, err
+	}
+	if err := x.fits(ctx, from); err != nil {
+		return nil, err
+	}
+	if away, err = x.elsewhere(ctx, from); err != nil {
+		return nil, err
+	}
+	if err := x.checkCopy(ctx, from, away); err != nil {
+		return nil, fmt.Errorf("cannot copy the database of %s, so nothing was deleted: %w", from, err)
+	}
+	return away, nil
+}
 
 // copy replaces what is in the data directory by the database of another node.
 func (x baseBackup) copy(ctx context.Context, from string) error {
 	if err := x.dir().createOwnedDirectory(x.data); err != nil {
 		return err
 	}
-	hasDatabase := x.dir().version() != "" || exists(x.dir().copying())
-	err := checkTarget(x.data, func(name string) bool {
-		_, notLink := os.Readlink(x.file(name))
-		return hasDatabase || name == "pg_wal" && notLink == nil
-	})
-	if err != nil {
-		return fmt.Errorf("nothing is copied: %w", err)
-	}
-	if _, err := x.primary(ctx, from); err != nil { // then this one may be needed
-		return err
-	}
-	if err := x.fits(ctx, from); err != nil {
-		return err
-	}
-	away, err := x.elsewhere(ctx, from)
+	away, err := x.planCopy(ctx, from)
 	if err != nil {
 		return err
-	}
-	if err := x.checkCopy(ctx, from, away); err != nil {
-		return fmt.Errorf("cannot copy the database of %s, so nothing was deleted: %w", from, err)
 	}
 	if err := x.process().halt(ctx, time.Minute); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(x.dir().copying(), []byte(strings.Join(away, "\n")), 0o600); err != nil {
+	if err := x.beginOverwrite(away); err != nil {
 		return err
 	}
 	if err := x.clear(away); err != nil {

@@ -2,24 +2,67 @@ package postgres
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 )
 
-// localConfig are the files in the data directory that belong to the node. pg_rewind and pg_basebackup replace them
-// with those of the primary, which would undo this node's ALTER SYSTEM and give it another host's certificate.
-var localConfig = []string{"*.conf", "*.crt", "*.key", "*.pem"}
+// pg_rewind and pg_basebackup replace everything in the data directory with the primary's files. That would undo this
+// node's ALTER SYSTEM, give it another host's certificate, and delete the logs that say why it failed. So a resync
+// saves the node's local files, and restores them afterwards.
 
-// isLocalConfig also holds for a symbolic link, such as one to the logs or an include directory, which neither program
-// copies. A link in place of one of PostgreSQL's own directories leads to the old data.
-func isLocalConfig(e os.DirEntry) bool {
-	matches := func(pattern string) bool { ok, _ := filepath.Match(pattern, e.Name()); return ok }
-	isData := slices.ContainsFunc([]string{"base", "global", "pg_*"}, matches) && e.Name() != "pg_log"
-	return slices.ContainsFunc(localConfig, matches) || e.Type() == os.ModeSymlink && !isData
+var (
+	// localConfig matches the local files, in any directory that is not one of serverDirectories.
+	localConfig = []string{"*.conf", "*.crt", "*.cert", "*.cer", "*.crl", "*.key", "*.pem", "*.keytab"}
+	// logDirectories are the usual values of log_directory.
+	logDirectories = []string{"log", "logs", "pg_log"}
+	// serverDirectories are those that initdb creates.
+	serverDirectories = []string{"base", "global", "pg_commit_ts", "pg_dynshmem", "pg_logical", "pg_multixact",
+		"pg_notify", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat", "pg_stat_tmp", "pg_subtrans", "pg_tblspc",
+		"pg_twophase", "pg_wal", "pg_xact"}
+)
+
+// localFile is a configuration file, or a symbolic link. A base backup has no links.
+type localFile struct {
+	name string // relative to the data directory
+	link string // the target of a link
 }
 
-// savedConfig is the directory that holds those files until a rewind or a copy is complete.
+// listLocalFiles leaves out a link in place of one of serverDirectories, which leads to the old data.
+func listLocalFiles(dir string) (files []localFile, err error) {
+	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		matches := func(pattern string) bool { ok, _ := filepath.Match(pattern, e.Name()); return ok }
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // the server may be running
+		case err != nil:
+			return err
+		case slices.Contains(serverDirectories, name) || e.IsDir() && slices.Contains(logDirectories, name):
+			if e.IsDir() {
+				return fs.SkipDir
+			}
+		case e.Type() == fs.ModeSymlink:
+			link, err := os.Readlink(filepath.Join(dir, name))
+			files = append(files, localFile{name, link})
+			return err
+		case e.Type().IsRegular() && slices.ContainsFunc(localConfig, matches):
+			files = append(files, localFile{name: name})
+		}
+		return nil
+	})
+	return files, err
+}
+
+// mayHaveData reports whether a local file's path leads to a directory that an extension could keep data in.
+func (f localFile) mayHaveData(dir string) bool {
+	info, err := os.Stat(filepath.Join(dir, f.name))
+	return err == nil && info.IsDir() && !slices.Contains(logDirectories, f.name)
+}
+
+// savedConfig is the directory that holds the local files until a rewind or a copy is complete.
 func (x baseBackup) savedConfig() string { return x.data + ".config" }
 
 func (x baseBackup) saveLocalConfig() error {
@@ -32,29 +75,98 @@ func (x baseBackup) saveLocalConfig() error {
 	if err := errors.Join(os.RemoveAll(x.savedConfig()), os.Mkdir(x.savedConfig(), 0o700)); err != nil {
 		return err
 	}
-	return x.copyLocalConfig(x.data, x.savedConfig())
+	return x.copyLocalFiles(x.data, x.savedConfig())
 }
 
-func (x baseBackup) copyLocalConfig(from, to string) error {
-	entries, err := os.ReadDir(from)
-	if os.IsNotExist(err) {
-		return nil
+func (x baseBackup) restoreLocalConfig() error {
+	for _, name := range logDirectories {
+		saved := filepath.Join(x.savedConfig(), name)
+		if !isDirectory(saved) {
+			continue
+		}
+		if err := errors.Join(os.RemoveAll(x.file(name)), os.Rename(saved, x.file(name))); err != nil {
+			x.call.Logf("cannot restore the logs of this node: %v", err)
+		}
 	}
-	for _, e := range entries {
-		if !isLocalConfig(e) {
+	return x.copyLocalFiles(x.savedConfig(), x.data)
+}
+
+// saveLogs needs a stopped server. Logs can be large, so they are only moved within their file system.
+func (x baseBackup) saveLogs() {
+	for _, name := range logDirectories {
+		saved := filepath.Join(x.savedConfig(), name)
+		if exists(saved) || !isDirectory(x.file(name)) || !exists(x.savedConfig()) {
+			continue // after an interrupted attempt, the data directory has the primary's logs
+		}
+		if err := os.Rename(x.file(name), saved); err != nil {
+			x.call.Logf("cannot save the logs of this node: %v", err)
+		}
+	}
+}
+
+// removeLocalFiles deletes the saved files that pg_rewind would fail on: read-only ones, and links. It leaves a link
+// to a directory, because pg_rewind would copy everything behind the primary's link of that name.
+func (x baseBackup) removeLocalFiles() error {
+	files, err := listLocalFiles(x.savedConfig())
+	for _, f := range files {
+		if f.mayHaveData(x.data) {
 			continue
 		}
-		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
-		if copied, err := os.Lstat(target); err == nil && copied.IsDir() { // it may have an extension's data
-			continue
-		}
-		if link, notLink := os.Readlink(source); notLink == nil {
-			err = errors.Join(err, os.RemoveAll(target), os.Symlink(link, target))
-		} else if raw, failed := os.ReadFile(source); e.Type().IsRegular() {
-			if err = errors.Join(err, failed); failed == nil {
-				err = errors.Join(err, x.dir().writeOwned(target, string(raw)))
-			}
+		err = errors.Join(err, os.RemoveAll(x.file(f.name)))
+		for dir := filepath.Dir(f.name); dir != "."; dir = filepath.Dir(dir) {
+			_ = syscall.Rmdir(x.file(dir)) // only an empty one; it may be read-only too
 		}
 	}
 	return err
+}
+
+// hasRemovableLinks reports whether removeLocalFiles can change the result of a dry run, which opens no file.
+func (x baseBackup) hasRemovableLinks() bool {
+	files, _ := listLocalFiles(x.savedConfig())
+	return slices.ContainsFunc(files, func(f localFile) bool { return f.link != "" && !f.mayHaveData(x.data) })
+}
+
+func (x baseBackup) copyLocalFiles(from, to string) error {
+	files, err := listLocalFiles(from)
+	for _, f := range files {
+		if !isDirectory(filepath.Join(to, f.name)) || !f.mayHaveData(to) { // else it is the primary's directory
+			err = errors.Join(err, x.copyLocalFile(f, from, to))
+		}
+	}
+	return err
+}
+
+func (x baseBackup) copyLocalFile(f localFile, from, to string) error {
+	if err := x.createParents(to, f.name); err != nil {
+		return err
+	}
+	target := filepath.Join(to, f.name)
+	if f.link != "" {
+		return errors.Join(os.RemoveAll(target), os.Symlink(f.link, target))
+	}
+	raw, err := os.ReadFile(filepath.Join(from, f.name))
+	if err != nil {
+		return err
+	}
+	return x.dir().writeOwned(target, string(raw))
+}
+
+// createParents creates the directories of a relative name below dir, for the server's user.
+func (x baseBackup) createParents(dir, name string) error {
+	parts := strings.Split(name, "/")
+	for _, part := range parts[:len(parts)-1] {
+		if dir = filepath.Join(dir, part); isDirectory(dir) {
+			continue
+		}
+		if err := errors.Join(os.RemoveAll(dir), x.dir().createOwnedDirectory(dir)); err != nil {
+			return fmt.Errorf("cannot create the directory of %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// isDirectory does not follow a link.
+func isDirectory(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.IsDir()
 }

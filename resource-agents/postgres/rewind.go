@@ -54,7 +54,7 @@ func (x baseBackup) complete(ctx context.Context, from string) error {
 		x.watermarks().watermarkFile(), x.watermarks().acknowledgedFile(), x.dir().stampNoteFile()} {
 		removeIfExists(path) // they describe the data that was replaced
 	}
-	if err := x.copyLocalConfig(x.savedConfig(), x.data); err != nil {
+	if err := x.restoreLocalConfig(); err != nil {
 		return err
 	}
 	if err := x.pg().serve(ctx, x.uncounted(from), slot(x.node)); err != nil {
@@ -101,25 +101,47 @@ func (x baseBackup) rewind(ctx context.Context, from string) (cannot, err error)
 		return nil, err
 	}
 	args := []string{"-D", x.data, "--source-server", x.programs().conninfo(from) + " dbname=postgres"}
-	args = append(args, configOption(x.dir().major(), x.programs().configFile())...)
+	cannot = x.tryRewind(ctx, args)
+	if _, err := x.primary(ctx, from); err != nil {
+		return nil, err
+	}
+	if cannot != nil && x.hasRemovableLinks() { // another attempt risks only what a base backup would delete anyway
+		if _, err := x.planCopy(ctx, from); err == nil {
+			cannot = nil
+		}
+	}
+	if cannot != nil { // nothing has changed
+		return cannot, nil
+	}
+	if err := x.beginOverwrite(nil); err != nil {
+		return nil, err
+	}
+	if cannot = x.removeLocalFiles(); cannot == nil {
+		_, cannot = x.programs().run(ctx, "pg_rewind", args...)
+	}
+	return cannot, nil
+}
+
+// tryRewind makes a dry run. That also fetches missing WAL from the archive, so the real run needs no configuration.
+func (x baseBackup) tryRewind(ctx context.Context, args []string) error {
+	args = slices.Concat(args, []string{"--dry-run"}, configOption(x.dir().major(), x.programs().configFile()))
 	// Before version 15, pg_rewind finds restore_command only in the data directory.
 	if command, _ := x.programs().fileSetting(ctx, "restore_command"); command != "" &&
 		(x.dir().major() >= 15 || x.programs().configFile() == "") {
 		args = append(args, "--restore-target-wal")
 	}
-	_, cannot = x.programs().run(ctx, "pg_rewind", append(args, "--dry-run")...)
-	if _, err := x.primary(ctx, from); err != nil {
-		return nil, err
+	_, err := x.programs().run(ctx, "pg_rewind", args...)
+	return err
+}
+
+// beginOverwrite marks the data directory as empty before its first change, so that no server starts with half a resync
+// after a power cut. The mark holds the patterns of what the database has elsewhere.
+func (x baseBackup) beginOverwrite(away []string) error {
+	if err := atomicfile.Write(x.dir().copying(), []byte(strings.Join(away, "\n")), 0o600); err != nil {
+		return err
 	}
-	if cannot != nil { // nothing has changed
-		return cannot, nil
-	}
-	// It has to be on the disk before the first change is: after a power cut the server would start with half a rewind.
-	if err := atomicfile.Write(x.dir().copying(), nil, 0o600); err != nil {
-		return nil, err
-	}
-	_, cannot = x.programs().run(ctx, "pg_rewind", args...)
-	return cannot, nil
+	x.saveLogs()
+	return nil
 }
 
 // checkpointPrimary has the primary write a checkpoint. If the replication user may not, the primary's agent does it.
