@@ -144,8 +144,7 @@ func (x baseBackup) elsewhere(ctx context.Context, from string) (patterns []stri
 		}
 		patterns = append(patterns, filepath.Join(dir, "*"))
 	}
-	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
-	for _, link := range links {
+	for _, link := range x.dir().glob("pg_tblspc/*") {
 		if dir, err := os.Readlink(link); err == nil && filepath.IsAbs(dir) && x.dir().version() != "" {
 			patterns = append(patterns, filepath.Join(dir, "PG_"+x.dir().version()+"_*"))
 		}

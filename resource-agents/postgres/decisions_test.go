@@ -97,8 +97,8 @@ func TestAwaitProgress_TellsBusyFromStalled(t *testing.T) {
 
 // A replica started without its tablespace, and was promoted with a part of the rows.
 func TestVolumes_AMissingTablespaceIsFound(t *testing.T) {
-	data, space := t.TempDir(), t.TempDir()
-	if err := errors.Join(os.WriteFile(data+"/PG_VERSION", []byte("15"), 0o600), os.Mkdir(data+"/pg_tblspc", 0o700),
+	data, space := t.TempDir()+"/shop[1]", t.TempDir() // the brackets are not a pattern
+	if err := errors.Join(os.MkdirAll(data+"/pg_tblspc", 0o700), os.WriteFile(data+"/PG_VERSION", []byte("15"), 0o600),
 		os.Symlink(space, data+"/pg_tblspc/16384")); err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package postgres
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -25,7 +24,7 @@ type disk struct {
 
 // full is how much of the fullest file system with files of the server is used, in percent.
 func (x diskWatch) full() (most int) {
-	dirs, _ := filepath.Glob(x.file("pg_tblspc/*"))
+	dirs := x.dir().glob("pg_tblspc/*")
 	for _, dir := range append(dirs, x.data, x.file(x.engine.traits().log)) {
 		var s syscall.Statfs_t
 		if syscall.Statfs(dir, &s) == nil {

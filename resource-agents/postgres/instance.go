@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"os/user"
@@ -78,6 +79,18 @@ func leave(path, text string) error {
 
 // empty reports whether there is no database in the data directory.
 func (x dataDir) empty() bool { return !exists(x.file("PG_VERSION")) || exists(x.copying()) }
+
+// glob returns the paths in the data directory that match a relative pattern.
+func (x dataDir) glob(pattern string) []string { return globIn(x.data, pattern) }
+
+// globIn takes the name of the directory literally, even if it has brackets or backslashes.
+func globIn(dir, pattern string) []string {
+	paths, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are well-formed
+	for i, name := range paths {
+		paths[i] = filepath.Join(dir, name)
+	}
+	return paths
+}
 
 // copying is a file that exists while the data directory has a part of a copy.
 func (x dataDir) copying() string { return x.data + ".copying" }

@@ -80,8 +80,8 @@ func (x baseBackup) checkCopy(ctx context.Context, from string, away []string) e
 	for _, dir := range dirs {
 		errs = append(errs, checkMounted(dir), x.checkWritable(ctx, dir), checkTarget(dir, func(name string) bool {
 			return slices.ContainsFunc(away, func(pattern string) bool {
-				matches, _ := filepath.Match(pattern, filepath.Join(dir, name))
-				return matches
+				matches, _ := filepath.Match(filepath.Base(pattern), name)
+				return matches && filepath.Dir(pattern) == filepath.Clean(dir)
 			})
 		}))
 	}

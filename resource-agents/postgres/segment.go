@@ -15,8 +15,7 @@ import (
 
 // mendSegments deletes the files of new timelines that have less than those of the old ones. The server must not run.
 func (x timelineFiles) mendSegments() error {
-	histories, _ := filepath.Glob(x.file("pg_wal/????????.history"))
-	for _, history := range histories {
+	for _, history := range x.dir().glob("pg_wal/????????.history") {
 		raw, err := os.ReadFile(history)
 		if err != nil {
 			return err
@@ -78,8 +77,7 @@ type segment struct {
 
 // readSegment reads the file in which a timeline has a position. It returns nil if there is none that has begun.
 func readSegment(data, timeline string, at uint64) (*segment, error) {
-	found, _ := filepath.Glob(filepath.Join(data, "pg_wal", timeline+"????????????????"))
-	for _, path := range found {
+	for _, path := range globIn(data, "pg_wal/"+timeline+"????????????????") {
 		info, err := os.Stat(path)
 		if err != nil {
 			return nil, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"regexp"
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
@@ -50,7 +49,7 @@ func (x lifecycle) releaseIfRemoved(ctx context.Context) error {
 	if err != nil || !x.isLeaving(ctx, c) {
 		return nil
 	}
-	slots, _ := filepath.Glob(x.file("pg_replslot/holdfast_*"))
+	slots := x.dir().glob("pg_replslot/holdfast_*")
 	files := append(slots, x.file("pg_replslot/"+archiveSlot),
 		x.dir().claimFile(), x.archive().horizonFile(), x.slots().slotsFile(),
 		x.config().startedFile(), x.watermarks().watermarkFile(), x.dir().stampNoteFile())

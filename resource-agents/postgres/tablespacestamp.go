@@ -37,7 +37,7 @@ func (x dataDir) readStampNote() (n stampNote) {
 
 // tablespaceDir is the directory that this major version uses in a tablespace, "" if it is missing.
 func (x dataDir) tablespaceDir(oid string) string {
-	if found, _ := filepath.Glob(x.file("pg_tblspc/" + oid + "/PG_" + x.version() + "*")); len(found) > 0 {
+	if found := x.glob("pg_tblspc/" + oid + "/PG_" + x.version() + "*"); len(found) > 0 {
 		return found[0]
 	}
 	return ""

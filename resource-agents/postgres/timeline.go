@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -31,7 +30,7 @@ func (x timelineFiles) reserve(from, to uint64) error {
 // unreserve takes that back after a promotion that has not come about. A server that starts wants to get to the newest timeline of which there is a
 // history, and would wait for ever. Older ones stay, since replicas ask the primary for all of them.
 func (x timelineFiles) unreserve() error {
-	histories, _ := filepath.Glob(x.file("pg_wal/????????.history"))
+	histories := x.dir().glob("pg_wal/????????.history")
 	slices.Sort(histories)
 	for _, path := range slices.Backward(histories) {
 		text, err := os.ReadFile(path)

@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -23,8 +22,7 @@ func (x lifecycle) isParked() bool {
 
 func (x dataDir) hasUnloggedTables() bool {
 	return slices.ContainsFunc([]string{"base/*/*_init", "pg_tblspc/*/*/*/*_init"}, func(pattern string) bool {
-		found, _ := filepath.Glob(x.file(pattern))
-		return len(found) > 0
+		return len(x.glob(pattern)) > 0
 	})
 }
 

@@ -35,9 +35,8 @@ func (x dataDir) findMissingVolume() error {
 		return checkMounted(x.data)
 	}
 	var paths []string
-	links, _ := filepath.Glob(x.file("pg_tblspc/*"))
 	var missing error
-	for _, link := range links {
+	for _, link := range x.glob("pg_tblspc/*") {
 		target, err := os.Readlink(link)
 		if err != nil {
 			continue // an in-place tablespace
