@@ -34,7 +34,9 @@ type localFile struct {
 
 // listLocalFiles leaves out a link in place of one of serverDirectories, which leads to the old data.
 func listLocalFiles(dir string) (files []localFile, err error) {
-	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+	root := filepath.Clean(dir) + "/" // the slash follows a link
+	err = filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+		name := strings.TrimPrefix(path, root)
 		matches := func(pattern string) bool { ok, _ := filepath.Match(pattern, e.Name()); return ok }
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // the server may be running
@@ -45,7 +47,7 @@ func listLocalFiles(dir string) (files []localFile, err error) {
 				return fs.SkipDir
 			}
 		case e.Type() == fs.ModeSymlink:
-			link, err := os.Readlink(filepath.Join(dir, name))
+			link, err := os.Readlink(path)
 			files = append(files, localFile{name, link})
 			return err
 		case e.Type().IsRegular() && slices.ContainsFunc(localConfig, matches):
