@@ -26,9 +26,8 @@ type Sample map[string]bool
 
 // ReadSample checks the local file systems. It can block on one that is mounted below a hung network file system.
 func ReadSample() Sample {
-	mounts, _ := os.ReadFile("/proc/self/mounts") // an empty sample shows no repair
 	sample := Sample{}
-	for _, path := range listLocalMounts(string(mounts)) {
+	for _, path := range listLocalMounts(readMounts()) { // an empty sample shows no repair
 		var fs unix.Statfs_t
 		if unix.Statfs(path, &fs) == nil {
 			sample[path] = isWritable(fs)
@@ -48,9 +47,23 @@ func (s Sample) ListRepaired(earlier Sample) (paths []string) {
 	return paths
 }
 
-func listLocalMounts(mounts string) (paths []string) {
+// ListMountPoints returns the mount points of all file systems, without touching any.
+func ListMountPoints() []string {
+	return listMounts(readMounts(), func(string) bool { return true })
+}
+
+func readMounts() string {
+	mounts, _ := os.ReadFile("/proc/self/mounts")
+	return string(mounts)
+}
+
+func listLocalMounts(mounts string) []string {
+	return listMounts(mounts, func(fsType string) bool { return slices.Contains(localTypes, fsType) })
+}
+
+func listMounts(mounts string, isWanted func(fsType string) bool) (paths []string) {
 	for line := range strings.Lines(mounts) {
-		if fields := strings.Fields(line); len(fields) > 2 && slices.Contains(localTypes, fields[2]) {
+		if fields := strings.Fields(line); len(fields) > 2 && isWanted(fields[2]) {
 			paths = append(paths, unescaper.Replace(fields[1]))
 		}
 	}

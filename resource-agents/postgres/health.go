@@ -94,6 +94,9 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 	if err := x.config().checkSession(ctx); err != nil {
 		h.Refusal = err.Error()
 	}
+	if err := x.dir().checkNoMounts(); err != nil {
+		h.Notes = append(h.Notes, "cannot get a base backup: "+err.Error())
+	}
 	x.keep() // not before: only a new connection is certain to see a reload
 	defer x.part()
 	if err := errors.Join(x.archive().trackArchive(ctx, f, &h), x.slots().trackSlots(ctx, f, &h)); err != nil {

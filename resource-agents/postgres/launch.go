@@ -11,8 +11,9 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// launch starts the server. It forestalls two faults that PostgreSQL shows only after a successful start.
+// launch starts the server. It forestalls faults that PostgreSQL shows only after a successful start.
 func (x postgreSQL) launch(ctx context.Context, args []string) error {
+	x.dir().removeLostAndFound()
 	var addresses, endCommand string
 	if together(
 		func() (err error) { addresses, err = x.programs().fileSetting(ctx, "listen_addresses"); return err },

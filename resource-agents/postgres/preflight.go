@@ -99,7 +99,8 @@ func (x baseBackup) checkSourceFiles(ctx context.Context, from string) error {
 		return err
 	}
 	_, err = x.programs().remote(ctx, from, "dbname=postgres", `select count(pg_read_binary_file(f, 0, 0, true))
- from pg_ls_dir('.', false, false) f where not (pg_stat_file(f, true)).isdir and f not like '.s.PGSQL.%'`)
+ from pg_ls_dir('.', false, false) f where not (pg_stat_file(f, true)).isdir and f not like '.s.PGSQL.%'`,
+		"select count(*) from pg_ls_dir("+quote(lostAndFound)+", true, false)")
 	return err
 }
 

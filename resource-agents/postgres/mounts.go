@@ -1,0 +1,59 @@
+package postgres
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/internal/diskspace"
+)
+
+// A resync does not stop at a mount point inside the data directory. It would overwrite or delete what is there, such
+// as a shared WAL archive, and pg_basebackup would then fail because the directory is not empty.
+
+// listNestedMounts returns the mount points inside the data directory, relative to it.
+func (x dataDir) listNestedMounts() (names []string) {
+	prefix := resolve(x.data) + "/"
+	for _, path := range diskspace.ListMountPoints() {
+		if name, ok := strings.CutPrefix(path, prefix); ok {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// checkNoMounts returns an error if a mount point prevents a base backup.
+func (x dataDir) checkNoMounts() error {
+	if names := x.listNestedMounts(); len(names) > 0 {
+		return x.explainMount(names[0])
+	}
+	return nil
+}
+
+// checkNoForeignMounts returns an error if a mount point also prevents a rewind, because it has files of others.
+func (x dataDir) checkNoForeignMounts() error {
+	for _, name := range x.listNestedMounts() {
+		top, _, _ := strings.Cut(name, "/")
+		isTablespace := slices.ContainsFunc(x.glob("pg_tblspc/*"), func(link string) bool {
+			return strings.HasPrefix(resolve(link)+"/", resolve(x.file(name))+"/")
+		})
+		if !slices.Contains(serverDirectories, top) && !slices.Contains(logDirectories, top) && !isTablespace {
+			return x.explainMount(name)
+		}
+	}
+	return nil
+}
+
+func (x dataDir) explainMount(name string) error {
+	return fmt.Errorf("%s is a mount point; mount it outside the data directory, and link to it", x.file(name))
+}
+
+// removeLostAndFound deletes the empty lost+found directories of the database's volumes. Only root may read them, so
+// each would fail every rewind or base backup from this server.
+func (x dataDir) removeLostAndFound() {
+	for _, dir := range append(x.glob("pg_tblspc/*"), x.data, x.file("pg_wal")) {
+		_ = syscall.Rmdir(filepath.Join(dir, lostAndFound)) // fails unless it is empty
+	}
+}
