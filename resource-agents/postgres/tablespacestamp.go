@@ -3,8 +3,11 @@ package postgres
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,6 +23,7 @@ const stampPrefix = "holdfast.checkpoint."
 type stampNote struct {
 	timeline, checkpoint uint64
 	tablespaces          string // separated by commas
+	empty                string // those of them that had no permanent relation after that checkpoint
 }
 
 const stampNoteFormat = "%d %d %s\n"
@@ -32,6 +36,7 @@ func (x dataDir) readStampNote() (n stampNote) {
 	if _, err := fmt.Sscanf(string(raw), stampNoteFormat, &n.timeline, &n.checkpoint, &n.tablespaces); err != nil {
 		return stampNote{}
 	}
+	_, n.empty, _ = strings.Cut(string(raw), "\n") // older agents neither write nor read the second line
 	return n
 }
 
@@ -77,8 +82,9 @@ func (x dataDir) updateStamps() error {
 		return nil
 	}
 	c, err := x.control()
-	n := stampNote{c.timeline, c.checkpoint, strings.Join(oids, ",")}
-	if err != nil || n == x.readStampNote() {
+	old := x.readStampNote()
+	n := stampNote{c.timeline, c.checkpoint, strings.Join(oids, ","), old.empty}
+	if err != nil || n == old {
 		return err
 	}
 	for _, oid := range oids {
@@ -86,7 +92,47 @@ func (x dataDir) updateStamps() error {
 			return err
 		}
 	}
-	return x.writeOwned(x.stampNoteFile(), fmt.Sprintf(stampNoteFormat, n.timeline, n.checkpoint, n.tablespaces))
+	empty := strings.Join(slices.DeleteFunc(oids, x.mayHaveRelations), ",")
+	return x.writeOwned(x.stampNoteFile(), fmt.Sprintf(stampNoteFormat, n.timeline, n.checkpoint, n.tablespaces)+empty)
+}
+
+var temporaryRelation = regexp.MustCompile(`^t\d+_\d+`)
+
+// mayHaveRelations is false if a tablespace of PostgreSQL has no files but temporary ones.
+func (x dataDir) mayHaveRelations(oid string) bool {
+	dir := x.tablespaceDir(oid)
+	if x.isOpenGauss() || dir == "" {
+		return true
+	}
+	return filepath.WalkDir(dir+"/", func(_ string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case e.IsDir() && e.Name() == "pgsql_tmp":
+			return fs.SkipDir
+		case !e.IsDir() && !temporaryRelation.MatchString(e.Name()):
+			return fs.ErrExist
+		}
+		return nil
+	}) != nil
+}
+
+// restampEmptyTablespaces accepts a tablespace for temporary files that a reboot has wiped. If it was empty at the
+// checkpoint from which replay starts, the WAL has everything that was written to it since.
+func (x dataDir) restampEmptyTablespaces() error {
+	n := x.readStampNote()
+	if c, err := x.control(); n.empty == "" || err != nil || c.timeline != n.timeline || c.checkpoint != n.checkpoint {
+		return nil
+	}
+	for oid := range strings.SplitSeq(n.empty, ",") {
+		dir := x.tablespaceDir(oid)
+		if _, newest := listStamps(dir); newest < n.checkpoint && !x.mayHaveRelations(oid) {
+			if err := x.writeStamp(dir, n.checkpoint); err != nil {
+				return fmt.Errorf("cannot stamp the tablespace in %s: %w", filepath.Dir(resolve(dir)), err)
+			}
+		}
+	}
+	return nil
 }
 
 // writeStamp replaces the stamps of a tablespace, and syncs the new one.

@@ -63,7 +63,9 @@ func (x dataDir) checkVolumes() error {
 		time.Sleep(time.Second)
 		err = x.findMissingVolume()
 	case err == nil && !isRunning:
-		err = x.findStaleTablespace()
+		if err = x.restampEmptyTablespaces(); err == nil {
+			err = x.findStaleTablespace()
+		}
 	}
 	if err != nil {
 		return ocf.Errorf(ocf.ErrGeneric, "%v", err)
