@@ -78,8 +78,9 @@ func TestReplication_WithoutASuperuser(t *testing.T) {
  grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
  pg_read_binary_file(text, bigint, bigint, boolean) to replicator`)
 	c.stop(c.data(nodeA))
-	c.run("sh", "-ec", "umask 77; echo '*:*:*:replicator:secret' >"+c.other+".pgpass; echo PGPASSFILE="+c.other+
-		".pgpass >"+c.other+".env")
+	c.run("sh", "-ec", `umask 77; printf '*:*:%s:replicator:secret\n' replication postgres >"$0.pgpass"
+echo PGPASSFILE="$0.pgpass" >"$0.env"`, c.other)
+	c.params["conninfo"] = "application_name=standby" // as in a primary_conninfo that was copied
 	c.run("sed", "-i", "1i host all,replication replicator 127.0.0.0/8 md5", c.data(nodeA)+"/pg_hba.conf")
 	c.params["replication_user"], c.params["environment_file"] = "replicator", c.other+".env"
 	c.form()

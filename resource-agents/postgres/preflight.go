@@ -39,7 +39,7 @@ var majorVersion = regexp.MustCompile(`\(PostgreSQL\) (\d+)`)
 
 // checkCopy finds out, before anything is deleted, whether a base backup from a node can succeed here.
 func (x baseBackup) checkCopy(ctx context.Context, from string, away []string) error {
-	if _, err := x.programs().remote(ctx, from, "replication=true", "IDENTIFY_SYSTEM"); err != nil {
+	if _, err := x.programs().remote(ctx, from, replicationConnection, "IDENTIFY_SYSTEM"); err != nil {
 		return err
 	}
 	out, err := x.programs().remote(ctx, from, "dbname=postgres",

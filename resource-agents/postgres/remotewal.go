@@ -14,6 +14,9 @@ import (
 	"syscall"
 )
 
+// replicationConnection is that of a WAL receiver. The server ignores dbname, but the password file is searched for it.
+const replicationConnection = "replication=true dbname=replication"
+
 // sqlConnection runs SQL in a WAL sender, which does not count towards max_connections.
 const sqlConnection = "replication=database dbname=postgres"
 
@@ -50,7 +53,7 @@ type remoteWAL struct {
 
 // identify needs only the privileges of a WAL receiver.
 func (s remoteServer) identify(ctx context.Context) (remoteWAL, error) {
-	out, err := s.query(ctx, "replication=true", "IDENTIFY_SYSTEM")
+	out, err := s.query(ctx, replicationConnection, "IDENTIFY_SYSTEM")
 	if err != nil {
 		return remoteWAL{}, err
 	}
@@ -62,7 +65,7 @@ func (s remoteServer) identify(ctx context.Context) (remoteWAL, error) {
 	if r.timeline, err = strconv.ParseUint(c[1], 10, 64); err != nil || r.timeline <= 1 {
 		return r, err
 	}
-	out, err = s.query(ctx, "replication=true", fmt.Sprintf("TIMELINE_HISTORY %d", r.timeline))
+	out, err = s.query(ctx, replicationConnection, fmt.Sprintf("TIMELINE_HISTORY %d", r.timeline))
 	_, out, _ = strings.Cut(out, "|")
 	r.historyFile = strings.ReplaceAll(out, `\x0a`, "\n")
 	return r, err

@@ -116,7 +116,7 @@ func (x postgreSQL) updateConninfo(ctx context.Context, f facts) (fallback strin
 func (x postgreSQL) releaseSlot(ctx context.Context, source string) error {
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
-	if _, err := x.programs().remote(ctx, source, "replication=true", "IDENTIFY_SYSTEM"); err != nil {
+	if _, err := x.programs().remote(ctx, source, replicationConnection, "IDENTIFY_SYSTEM"); err != nil {
 		return err
 	}
 	_, err := x.programs().remote(ctx, source, "dbname=postgres", formatTerminateSender(x.node))
