@@ -3,7 +3,6 @@ package postgres
 import (
 	"cmp"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -115,14 +114,6 @@ func (x postgreSQL) environment(program string) []string {
 	return append(slices.DeleteFunc(x.programs().distributionEnv(), func(entry string) bool {
 		return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry, prefix) })
 	}), options)
-}
-
-// home is the home directory of the server's user.
-func (x programs) home() string {
-	if u, err := user.Lookup(x.call.Text("user")); err == nil {
-		return u.HomeDir
-	}
-	return ""
 }
 
 // createStatsDirectory creates stats_temp_directory, which Debian puts under /run for PostgreSQL 13 and 14.

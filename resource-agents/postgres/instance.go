@@ -8,16 +8,17 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/paths"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+	"github.com/holdfast-ha/holdfast/resource-agents/internal/account"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -39,6 +40,8 @@ type instance struct {
 	// followsPrimary is set when this replica is unlocked and its source is the running primary.
 	followsPrimary bool
 	kinds          map[string]arbitration.Kind
+	// directoryUser asks the directory services for the server's user, at most once.
+	directoryUser func() (account.User, error)
 	// background starts a copy, a rewind or a backfill. Tests run it in their own process.
 	background func(from, how string, isRecorded func(pid int) bool) error
 }
@@ -47,6 +50,7 @@ type instance struct {
 func newInstance(c *ocf.Call) *instance {
 	x := &instance{call: c, stack: newStack(), node: c.Meta("on_node"), data: filepath.Clean(c.Text("pgdata")),
 		kinds: readKinds(c)}
+	x.directoryUser = sync.OnceValues(x.programs().queryDirectoryUser)
 	x.rsc, _, _ = strings.Cut(c.Instance, ":")
 	if x.node == "" {
 		x.node, _ = os.Hostname()
@@ -94,31 +98,6 @@ func globIn(dir, pattern string) []string {
 
 // copying is a file that exists while the data directory has a part of a copy.
 func (x dataDir) copying() string { return x.data + ".copying" }
-
-// account is the user as whom the server runs.
-func (x dataDir) account() (*syscall.Credential, error) {
-	u, err := user.Lookup(x.call.Text("user"))
-	if err != nil {
-		var s syscall.Stat_t // a running server outlives its entry in /etc/passwd, and is no less healthy
-		if x.process().postmaster() != 0 && syscall.Lstat(x.file("postmaster.pid"), &s) == nil && min(s.Uid, s.Gid) > 0 {
-			return &syscall.Credential{Uid: s.Uid, Gid: s.Gid}, nil
-		}
-		return nil, fmt.Errorf("the server's user: %w", err)
-	}
-	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
-	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)
-	if err1 != nil || err2 != nil || uid == 0 {
-		return nil, fmt.Errorf("%s does not run as user %s", x.name(), u.Username)
-	}
-	c := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-	groups, _ := u.GroupIds() // such as ssl-cert, which may read the server's key
-	for _, g := range groups {
-		if n, err := strconv.ParseUint(g, 10, 32); err == nil {
-			c.Groups = append(c.Groups, uint32(n))
-		}
-	}
-	return c, nil
-}
 
 // version is the major version of the database, "" without one.
 func (x dataDir) version() string {
@@ -170,8 +149,8 @@ func (x programs) command(ctx context.Context, name string, args ...string) (*ex
 	cmd.Dir = "/"
 	cmd.Env = []string{"PATH=" + filepath.Dir(path) + ":/usr/bin:/bin", "LC_ALL=C", "PGCONNECT_TIMEOUT=5"}
 	cmd.Env = append(cmd.Env, x.engine.environment(path)...)
-	if u, err := user.LookupId(strconv.Itoa(int(who.Uid))); err == nil {
-		cmd.Env = append(cmd.Env, "HOME="+u.HomeDir, "USER="+u.Username)
+	if home := x.home(); home != "" {
+		cmd.Env = append(cmd.Env, "HOME="+home, "USER="+x.call.Text("user"))
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: who}
 	cmd.WaitDelay = time.Second

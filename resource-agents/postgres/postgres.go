@@ -5,7 +5,6 @@ package postgres
 import (
 	"context"
 	"errors"
-	"os/user"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/internal/pgsettings"
@@ -151,7 +150,7 @@ func with(run func(context.Context, *instance) error) func(context.Context, *ocf
 
 // checkInstalled returns an error if the server's user or program is missing.
 func (x programs) checkInstalled() error {
-	if _, err := user.Lookup(x.call.Text("user")); err != nil {
+	if _, err := x.lookupUser(); err != nil {
 		return ocf.Errorf(ocf.ErrInstalled, "the server's user: %v", err)
 	}
 	if _, err := x.dir().account(); err != nil {

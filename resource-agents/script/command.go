@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/retry"
+	"github.com/holdfast-ha/holdfast/resource-agents/internal/account"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -144,7 +145,7 @@ func (f *failure) Unwrap() error { return f.asError() }
 // unable reports whether a command was not run at all, because its program or user does not exist on this node.
 func unable(err error) bool {
 	var f *failure
-	var u *noUser
+	var u *account.UnknownError
 	return errors.As(err, &f) && f.missing() || errors.As(err, &u)
 }
 

@@ -2,6 +2,7 @@ package script
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/patience"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/resource-agents/internal/account"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -106,11 +108,11 @@ func sharesContext(c *ocf.Call, p proc.Process) bool {
 	}
 	uid := uint32(os.Getuid())
 	if name := c.Text("user"); name != "" && name != "root" {
-		user, _, err := lookup(name)
+		user, err := account.Lookup(context.Background(), name)
 		if err != nil {
 			return false
 		}
-		uid = user.Uid
+		uid = user.Credential.Uid
 	}
 	status, _ := os.ReadFile(procPath(p, "status")) // empty if it has exited
 	return strings.Contains(string(status), fmt.Sprintf("\nUid:\t%d\t", uid))

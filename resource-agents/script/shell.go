@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/retry"
+	"github.com/holdfast-ha/holdfast/resource-agents/internal/account"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -96,12 +96,12 @@ func shell(ctx context.Context, c *ocf.Call, line string, log *os.File, extraEnv
 	cmd.Env = append(os.Environ(), extraEnv...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{}
 	if name := c.Text("user"); name != "" && name != "root" {
-		cred, home, err := awaitUser(ctx, c, name)
+		user, err := awaitUser(ctx, c, name)
 		if err != nil {
 			return nil, err
 		}
-		cmd.SysProcAttr.Credential = cred
-		cmd.Env = append(cmd.Env, "HOME="+home, "USER="+name, "LOGNAME="+name)
+		cmd.SysProcAttr.Credential = user.Credential
+		cmd.Env = append(cmd.Env, "HOME="+user.Home, "USER="+name, "LOGNAME="+name)
 	}
 	if _, err := os.Stat(cmd.Dir); err != nil {
 		if c.Action == "start" {
@@ -113,49 +113,18 @@ func shell(ctx context.Context, c *ocf.Call, line string, log *os.File, extraEnv
 	return cmd, nil
 }
 
-// noUser is the error for a user whom the node does not know. A directory service for users may start late during boot.
-type noUser struct{ name string }
-
-func (e *noUser) Error() string { return "this node has no user " + e.name }
-
 // awaitUser repeats a failed look-up, because an outage of the directory service looks like an unknown user. A node
 // on which the service was never started need not know the user, so only a start waits there.
-func awaitUser(ctx context.Context, c *ocf.Call, name string) (cred *syscall.Credential, home string, err error) {
+func awaitUser(ctx context.Context, c *ocf.Call, name string) (user account.User, err error) {
 	expected := func(error) bool {
 		s, _ := loadState(c) // the action itself reports an unreadable state
 		return s != nil || c.Action == "start"
 	}
 	err = retry.Do(ctx, maxPause, expected, func() (err error) {
-		cred, home, err = lookup(name)
+		user, err = account.Lookup(context.WithoutCancel(ctx), name)
 		return err
 	})
-	return cred, home, err
-}
-
-// lookup finds a user with the commands of the system, because these also use sources other than /etc/passwd.
-func lookup(name string) (*syscall.Credential, string, error) {
-	entry, err := exec.Command("getent", "passwd", "--", name).Output()
-	f := strings.Split(strings.TrimSpace(string(entry)), ":")
-	if err != nil || len(f) < 6 {
-		return nil, "", &noUser{name}
-	}
-	groups, err := exec.Command("id", "-G", "--", name).Output()
-	if err != nil {
-		return nil, "", fmt.Errorf("cannot look up the groups of user %s: %w", name, err)
-	}
-	number := func(s string) uint32 {
-		n, e := strconv.ParseUint(s, 10, 32)
-		err = errors.Join(err, e)
-		return uint32(n)
-	}
-	cred := &syscall.Credential{Uid: number(f[2]), Gid: number(f[3])}
-	for _, g := range strings.Fields(string(groups)) {
-		cred.Groups = append(cred.Groups, number(g))
-	}
-	if err != nil {
-		return nil, "", fmt.Errorf("user %s: %w", name, err)
-	}
-	return cred, f[5], nil
+	return user, err
 }
 
 // answer is the result of a command.
