@@ -28,7 +28,7 @@ func (x dataDir) rewrite(name string, change func(text string) string) error {
 		return err
 	}
 	if text := change(string(raw)); text != string(raw) {
-		if err := atomicfile.Write(path, []byte(text), 0o600); err != nil {
+		if err := atomicfile.Write(path, []byte(text), x.fileMode(path)); err != nil {
 			return err
 		}
 	}
@@ -84,11 +84,27 @@ func withSettings(text string, settings map[string]string) string {
 	return b.String()
 }
 
+// fileMode is that of the server's own files. In a data directory with group access, a backup tool may rely on it.
+func (x dataDir) fileMode(path string) os.FileMode {
+	if !strings.HasPrefix(path, x.data+"/") {
+		return 0o600
+	}
+	info, err := os.Stat(x.data)
+	if err != nil {
+		return 0o600
+	}
+	return 0o600 | info.Mode()&0o040
+}
+
 // writeOwned replaces a file durably with one that belongs to the server's user.
 func (x dataDir) writeOwned(path, text string) error {
 	if err := x.replaceOwned(path, text, (*os.File).Sync); err != nil {
 		return err
 	}
+	return syncParent(path)
+}
+
+func syncParent(path string) error {
 	dir, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err
@@ -96,19 +112,37 @@ func (x dataDir) writeOwned(path, text string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// replaceOwned changes the owner before the file gets its name: a running server exits if it finds a history file that
-// it cannot read.
 func (x dataDir) replaceOwned(path, text string, sync func(*os.File) error) error {
 	who, err := x.account()
 	if err != nil {
 		return err
 	}
+	return replaceFile(path, text, permissions{int(who.Uid), int(who.Gid), x.fileMode(path)}, sync)
+}
+
+type permissions struct {
+	uid, gid int
+	mode     os.FileMode
+}
+
+func readPermissions(info os.FileInfo) permissions {
+	s := info.Sys().(*syscall.Stat_t)
+	return permissions{int(s.Uid), int(s.Gid), info.Mode().Perm()}
+}
+
+func (p permissions) apply(f *os.File) error {
+	return errors.Join(f.Chown(p.uid, p.gid), f.Chmod(p.mode))
+}
+
+// replaceFile changes the owner before the file gets its name: a running server exits if it finds a history file that
+// it cannot read.
+func replaceFile(path, text string, p permissions, sync func(*os.File) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), "pgsql_tmp.holdfast.*") // base backups skip this prefix
 	if err != nil {
 		return err
 	}
 	_, err = f.WriteString(text)
-	if err = errors.Join(err, f.Chown(int(who.Uid), int(who.Gid)), sync(f), f.Close()); err == nil {
+	if err = errors.Join(err, p.apply(f), sync(f), f.Close()); err == nil {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -44,8 +45,10 @@ func (x baseBackup) planCopy(ctx context.Context, from string) (away []string, e
 
 // copy replaces what is in the data directory by the database of another node.
 func (x baseBackup) copy(ctx context.Context, from string) error {
-	if err := x.dir().createOwnedDirectory(x.data); err != nil {
-		return err
+	if !exists(x.data) { // planCopy needs its file system
+		if err := x.dir().createOwnedDirectory(x.data); err != nil {
+			return err
+		}
 	}
 	away, err := x.planCopy(ctx, from)
 	if err != nil {
@@ -57,7 +60,7 @@ func (x baseBackup) copy(ctx context.Context, from string) error {
 	if err := x.beginOverwrite(away); err != nil {
 		return err
 	}
-	if err := x.clear(away); err != nil {
+	if err := errors.Join(x.dir().createOwnedDirectory(x.data), x.clear(away)); err != nil {
 		return err
 	}
 	if dir := x.walLocation(away); dir != "" {
@@ -75,7 +78,11 @@ func (x baseBackup) copy(ctx context.Context, from string) error {
 	if _, err := x.programs().run(ctx, "pg_basebackup", args...); err != nil {
 		return fmt.Errorf("cannot copy the database of %s: %w", from, err)
 	}
-	return nil
+	base, err := os.Lstat(x.file("base")) // it has the primary's group access, but a directory that existed does not
+	if err != nil {
+		return err
+	}
+	return os.Chmod(x.data, base.Mode()&0o750)
 }
 
 func (x baseBackup) lacksFreeSlot(ctx context.Context, node string) bool {

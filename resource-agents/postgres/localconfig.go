@@ -2,7 +2,7 @@ package postgres
 
 import (
 	"errors"
-	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -64,8 +64,14 @@ func (f localFile) mayHaveData(dir string) bool {
 	return err == nil && info.IsDir() && !slices.Contains(logDirectories, f.name)
 }
 
-// savedConfig is the directory that holds the local files until a rewind or a copy is complete.
-func (x baseBackup) savedConfig() string { return x.data + ".config" }
+// savedConfig is the directory that holds the local files until a rewind or a copy is complete. It is beside
+// the real data directory, so that the logs can be moved there.
+func (x baseBackup) savedConfig() string {
+	if beside := x.data + ".config"; exists(beside) { // older agents do not follow a link
+		return beside
+	}
+	return resolve(x.data) + ".config"
+}
 
 func (x baseBackup) saveLocalConfig() error {
 	if x.dir().empty() { // an interrupted attempt may have saved them
@@ -77,7 +83,7 @@ func (x baseBackup) saveLocalConfig() error {
 	if err := errors.Join(os.RemoveAll(x.savedConfig()), os.Mkdir(x.savedConfig(), 0o700)); err != nil {
 		return err
 	}
-	return x.copyLocalFiles(x.data, x.savedConfig())
+	return copyLocalFiles(x.data, x.savedConfig())
 }
 
 func (x baseBackup) restoreLocalConfig() error {
@@ -90,7 +96,7 @@ func (x baseBackup) restoreLocalConfig() error {
 			x.call.Logf("cannot restore the logs of this node: %v", err)
 		}
 	}
-	return x.copyLocalFiles(x.savedConfig(), x.data)
+	return copyLocalFiles(x.savedConfig(), x.data)
 }
 
 // saveLogs needs a stopped server. Logs can be large, so they are only moved within their file system.
@@ -128,43 +134,59 @@ func (x baseBackup) hasRemovableLinks() bool {
 	return slices.ContainsFunc(files, func(f localFile) bool { return f.link != "" && !f.mayHaveData(x.data) })
 }
 
-func (x baseBackup) copyLocalFiles(from, to string) error {
+// copyLocalFiles keeps their owners and modes.
+func copyLocalFiles(from, to string) error {
 	files, err := listLocalFiles(from)
 	for _, f := range files {
 		if !isDirectory(filepath.Join(to, f.name)) || !f.mayHaveData(to) { // else it is the primary's directory
-			err = errors.Join(err, x.copyLocalFile(f, from, to))
+			err = errors.Join(err, f.copy(from, to))
 		}
 	}
 	return err
 }
 
-func (x baseBackup) copyLocalFile(f localFile, from, to string) error {
-	if err := x.createParents(to, f.name); err != nil {
+func (f localFile) copy(from, to string) error {
+	if err := copyDirectories(filepath.Dir(f.name), from, to); err != nil {
 		return err
 	}
 	target := filepath.Join(to, f.name)
 	if f.link != "" {
 		return errors.Join(os.RemoveAll(target), os.Symlink(f.link, target))
 	}
-	raw, err := os.ReadFile(filepath.Join(from, f.name))
+	source, err := os.Open(filepath.Join(from, f.name))
 	if err != nil {
 		return err
 	}
-	return x.dir().writeOwned(target, string(raw))
+	defer source.Close()
+	info, statErr := source.Stat()
+	text, err := io.ReadAll(source)
+	if err := errors.Join(statErr, err); err != nil {
+		return err
+	}
+	return errors.Join(replaceFile(target, string(text), readPermissions(info), (*os.File).Sync), syncParent(target))
 }
 
-// createParents creates the directories of a relative name below dir, for the server's user.
-func (x baseBackup) createParents(dir, name string) error {
-	parts := strings.Split(name, "/")
-	for _, part := range parts[:len(parts)-1] {
-		if dir = filepath.Join(dir, part); isDirectory(dir) {
-			continue
-		}
-		if err := errors.Join(os.RemoveAll(dir), x.dir().createOwnedDirectory(dir)); err != nil {
-			return fmt.Errorf("cannot create the directory of %s: %w", name, err)
-		}
+// copyDirectories creates the missing directories of a relative path, without their contents.
+func copyDirectories(name, from, to string) error {
+	target := filepath.Join(to, name)
+	if name == "." || isDirectory(target) {
+		return nil
 	}
-	return nil
+	info, err := os.Lstat(filepath.Join(from, name))
+	if err != nil {
+		return err
+	}
+	if err := copyDirectories(filepath.Dir(name), from, to); err != nil {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(target), os.Mkdir(target, 0o700)); err != nil {
+		return err
+	}
+	dir, err := os.OpenFile(target, os.O_RDONLY|syscall.O_DIRECTORY|syscall.O_NOFOLLOW, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(readPermissions(info).apply(dir), dir.Close(), syncParent(target))
 }
 
 // isDirectory does not follow a link.

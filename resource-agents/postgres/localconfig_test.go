@@ -88,15 +88,18 @@ func TestResync_KeepsLocalFilesOfEveryKind(t *testing.T) {
 			for _, node := range c.nodes {
 				c.runAsRoot(node, `mkdir -p ssl/own conf.d log ../logs; touch ../ca; ln -s ../logs logs
 ln -s ../ca root.crt; echo $node | tee `+files+`
-chown -R postgres: . ../logs; chmod 400 server.key; chown root root.crl`)
+chown -R postgres: . ../logs; chmod 400 server.key; chown root root.crl; chmod 644 root.crl`)
 			}
-			c.runAsRoot(nodeA, "mkdir -p only/here $(printf 'Z\\374rich'); chown postgres Z*; echo $node >only/here/node.keytab")
+			c.runAsRoot(nodeA, "umask 22; mkdir -p only/here $(printf 'Z\\374rich'); chown postgres Z*; echo $node >only/here/node.keytab")
 			c.diverge()
 			c.mustResync(how)
 			for _, file := range append(strings.Fields(files), "only/here/node.keytab") {
 				if got := c.run("cat", c.data(nodeA)+"/"+file); got != nodeA {
 					t.Errorf("%s is that of %s", file, got)
 				}
+			}
+			if got := c.runAsRoot(nodeA, "stat -c %U:%a server.key root.crl"); got != "postgres:400\nroot:644" {
+				t.Errorf("the owners and modes are %q", got)
 			}
 			c.runAsRoot(nodeA, "test -L logs; test -L root.crt; test ! -e ../data.config")
 		})
@@ -118,6 +121,23 @@ func TestResync_KeepsTheLogsAcrossAnInterruption(t *testing.T) {
 	c.mustResync(copyAll)
 	if got := c.runAsRoot(nodeA, "cat log/crash.log server.crt"); got != nodeA+"\n"+nodeA {
 		t.Errorf("the files are those of %q", got)
+	}
+}
+
+// A backup tool may read the data directory as a member of the server's group.
+func TestGroupAccess_CoversReplicasAndTheAgentsFiles(t *testing.T) {
+	c := newMachines(t, "", nodeA, nodeB)
+	c.runAsRoot(nodeA, "chmod -R g+rX .")
+	c.params["settings"] = "work_mem='8MB'"
+	c.form()
+	c.ask(nodeA, "create table t (n int)")
+	c.diverge()
+	c.awaitMembers(nodeA, nodeB)
+	for _, node := range c.nodes {
+		c.must(node, "stop")
+		if closed := c.runAsRoot(node, "find . ! -perm -g+r"); closed != "" {
+			t.Errorf("on %s the group cannot read:\n%s", node, closed)
+		}
 	}
 }
 
@@ -153,4 +173,21 @@ func TestRewind_LeavesTheDataIfNoBaseBackupIsPossible(t *testing.T) {
 		t.Fatal("the resync has succeeded")
 	}
 	c.runAsRoot(nodeA, "test -L root.crt; test ! -e ../data.copying")
+}
+
+func TestSavedConfig_IsOnTheVolumeOfALinkedDataDirectory(t *testing.T) {
+	link, volume := t.TempDir()+"/data", resolve(t.TempDir())
+	if err := errors.Join(os.Mkdir(volume+"/shop", 0o700), os.Symlink(volume+"/shop", link)); err != nil {
+		t.Fatal(err)
+	}
+	backup := bare(instance{data: link}).backup()
+	if got := backup.savedConfig(); got != volume+"/shop.config" {
+		t.Errorf("got %s", got)
+	}
+	if err := os.Mkdir(link+".config", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if got := backup.savedConfig(); got != link+".config" {
+		t.Errorf("an older agent's interrupted resync continues with %s", got)
+	}
 }

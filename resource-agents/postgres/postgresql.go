@@ -31,7 +31,8 @@ func (x dataDir) signalStandby() error {
 	if err != nil {
 		return ocf.Errorf(ocf.ErrInstalled, "%v", err)
 	}
-	f, err := x.openUserFile(x.file("standby.signal"), os.O_WRONLY|os.O_CREATE, 0o600)
+	path := x.file("standby.signal")
+	f, err := x.openUserFile(path, os.O_WRONLY|os.O_CREATE, x.fileMode(path))
 	if err != nil {
 		return err
 	}
