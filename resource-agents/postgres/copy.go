@@ -17,8 +17,8 @@ import (
 
 // planCopy finds out whether a base backup can succeed, and returns what the database has elsewhere.
 func (x baseBackup) planCopy(ctx context.Context, from string) (away []string, err error) {
-	if err := x.dir().checkNoMounts(); err != nil {
-		return nil, fmt.Errorf("cannot take a base backup: %w", err)
+	if err := x.dir().checkBackupMounts(); err != nil {
+		return nil, err
 	}
 	hasDatabase := x.dir().version() != "" || exists(x.dir().copying())
 	err = checkTarget(x.data, func(name string) bool {

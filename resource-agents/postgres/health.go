@@ -94,8 +94,8 @@ func (x inspector) inspect(ctx context.Context, c configuration, f facts, all []
 	if err := x.config().checkSession(ctx); err != nil {
 		h.Refusal = err.Error()
 	}
-	if err := x.dir().checkNoMounts(); err != nil {
-		h.Notes = append(h.Notes, "cannot get a base backup: "+err.Error())
+	if err := cmp.Or(x.dir().checkRewindMounts(), x.dir().checkBackupMounts()); err != nil {
+		h.Notes = append(h.Notes, err.Error())
 	}
 	x.keep() // not before: only a new connection is certain to see a reload
 	defer x.part()

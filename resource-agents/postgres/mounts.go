@@ -24,30 +24,30 @@ func (x dataDir) listNestedMounts() (names []string) {
 	return names
 }
 
-// checkNoMounts returns an error if a mount point prevents a base backup.
-func (x dataDir) checkNoMounts() error {
+// checkBackupMounts returns an error if a mount point prevents a base backup.
+func (x dataDir) checkBackupMounts() error {
 	if names := x.listNestedMounts(); len(names) > 0 {
-		return x.explainMount(names[0])
+		return fmt.Errorf("cannot take a base backup: %s", x.explainMount(names[0]))
 	}
 	return nil
 }
 
-// checkNoForeignMounts returns an error if a mount point also prevents a rewind, because it has files of others.
-func (x dataDir) checkNoForeignMounts() error {
+// checkRewindMounts returns an error if a mount point also prevents a rewind, because it has files of others.
+func (x dataDir) checkRewindMounts() error {
 	for _, name := range x.listNestedMounts() {
 		top, _, _ := strings.Cut(name, "/")
 		isTablespace := slices.ContainsFunc(x.glob("pg_tblspc/*"), func(link string) bool {
 			return strings.HasPrefix(resolve(link)+"/", resolve(x.file(name))+"/")
 		})
 		if !slices.Contains(serverDirectories, top) && !slices.Contains(logDirectories, top) && !isTablespace {
-			return x.explainMount(name)
+			return fmt.Errorf("cannot resync: %s", x.explainMount(name))
 		}
 	}
 	return nil
 }
 
-func (x dataDir) explainMount(name string) error {
-	return fmt.Errorf("%s is a mount point; mount it outside the data directory, and link to it", x.file(name))
+func (x dataDir) explainMount(name string) string {
+	return x.file(name) + " is a mount point; mount it outside the data directory, and link to it"
 }
 
 // removeLostAndFound deletes the empty lost+found directories of the database's volumes. Only root may read them, so

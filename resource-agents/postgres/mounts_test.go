@@ -26,12 +26,12 @@ func TestMounts_OnlyThoseOfTheServerAllowARewind(t *testing.T) {
 		}
 		dir := bare(instance{data: data}).dir()
 		bindMount(t, data)
-		if err := dir.checkNoMounts(); err != nil {
+		if err := dir.checkBackupMounts(); err != nil {
 			t.Errorf("the data directory itself: %v", err)
 		}
 		bindMount(t, data+"/"+name)
-		if err := dir.checkNoForeignMounts(); (err == nil) != isAllowed || dir.checkNoMounts() == nil {
-			t.Errorf("%s: the rewind has the error %v, and the base backup %v", name, err, dir.checkNoMounts())
+		if err := dir.checkRewindMounts(); (err == nil) != isAllowed || dir.checkBackupMounts() == nil {
+			t.Errorf("%s: the rewind has the error %v, and the base backup %v", name, err, dir.checkBackupMounts())
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 // repair makes this node's database a copy of another node's. What is there already is rewound if possible. Until all of it is whole, the
 // data directory counts as empty, so that an interruption ends in a new copy.
 func (x postgreSQL) repair(ctx context.Context, from, how string) error {
-	if err := x.dir().checkNoForeignMounts(); err != nil {
-		return fmt.Errorf("cannot resync: %w", err)
+	if err := x.dir().checkRewindMounts(); err != nil {
+		return err
 	}
 	removeIfExists(x.restorer().restoreScript())
 	if err := x.backup().saveLocalConfig(); err != nil {
