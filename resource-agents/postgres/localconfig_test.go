@@ -90,7 +90,8 @@ func TestResync_KeepsLocalFilesOfEveryKind(t *testing.T) {
 ln -s ../ca root.crt; echo $node | tee `+files+`
 chown -R postgres: . ../logs; chmod 400 server.key; chown root root.crl; chmod 644 root.crl`)
 			}
-			c.runAsRoot(nodeA, "umask 22; mkdir -p only/here $(printf 'Z\\374rich'); chown postgres Z*; echo $node >only/here/node.keytab")
+			c.runAsRoot(nodeA, `umask 22; mkdir -p only/here $(printf 'Z\374rich'); chown postgres Z*
+echo $node >only/here/node.keytab`)
 			c.diverge()
 			c.mustResync(how)
 			for _, file := range append(strings.Fields(files), "only/here/node.keytab") {

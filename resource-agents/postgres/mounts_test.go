@@ -18,7 +18,8 @@ func bindMount(t *testing.T, dir string) {
 }
 
 func TestMounts_OnlyThoseOfTheServerAllowARewind(t *testing.T) {
-	for name, isAllowed := range map[string]bool{"base/pgsql_tmp": true, "log": true, "fast disk": true, "fast": false} {
+	mounts := map[string]bool{"base/pgsql_tmp": true, "log": true, "fast disk": true, "fast": false}
+	for name, isAllowed := range mounts {
 		data := t.TempDir()
 		if err := errors.Join(os.MkdirAll(data+"/"+name, 0o700), os.MkdirAll(data+"/fast disk/tables", 0o700),
 			os.Mkdir(data+"/pg_tblspc", 0o700), os.Symlink(data+"/fast disk/tables", data+"/pg_tblspc/1")); err != nil {

@@ -40,7 +40,8 @@ func (x prober) probePeer(ctx context.Context, node string, login bool) (arbitra
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
-	if _, err := x.programs().remote(ctx, node, replicationConnection, "IDENTIFY_SYSTEM"); err != nil && ctx.Err() == nil {
+	_, err := x.programs().remote(ctx, node, replicationConnection, "IDENTIFY_SYSTEM")
+	if err != nil && ctx.Err() == nil {
 		return arbitration.ProbeRejected, connectionCause(err)
 	}
 	return arbitration.ProbeOK, "" // a slow login is no rejection

@@ -31,7 +31,8 @@ func (x dataDir) account() (*syscall.Credential, error) {
 	u, err := x.programs().lookupUser()
 	if err != nil {
 		var s syscall.Stat_t // a running server outlives its user's entry, and is no less healthy
-		if x.process().postmaster() != 0 && syscall.Lstat(x.file("postmaster.pid"), &s) == nil && min(s.Uid, s.Gid) > 0 {
+		isRunning := x.process().postmaster() != 0
+		if isRunning && syscall.Lstat(x.file("postmaster.pid"), &s) == nil && min(s.Uid, s.Gid) > 0 {
 			return &syscall.Credential{Uid: s.Uid, Gid: s.Gid}, nil
 		}
 		return nil, fmt.Errorf("the server's user: %w", err)
