@@ -49,7 +49,7 @@ type Health struct {
 	Disk DiskFault `json:"disk,omitempty"`
 	// Refusal is the error that the server gives every client, while the agent can still log in.
 	Refusal string `json:"refusal,omitempty"`
-	// Retained is set when the replica cannot follow the primary, and its data is kept for an administrator.
+	// Retained is set when the replica cannot follow the primary, and keeps its data for an administrator or a retry.
 	Retained bool    `json:"retained,omitempty"`
 	Probes   []Probe `json:"probes,omitempty"`
 

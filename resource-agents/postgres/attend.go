@@ -116,7 +116,7 @@ func (x supervisor) attend(ctx context.Context) error {
 	h.Alarms = append(dataAlarms, h.Alarms...)
 	if foreign == nil {
 		x.scores().date(ctx, m.Actual(), all)
-		if err := x.tend(ctx, c, f, m, all); errors.Is(err, errRetained) {
+		if err := x.tend(ctx, c, f, m, all); isRetained(err) {
 			h.Retained, h.Alarms = true, append([]string{err.Error()}, h.Alarms...)
 		} else if err != nil || x.resyncer().mending() != nil {
 			return err
@@ -223,7 +223,7 @@ func (x supervisor) reportUnfollowed(ctx context.Context, c configuration, f fac
 	}
 	h.Source, h.Stream, h.StreamError = primary, arbitration.Disconnected, connectionCause(cause)
 	h.Alarms = append(h.Alarms, "does not stream from "+primary+": "+h.StreamError)
-	if h.Retained = errors.Is(cause, errRetained); h.Retained && x.scores().preferred(ctx) != 0 {
+	if h.Retained = isRetained(cause); h.Retained && x.scores().preferred(ctx) != 0 {
 		x.scores().withdraw(ctx)
 	}
 	x.peers().publishHealth(ctx, h)

@@ -218,6 +218,11 @@ const (
 // errRetained is the error of a replica whose data only an administrator may replace.
 var errRetained = errors.New("its data is kept")
 
+// isRetained reports whether an error leaves a replica with data that cannot follow the primary.
+func isRetained(err error) bool {
+	return errors.Is(err, errRetained) || errors.Is(err, errResyncDeferred)
+}
+
 var errCommitsLost = fmt.Errorf("this replica has commits that the primary has lost; %w", errRetained)
 
 // checkOverwrite returns errRetained if a resync would destroy data that may matter and that no other server has.
@@ -249,6 +254,9 @@ func (x resyncer) resync(ctx context.Context, c configuration, m arbitration.Mem
 	}
 	if err != nil {
 		return x.adviseReinit(err)
+	}
+	if err := x.checkBackoff(primary); err != nil && cause != requested {
+		return err
 	}
 	x.call.Logf("replacing the data with that of %s: %s", primary, cause)
 	m.Source = primary

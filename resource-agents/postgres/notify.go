@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"strings"
 )
 
@@ -39,7 +40,9 @@ func handleNotification(ctx context.Context, x *instance) error {
 	}
 	if m := x.resyncer().mending(); m != nil {
 		if m.PID == 0 && !m.Replays && after && !x.resyncer().isDataBack(m) && !x.resyncer().hasLateFiles(m) {
-			return x.resyncer().supply(ctx)
+			if err := x.resyncer().supply(ctx); !errors.Is(err, errResyncDeferred) { // the monitor reports that
+				return err
+			}
 		}
 		return nil
 	}

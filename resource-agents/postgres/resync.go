@@ -77,7 +77,9 @@ func (m *mending) state(ctx context.Context, x *instance) error {
 		return ocf.Errorf(ocf.Degraded, "its data directory has new files; when they are complete: "+
 			"crm_resource --restart -r %s -N %s", x.rsc, x.node)
 	case m.PID == 0:
-		if err := x.resyncer().supply(ctx); err != nil {
+		if err := x.resyncer().supply(ctx); errors.Is(err, errResyncDeferred) {
+			return ocf.Errorf(ocf.Degraded, "%v", err)
+		} else if err != nil {
 			x.call.Logf("%v", err)
 		}
 		return nil
@@ -111,6 +113,9 @@ func (x resyncer) supply(ctx context.Context) error {
 	i := slices.IndexFunc(all, func(m arbitration.Member) bool { return m.Primary && m.Node == c.record.Primary })
 	if i < 0 || all[i].Node == x.node {
 		return nil
+	}
+	if err := x.checkBackoff(all[i].Node); err != nil {
+		return err
 	}
 	return x.startResync(all[i].Node, "")
 }
@@ -197,7 +202,7 @@ func Mend(ctx context.Context, p ocf.Process) int {
 			x.resyncer().release(ctx)
 			err = x.engine.repair(ctx, from, how)
 		}
-		if err != nil {
+		if x.resyncer().recordResult(from, err); err != nil {
 			return errors.Join(err, x.resyncer().write(mending{Failure: err.Error()}))
 		}
 		return os.Remove(x.resyncer().mendingFile())
