@@ -59,6 +59,10 @@ func (x *set) addHealth(s *Server) {
 		}
 		return
 	}
+	if h.Retained { // its position may be on another timeline
+		s.Lag, s.LagUnknown = 0, true
+		return
+	}
 	primary, known := x.report(x.primary())
 	flushed, replayed := h.Position, h.Replayed
 	if i := slices.IndexFunc(primary.Senders, func(r arbitration.Sender) bool { return r.Node == s.Node }); i >= 0 {

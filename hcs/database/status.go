@@ -38,7 +38,7 @@ type Server struct {
 	Position    string `json:"position"`
 	Lag         uint64 `json:"lag"` // in bytes that it has not received
 	Site        string `json:"site,omitempty"`
-	LagUnknown  bool   `json:"lag_unknown,omitempty"` // there is no primary to compare with
+	LagUnknown  bool   `json:"lag_unknown,omitempty"` // there is no primary that it could follow
 
 	// The rest is what PostgreSQL has reported at the last monitor.
 	ReplayLag *uint64   `json:"replay_lag,omitempty"` // in bytes that it has not replayed

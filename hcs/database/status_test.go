@@ -44,3 +44,15 @@ func TestStatus_PromisesNoFailoverThatMinStandbysWouldBlock(t *testing.T) {
 		t.Errorf("got %+v, want the reason %q", got, want)
 	}
 }
+
+// Its position is ahead of the primary's, which read as no lag.
+func TestStatus_LagOfADivergedReplicaIsUnknown(t *testing.T) {
+	x := &set{name: "shop",
+		members: []arbitration.Member{
+			{Node: "n1", Term: 2, Position: 900}, {Node: "n2", Term: 3, Position: 500, Primary: true}},
+		health: map[string]arbitration.Health{
+			"n1": {Position: 900, Replayed: 900, Retained: true}, "n2": {Position: 500, Primary: true}}}
+	if s := x.servers()[0]; lag(s, &s.Lag) != "unknown" || s.ReplayLag != nil {
+		t.Errorf("got %+v", s)
+	}
+}

@@ -27,7 +27,7 @@ type Database struct {
 	Site    string `json:"site,omitempty"`
 	// PreferredSite is set if a replica runs at a site that comes earlier in the order of sites.
 	PreferredSite string `json:"preferred_site,omitempty"`
-	// Replicas counts those that have data. Lag is that of the slowest one, in bytes of WAL.
+	// Replicas counts those that have data and can follow. Lag is that of the slowest one, in bytes of WAL.
 	Replicas int    `json:"replicas"`
 	Lag      uint64 `json:"lag"`
 	// ReadOnly is set while a disk has reached disk_limit.
@@ -58,7 +58,7 @@ func summarizeDatabase(db dbstatus.Database) Database {
 		Commits: db.GetCommits()}
 	best := primary.Priority
 	for _, m := range db.Members {
-		if m.Primary || m.Dead || m.Term == 0 {
+		if m.Primary || m.Dead || m.Term == 0 || db.Health[m.Node].Retained {
 			continue
 		}
 		d.Replicas++

@@ -25,4 +25,9 @@ func TestSummarizeDatabase(t *testing.T) {
 	if got := summarize(members[:1]); got != (Database{Name: "shop", Replicas: 1}) {
 		t.Errorf("without a primary: %+v", got)
 	}
+	diverged := dbstatus.Database{Resource: &effective.Resource{ID: "shop"}, Members: members[:1],
+		Health: map[string]arbitration.Health{members[0].Node: {Retained: true}}}
+	if got := summarizeDatabase(diverged); got.Replicas != 0 {
+		t.Errorf("with a replica that cannot follow: %+v", got)
+	}
 }
