@@ -119,6 +119,9 @@ func (x baseBackup) fits(ctx context.Context, from string) error {
 		return nil
 	}
 	room := x.diskWatch().spaceBelowLimit(s) + sizeOf(x.data) // what is there is deleted before
+	for _, name := range logDirectories {
+		room -= sizeOf(x.file(name)) // but these are kept
+	}
 	if need > room {
 		return fmt.Errorf("the database of %s has %d MB, and %s has room for %d MB", from, need>>20, x.data, max(0, room)>>20)
 	}
