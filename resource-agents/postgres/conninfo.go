@@ -21,9 +21,13 @@ func readConninfoValue(conninfo, key string) string {
 	return ""
 }
 
-func removeConninfoKey(conninfo, key string) string {
+// reservedConninfoKeys are ignored in the parameter conninfo. The agent chooses the server, the synchronous quorum goes
+// by the node's name, and the check before a reconnect needs target_session_attrs.
+var reservedConninfoKeys = []string{"host", "hostaddr", "application_name", "target_session_attrs"}
+
+func removeConninfoKeys(conninfo string, keys ...string) string {
 	return conninfoPair.ReplaceAllStringFunc(conninfo, func(pair string) string {
-		if conninfoPair.FindStringSubmatch(pair)[1] == key {
+		if slices.Contains(keys, conninfoPair.FindStringSubmatch(pair)[1]) {
 			return ""
 		}
 		return pair

@@ -15,7 +15,7 @@ func TestConninfo_IsParsedAsByLibpq(t *testing.T) {
 		{"krbservice=a", "", "krbservice=a"},
 	} {
 		value := readConninfoValue(c.conninfo, "service")
-		rest := strings.TrimSpace(removeConninfoKey(c.conninfo, "service"))
+		rest := strings.TrimSpace(removeConninfoKeys(c.conninfo, "service"))
 		if value != c.value || rest != c.rest {
 			t.Errorf("%q: got %q and %q, want %q and %q", c.conninfo, value, rest, c.value, c.rest)
 		}
@@ -32,4 +32,15 @@ func TestFindService(t *testing.T) {
 	if _, isFound := findService(file, "b"); isFound {
 		t.Error("found a service that the file lacks")
 	}
+}
+
+// A primary_conninfo from another setup names the primary. After a failover, all replicas looked for it there.
+func TestConninfo_DoesNotChooseTheServer(t *testing.T) {
+	c := newMachines(t, "", nodeA, nodeB)
+	c.params["conninfo"] = "host=" + nodeA + " hostaddr=" + nodeA
+	c.form()
+	c.ask(nodeA, "create table t (n int)")
+	c.diverge()
+	c.mustResync("")
+	c.awaitMembers(nodeA, nodeB)
 }

@@ -179,7 +179,7 @@ func TestRefusedLocalLogin_QueriesNoOtherServer(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB)
 	c.run("sed", "-i", "1i local all all reject", c.data(nodeB)+"/pg_hba.conf")
 	c.alterSystem(nodeB, "work_mem", "5MB")
-	c.params["conninfo"] = "hostaddr=" + nodeA
+	c.fallbacks = map[string]string{nodeB: nodeA}
 	err := c.call(nodeB, "monitor", func(ctx context.Context, x *instance) error {
 		_, err := x.engine.sql(ctx, "insert into public.t values (1)")
 		return err

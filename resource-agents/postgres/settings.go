@@ -122,8 +122,7 @@ func (x programs) conninfo(node string) string {
 	if address := x.routes.findFallback(node); address != "" { // the name still counts for TLS and the password file
 		host += " hostaddr=" + address
 	}
-	// The check before a reconnect needs the first key, and the synchronous quorum the second.
-	extra := removeConninfoKey(removeConninfoKey(x.call.Text("conninfo"), "target_session_attrs"), "application_name")
+	extra := removeConninfoKeys(x.call.Text("conninfo"), reservedConninfoKeys...)
 	return strings.TrimSpace(fmt.Sprintf("host=%s port=%s user=%s application_name=%s connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=3 %s",
 		host, x.call.Text("port"), x.call.Text("replication_user"), x.node, extra))
 }
