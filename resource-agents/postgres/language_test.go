@@ -42,6 +42,20 @@ func TestLanguage_StartIsRetryableUnlessTheDataIsDamaged(t *testing.T) {
 	}
 }
 
+// restartWithoutWAL stops the only replica while the primary inserts three rows, and removes their WAL.
+func (c *testCluster) restartWithoutWAL(replica, primary string) {
+	c.t.Helper()
+	c.must(replica, "stop")
+	c.awaitMembers(primary)
+	c.ask(primary, "alter system set wal_keep_size = 0")
+	c.ask(primary, "select pg_reload_conf(), pg_drop_replication_slot("+quote(slot(replica))+")")
+	for range 3 {
+		c.ask(primary, "insert into t values (1); select pg_switch_wal()")
+		c.ask(primary, "checkpoint")
+	}
+	c.must(replica, "start")
+}
+
 // The role may not list the primary's WAL, and the replica's log does not say in English that some is missing.
 func TestLanguage_ReplicaWithRemovedWALIsResynced(t *testing.T) {
 	c := newMachines(t, "restore_command=''\narchive_mode=off\n", nodeA, nodeB)
@@ -50,15 +64,7 @@ func TestLanguage_ReplicaWithRemovedWALIsResynced(t *testing.T) {
 	c.params["replication_user"] = "replicator"
 	c.translateMessages("de_DE")
 	c.form()
-	c.must(nodeB, "stop")
-	c.awaitMembers(nodeA)
-	c.ask(nodeA, "alter system set wal_keep_size = 0")
-	c.ask(nodeA, "select pg_reload_conf(), pg_drop_replication_slot("+quote(slot(nodeB))+")")
-	for range 3 {
-		c.ask(nodeA, "insert into t values (1); select pg_switch_wal()")
-		c.ask(nodeA, "checkpoint")
-	}
-	c.must(nodeB, "start")
+	c.restartWithoutWAL(nodeB, nodeA)
 	c.awaitMembers(nodeA, nodeB)
 	c.awaitAnswer(nodeB, "select count(*) from t", "3")
 }

@@ -64,15 +64,7 @@ func TestResync_IsDeferredAfterFailures(t *testing.T) {
 	c.recordResync(nodeA, nodeB, nil)
 	c.awaitMembers(nodeA, nodeB)
 
-	c.must(nodeA, "stop")
-	c.awaitMembers(nodeB)
-	c.ask(nodeB, "alter system set wal_keep_size = 0")
-	c.ask(nodeB, "select pg_reload_conf(), pg_drop_replication_slot("+quote(slot(nodeA))+")")
-	for range 3 {
-		c.ask(nodeB, "insert into t values (1); select pg_switch_wal()")
-		c.ask(nodeB, "checkpoint")
-	}
-	c.must(nodeA, "start")
+	c.restartWithoutWAL(nodeA, nodeB)
 	c.expectDeferredResync(nodeA, nodeB) // with removed WAL
 	if !c.health(nodeA).Retained || c.score(nodeA) > 0 {
 		t.Errorf("the stale replica counts as usable, with the score %d", c.score(nodeA))
