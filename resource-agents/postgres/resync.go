@@ -63,6 +63,9 @@ func (x resyncer) write(m mending) error {
 
 // state is the result of a monitor while a database is mended.
 func (m *mending) state(ctx context.Context, x *instance) error {
+	if !m.Replays && isCandidateScore(x.scores().preferred(ctx)) { // the primary has set it from an older report
+		x.scores().withdraw(ctx)
+	}
 	switch {
 	case m.Failure != "":
 		_ = os.Remove(x.resyncer().mendingFile())

@@ -125,3 +125,16 @@ func TestStranger_HasAnotherDatabase(t *testing.T) {
 		}
 	}
 }
+
+// The primary's monitor can score a replica from a report that it has read just before the resync began.
+func TestScore_IsWithdrawnAtEachMonitorWithoutData(t *testing.T) {
+	c := newMachines(t, "", nodeA, nodeB)
+	c.must(nodeB, "start")
+	if err := c.publish(t.Context(), nodeB, "master-"+testResource, "100", false); err != nil {
+		t.Fatal(err)
+	}
+	c.must(nodeB, "monitor")
+	if score := c.attr(nodeB, "master-"+testResource); score != arbitration.NoPromotion {
+		t.Errorf("the score is %s", score)
+	}
+}
