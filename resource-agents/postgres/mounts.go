@@ -35,15 +35,19 @@ func (x dataDir) checkBackupMounts() error {
 // checkRewindMounts returns an error if a mount point also prevents a rewind, because it has files of others.
 func (x dataDir) checkRewindMounts() error {
 	for _, name := range x.listNestedMounts() {
-		top, _, _ := strings.Cut(name, "/")
-		isTablespace := slices.ContainsFunc(x.glob("pg_tblspc/*"), func(link string) bool {
-			return strings.HasPrefix(resolve(link)+"/", resolve(x.file(name))+"/")
-		})
-		if !slices.Contains(serverDirectories, top) && !slices.Contains(logDirectories, top) && !isTablespace {
+		if !x.belongsToServer(name) {
 			return fmt.Errorf("cannot resync: %s", x.explainMount(name))
 		}
 	}
 	return nil
+}
+
+// belongsToServer reports whether a path in the data directory has the server's data, WAL or logs.
+func (x dataDir) belongsToServer(name string) bool {
+	top, _, _ := strings.Cut(name, "/")
+	isTablespace := func(link string) bool { return strings.HasPrefix(resolve(link)+"/", resolve(x.file(name))+"/") }
+	return slices.Contains(serverDirectories, top) || slices.Contains(logDirectories, top) ||
+		slices.ContainsFunc(x.glob("pg_tblspc/*"), isTablespace)
 }
 
 func (x dataDir) explainMount(name string) string {

@@ -17,22 +17,15 @@ func bindMount(t *testing.T, dir string) {
 	t.Cleanup(func() { _ = syscall.Unmount(dir, syscall.MNT_DETACH) })
 }
 
-func TestMounts_OnlyThoseOfTheServerAllowARewind(t *testing.T) {
-	mounts := map[string]bool{"base/pgsql_tmp": true, "log": true, "fast disk": true, "fast": false}
-	for name, isAllowed := range mounts {
-		data := t.TempDir()
-		if err := errors.Join(os.MkdirAll(data+"/"+name, 0o700), os.MkdirAll(data+"/fast disk/tables", 0o700),
-			os.Mkdir(data+"/pg_tblspc", 0o700), os.Symlink(data+"/fast disk/tables", data+"/pg_tblspc/1")); err != nil {
-			t.Fatal(err)
-		}
-		dir := bare(instance{data: data}).dir()
-		bindMount(t, data)
-		if err := dir.checkBackupMounts(); err != nil {
-			t.Errorf("the data directory itself: %v", err)
-		}
-		bindMount(t, data+"/"+name)
-		if err := dir.checkRewindMounts(); (err == nil) != isAllowed || dir.checkBackupMounts() == nil {
-			t.Errorf("%s: the rewind has the error %v, and the base backup %v", name, err, dir.checkBackupMounts())
+func TestBelongsToServer(t *testing.T) {
+	data := t.TempDir()
+	if err := errors.Join(os.MkdirAll(data+"/fast disk/tables", 0o700), os.Mkdir(data+"/fast", 0o700),
+		os.Mkdir(data+"/pg_tblspc", 0o700), os.Symlink(data+"/fast disk/tables", data+"/pg_tblspc/1")); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{"base/pgsql_tmp": true, "log": true, "fast disk": true, "fast": false} {
+		if got := bare(instance{data: data}).dir().belongsToServer(name); got != want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }
@@ -45,6 +38,7 @@ func TestResync_LeavesMountPointsIntact(t *testing.T) {
 				c.must(node, "stop")
 			}
 			c.run("mkdir", "-p", c.data(nodeA)+"/"+name)
+			bindMount(t, c.data(nodeA)) // that is no obstacle
 			bindMount(t, c.data(nodeA)+"/"+name)
 			c.run("touch", c.data(nodeA)+"/"+name+"/000000010000000000000001.partial")
 			c.form()

@@ -39,7 +39,7 @@ func (c *testCluster) expectDeferredResync(node, from string) {
 
 // recordResync records a result often enough for the longest backoff.
 func (c *testCluster) recordResync(node, from string, result error) {
-	_ = c.call(node, "mend", func(_ context.Context, x *instance) error {
+	_ = c.call(node, "resync", func(_ context.Context, x *instance) error {
 		for range 5 {
 			x.resyncer().recordResult(from, result)
 		}
