@@ -90,7 +90,11 @@ func (c *testCluster) form() {
 	c.awaitMembers(c.nodes...)
 }
 
-func (c *testCluster) dir(node string) string  { return filepath.Dir(c.own) + "/" + node }
+// dir is named after the end of a long name, because the path of a socket is limited.
+func (c *testCluster) dir(node string) string {
+	return filepath.Dir(c.own) + "/" + node[max(0, len(node)-16):]
+}
+
 func (c *testCluster) data(node string) string { return c.dir(node) + "/data" }
 func (c *testCluster) conf(node string) string { return c.dir(node) + "/postgresql.conf" }
 

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -103,7 +104,7 @@ func (x inspector) trackCommits(ctx context.Context, r arbitration.Record, h *ar
 	out, err := x.pg().sql(ctx, "show synchronous_commit", "show synchronous_standby_names")
 	level, names, _ := strings.Cut(out, "\n")
 	if err == nil {
-		r.Rule = parseNames(names, x.node)
+		r.Rule = parseNames(names, x.node, slices.Concat(r.Members, slices.Collect(maps.Keys(x.reports))))
 	}
 	now, previous := monotonic(), x.reports[x.node]
 	awaitProgress(ctx, r, h, x.engine.receivers)

@@ -15,7 +15,7 @@ func (x quorum) lowerWithoutLogin(ctx context.Context, c configuration, all []ar
 		return nil
 	}
 	s, least := x.snapshot(c, all), x.call.Int("min_standbys")
-	enforced := parseNames(x.dir().readStandbyNames(), x.node)
+	enforced := parseNames(x.dir().readStandbyNames(), x.node, c.record.Members)
 	if !s.Member(x.node).Primary || enforced.Copies <= max(s.CountRunning(), least+1) {
 		return nil
 	}

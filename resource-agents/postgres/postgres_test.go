@@ -109,11 +109,11 @@ func TestNames_AreTheRuleForCommits(t *testing.T) {
 		if got := formatNames(r, "n2"); got != text {
 			t.Errorf("%v is written as %s, want %s", r, got, text)
 		}
-		if d := cmp.Diff(r, parseNames(text, "n2")); d != "" {
+		if d := cmp.Diff(r, parseNames(text, "n2", r.Members)); d != "" {
 			t.Errorf("%s: %s", text, d)
 		}
 	}
-	if got := parseNames("FIRST 1 (a)", "n2"); got.Copies != 0 {
+	if got := parseNames("FIRST 1 (a)", "n2", nil); got.Copies != 0 {
 		t.Errorf("somebody else's setting counts as %v", got)
 	}
 }

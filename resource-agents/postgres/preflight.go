@@ -45,7 +45,7 @@ func (x baseBackup) checkCopy(ctx context.Context, from string, away []string) e
 	out, err := x.programs().remote(ctx, from, "dbname=postgres",
 		`select current_setting('server_version_num')::int / 10000,
  current_setting('max_wal_senders')::int - (select count(*) from pg_stat_replication
-  where application_name <> `+quote(x.node)+`)`,
+  where application_name <> `+quote(standbyName(x.node))+`)`,
 		"select pg_tablespace_location(oid) from pg_tablespace where pg_tablespace_location(oid) like '/%'")
 	if err != nil {
 		return err

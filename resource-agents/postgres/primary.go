@@ -18,8 +18,11 @@ func (x postgreSQL) receivers(ctx context.Context) (own uint64, list []receiver,
 	out, err := x.sql(ctx, "select pg_current_wal_flush_lsn()", `select replace(application_name, '|', ' '), state, flush_lsn,
  replay_lsn, sync_state, pid, (select slot_name from pg_replication_slots where active_pid = pid limit 1), client_addr,
  extract(epoch from now() - backend_start)::int from pg_stat_replication order by 1`)
+	if err != nil {
+		return 0, nil, err
+	}
 	own, list = parseReceivers(out)
-	return own, list, err
+	return own, list, x.peers().expandStandbyNames(ctx, list)
 }
 
 // terminateSenders ends the WAL senders of nodes whose server is about to start. After a power loss, such a sender

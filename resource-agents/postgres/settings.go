@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -124,26 +123,7 @@ func (x programs) conninfo(node string) string {
 	}
 	extra := removeConninfoKeys(x.call.Text("conninfo"), reservedConninfoKeys...)
 	return strings.TrimSpace(fmt.Sprintf("host=%s port=%s user=%s application_name=%s connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=3 %s",
-		host, x.call.Text("port"), x.call.Text("replication_user"), x.node, extra))
-}
-
-// longestName is how many bytes a name may have in PostgreSQL.
-const longestName = 63
-
-// slot is the replication slot of a node. The end of a name that is too long for one is replaced by a hash of the whole.
-func slot(node string) string {
-	node = strings.ToLower(node)
-	name := "holdfast_" + strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
-			return r
-		}
-		return '_'
-	}, node)
-	if len(name) > longestName {
-		hash := fmt.Sprintf("_%x", sha256.Sum256([]byte(node)))[:13]
-		name = name[:longestName-len(hash)] + hash
-	}
-	return name
+		host, x.call.Text("port"), x.call.Text("replication_user"), standbyName(x.node), extra))
 }
 
 // set changes settings of the running server, and returns when the server reports them. They outlast it.

@@ -39,7 +39,7 @@ func formatNames(r arbitration.Rule, primary string) string {
 	var names []string
 	for _, name := range r.Members {
 		if name != primary {
-			names = append(names, `"`+name+`"`)
+			names = append(names, `"`+standbyName(name)+`"`)
 		}
 	}
 	for len(names) < r.Copies-1 {
@@ -48,8 +48,9 @@ func formatNames(r arbitration.Rule, primary string) string {
 	return fmt.Sprintf("ANY %d (%s)", r.Copies-1, strings.Join(names, ", "))
 }
 
-// parseNames reads that value. What the agent has not written is a rule without members, which it replaces.
-func parseNames(text, primary string) arbitration.Rule {
+// parseNames reads that value, and expands the shortened names of the given nodes. What the agent has not written is a
+// rule without members, which it replaces.
+func parseNames(text, primary string, nodes []string) arbitration.Rule {
 	if text == "" {
 		return arbitration.Rule{Copies: 1, Members: []string{primary}}
 	}
@@ -61,7 +62,7 @@ func parseNames(text, primary string) arbitration.Rule {
 	r := arbitration.Rule{Copies: n + 1, Members: []string{primary}}
 	for _, name := range strings.Split(strings.TrimSuffix(list, ")"), ",") {
 		if name = strings.Trim(name, ` "`); !strings.HasPrefix(name, nobody) {
-			r.Members = append(r.Members, name)
+			r.Members = append(r.Members, findStandbyNode(name, nodes))
 		}
 	}
 	slices.Sort(r.Members)
@@ -76,7 +77,7 @@ func (x quorum) correctRecord(ctx context.Context, c configuration, f facts, all
 	if i := at(all, x.node); i >= 0 {
 		next.Site = all[i].Site
 	}
-	if next.Copies > 1 && !parseNames(f.names, x.node).Implies(next.Rule) {
+	if next.Copies > 1 && !parseNames(f.names, x.node, next.Members).Implies(next.Rule) {
 		if err := x.watermarks().checkAgainstReplicas(ctx, c.record, all); err != nil {
 			return c, err
 		}
@@ -131,7 +132,8 @@ func (x quorum) keepRule(ctx context.Context, c configuration, f facts, all []ar
 			return c, err
 		}
 	}
-	if c, err = x.adapt(ctx, c, parseNames(f.names, x.node), present); err != nil {
+	enforced := parseNames(f.names, x.node, slices.Concat(c.record.Members, here))
+	if c, err = x.adapt(ctx, c, enforced, present); err != nil {
 		return c, err
 	}
 	return c, x.rate(ctx, c, all, present)
