@@ -48,6 +48,9 @@ const PromotionOnRequest = -500000
 // UnfitAttribute is set on a node whose replica should not have the read address.
 func UnfitAttribute(set string) string { return Property(set) + ".unfit" }
 
+// EmptyAttribute is set on a node that had no database when its server was last found stopped.
+func EmptyAttribute(set string) string { return Property(set) + ".empty" }
+
 // Text writes a record as one line, with what identifies the data.
 func (r Record) Text(data string) string {
 	return fmt.Sprintf("%d %s %s %d %d %s %s", r.Generation, r.Primary, dash(r.Site), r.Term, r.Copies, strings.Join(r.Members, ","), data)

@@ -180,7 +180,9 @@ func stop(ctx context.Context, x *instance) error {
 		}
 	}
 	// Whoever is promoted next may rely on it. Without this he has to find more members that are locked.
-	if err := x.peers().publish(ctx, x.lifecycle().describeStopped(ctx)); err != nil {
+	if err := together(
+		func() error { return x.peers().publish(ctx, x.lifecycle().describeStopped(ctx)) },
+		func() error { return x.peers().publishEmptiness(ctx) }); err != nil {
 		x.call.Logf("cannot notify the other nodes that the server has stopped: %v", err)
 	}
 	return nil
@@ -235,8 +237,11 @@ func (x lifecycle) promised(ctx context.Context) bool {
 
 func monitor(ctx context.Context, x *instance) error {
 	if x.lifecycle().resting() {
-		if x.call.Probe || x.lifecycle().isParked() && x.lifecycle().stayParked(ctx) {
+		if x.call.Probe {
 			return nil
+		}
+		if x.lifecycle().isParked() && x.lifecycle().stayParked(ctx) {
+			return x.lifecycle().reportParked(ctx)
 		}
 		if err := x.lifecycle().wake(ctx); err != nil {
 			return err
@@ -279,6 +284,11 @@ func monitor(ctx context.Context, x *instance) error {
 func (x lifecycle) publishStopped(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
+	defer func() {
+		if err := x.peers().publishEmptiness(ctx); err != nil {
+			x.call.Logf("cannot publish whether this node has a database: %v", err)
+		}
+	}()
 	c, err := x.peers().configured(ctx)
 	if err != nil || c.record.Generation == 0 {
 		return

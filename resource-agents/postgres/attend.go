@@ -110,7 +110,8 @@ func (x supervisor) attend(ctx context.Context) error {
 	i := at(all, f.source)
 	x.followsPrimary = m.Locked == 0 && i >= 0 && all[i].Primary
 	h, inspected := x.inspector().inspect(ctx, c, f, all)
-	if err := cmp.Or(foreign, x.peers().checkFirstPrimary(c, withMember(all, m))); err != nil {
+	if err := cmp.Or(foreign, x.peers().checkFirstPrimary(c, withMember(all, m)),
+		x.scores().checkFirstCandidate(ctx, c, all)); err != nil {
 		h.Alarms = append([]string{err.Error()}, h.Alarms...)
 	}
 	h.Alarms = append(dataAlarms, h.Alarms...)

@@ -39,12 +39,13 @@ type testCluster struct {
 	// fallbacks are the addresses of the nodes whose names do not answer.
 	fallbacks map[string]string
 
-	mu         sync.Mutex
-	online     []string
-	sites      map[string]string    // by node
-	attrs      map[[2]string]string // by node and name
-	properties map[string]*cibxml.Element
-	removed    bool // the resource is no longer configured
+	mu          sync.Mutex
+	online      []string
+	sites       map[string]string    // by node
+	attrs       map[[2]string]string // by node and name
+	properties  map[string]*cibxml.Element
+	removed     bool // the resource is no longer configured
+	constraints string
 }
 
 // newMachines makes the database of nodeA. Nothing runs.
@@ -110,7 +111,15 @@ func (c *testCluster) configure(node, line string) {
 func (c *testCluster) query(_ context.Context, xpath string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch filepath.Base(xpath) {
+	return c.formatSection(filepath.Base(xpath))
+}
+
+func (c *testCluster) formatSection(name string) (string, error) {
+	switch name {
+	case "configuration":
+		nodes, _ := c.formatSection("nodes")
+		resources, _ := c.formatSection("resources")
+		return "<configuration>" + nodes + resources + "<constraints>" + c.constraints + "</constraints></configuration>", nil
 	case "crm_config":
 		set := cibxml.New("cluster_property_set").Append(slices.Collect(maps.Values(c.properties))...)
 		return cibxml.New("crm_config").Append(set).Compact(), nil

@@ -27,6 +27,9 @@ func (n notes) query(_ context.Context, xpath string) (string, error) {
 	if strings.HasSuffix(xpath, "/nodes") {
 		return "<nodes>" + n["nodes"] + "</nodes>", nil
 	}
+	if strings.HasSuffix(xpath, "/configuration") {
+		return `<configuration><resources><primitive id="` + testResource + `"/></resources></configuration>`, nil
+	}
 	if strings.Contains(xpath, "node_state") {
 		return n["state"], nil
 	}

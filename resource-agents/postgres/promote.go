@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -64,6 +63,9 @@ func (x election) elect(ctx context.Context) error {
 		c, in, err := x.seen(ctx)
 		if x.bypassLogin(err) {
 			continue
+		}
+		if errors.Is(err, errAbsentData) { // the cluster starts no server while this action runs
+			return ocf.Errorf(ocf.ErrGeneric, "not promoted: %v", err)
 		}
 		acted := false
 		if err == nil {
@@ -188,7 +190,11 @@ func (x election) seen(ctx context.Context) (c configuration, in arbitration.Inp
 		return c, in, err
 	}
 	if c.record.Generation == 0 {
-		c.record.Copies, c.record.Members = 1, x.expected()
+		running := slices.DeleteFunc(others(all, x.node), func(node string) bool { return !slices.Contains(here, node) })
+		if err := x.peers().checkAbsentData(ctx, c, running); err != nil {
+			return c, in, err
+		}
+		c.record.Copies, c.record.Members = 1, slices.Sorted(slices.Values(append(running, x.node)))
 	}
 	self := x.supervisor().self(ctx, f, all)
 	if x.engine.traits().relays {
@@ -199,22 +205,6 @@ func (x election) seen(ctx context.Context) (c configuration, in arbitration.Inp
 	all = x.withFencedMembers(c, s.WithFenced())
 	return c, arbitration.Input{Record: c.record, Members: all, Quorate: quorate, Choice: x.node,
 		Unlockable: s.ListUnlockable()}, nil
-}
-
-// expected are the nodes of the set before anything is recorded of it. The first time all of them have to be there, since any may have the
-// newest data.
-func (x election) expected() []string {
-	names := strings.Fields(x.call.Meta("notify_active_uname") + " " + x.call.Meta("notify_start_uname"))
-	names = append(names, x.node)
-	most := 0
-	fmt.Sscan(x.call.Meta("clone_max"), &most)
-	for _, name := range strings.Fields(x.call.Meta("notify_available_uname")) {
-		if len(names) < most || most == 0 {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // errApart is the error of a replica that cannot get what another one has.

@@ -17,7 +17,7 @@ func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member,
 	score := x.computeScore(x.scoringSnapshot(ctx, c, all), m.Node)
 	all = arbitration.WithoutForeignTerms(c.record, all, x.reports)
 	if score != 0 && (x.peers().checkFirstPrimary(c, all) != nil || x.peers().usurps(c, all) != nil ||
-		x.outdated(ctx, c.record, m, all)) {
+		x.checkFirstCandidate(ctx, c, all) != nil || x.outdated(ctx, c.record, m, all)) {
 		score = 0
 	}
 	if x.preferred(ctx) == score {

@@ -71,6 +71,18 @@ func (x lifecycle) stayParked(ctx context.Context) bool {
 	return x.peers().checkFirstPrimary(c, withMember(all, m)) == nil
 }
 
+// reportParked is the result of a monitor of a parked server.
+func (x lifecycle) reportParked(ctx context.Context) error {
+	c, err := x.peers().configured(ctx)
+	all, unknown := x.peers().members(ctx)
+	if err == nil && unknown == nil {
+		if err := x.scores().checkFirstCandidate(ctx, c, all); err != nil {
+			return degraded(false, []string{err.Error()})
+		}
+	}
+	return nil
+}
+
 // mayContinueTimeline reports whether every recorded member is locked. An absent one could have more of the timeline,
 // if this data directory is an old copy.
 func mayContinueTimeline(r arbitration.Record, all []arbitration.Member) bool {

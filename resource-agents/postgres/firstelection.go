@@ -1,0 +1,76 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/cib/cibxml"
+	"github.com/holdfast-ha/holdfast/internal/effective"
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
+)
+
+// Before the first promotion, no record says which nodes have the newest commits. So each node that is meant to run a
+// server has to take part in the election, or report that it has no database.
+
+var errAbsentData = errors.New("may have newer data")
+
+// publishEmptiness says whether this node has a database. It runs in each stop, and in a probe that finds no server.
+func (x peers) publishEmptiness(ctx context.Context) error {
+	value := ""
+	if x.dir().empty() && x.dir().findMissingVolume() == nil {
+		value = "1"
+	}
+	return x.stack.publish(ctx, x.node, arbitration.EmptyAttribute(x.rsc), value, true)
+}
+
+// checkAbsentData returns errAbsentData if the first election would lack a node. present are the nodes that run a
+// server, besides this one.
+func (x peers) checkAbsentData(ctx context.Context, c configuration, present []string) error {
+	present = slices.Compact(slices.Sorted(slices.Values(append([]string{x.node}, present...))))
+	if limit, _ := strconv.Atoi(x.call.Meta("clone_max")); c.record.Generation > 0 || limit > 0 && len(present) >= limit {
+		return nil
+	}
+	r, configErr := x.fetchResource(ctx)
+	empty, err := x.stack.attributes(ctx, arbitration.EmptyAttribute(x.rsc))
+	if err = errors.Join(configErr, err); err != nil {
+		return fmt.Errorf("cannot read which nodes may have the database: %w", err)
+	}
+	absent := strings.Join(slices.DeleteFunc(r.ListEligibleNodes(x.node), func(node string) bool {
+		return slices.Contains(present, node) || sumOf(empty, node) > 0
+	}), " ")
+	if absent == "" {
+		return nil
+	}
+	return fmt.Errorf("%s %w; start the server there, or give that data up: hcs constraint location %s avoids %[1]s",
+		absent, errAbsentData, r.Top().ID)
+}
+
+// checkFirstCandidate is checkAbsentData for a promotion score. Nodes that are starting count as present, and a score
+// stays once it is given, so the order of the starts does not choose the primary. The promotion checks again.
+func (x scores) checkFirstCandidate(ctx context.Context, c configuration, all []arbitration.Member) error {
+	if c.record.Generation > 0 || isCandidateScore(x.preferred(ctx)) {
+		return nil
+	}
+	return x.peers().checkAbsentData(ctx, c,
+		append(others(all, x.node), strings.Fields(x.call.Meta("notify_start_uname"))...))
+}
+
+func (x peers) fetchResource(ctx context.Context) (*effective.Resource, error) {
+	text, err := x.stack.query(ctx, "/cib/configuration")
+	if err != nil {
+		return nil, err
+	}
+	conf, err := cibxml.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	if r := effective.New(conf, time.Now()).Resource(x.rsc); r != nil {
+		return r, nil
+	}
+	return nil, fmt.Errorf("%s is not configured", x.rsc)
+}
