@@ -160,7 +160,17 @@ func (x programs) checkInstalled() error {
 	return err
 }
 
+// isRemoteNode goes by the node's ID, which is a number on a cluster node, and the name on any other.
+func isRemoteNode(c *ocf.Call) bool {
+	id := c.Meta("on_node_uuid")
+	return id == c.Meta("on_node") && strings.Trim(id, "0123456789") != ""
+}
+
 func validate(c *ocf.Call) error {
+	if c.Action == "start" && isRemoteNode(c) { // it is in no membership, so its replica could never stream
+		return ocf.Errorf(ocf.ErrInstalled, "a remote node cannot run a database server; ban the clone from %s",
+			c.Meta("on_node"))
+	}
 	if x := open(c); c.Action != "promote" || x.isOpenGauss() { // a running PostgreSQL is promoted without its programs
 		if err := x.programs().checkInstalled(); err != nil {
 			return x.lifecycle().classifyFailure(err)

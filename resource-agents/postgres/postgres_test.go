@@ -65,6 +65,8 @@ func TestStart_SaysWhatIsWrong(t *testing.T) {
 		{"root", "5", "PostgreSQL does not run as user root", map[string]string{"OCF_RESKEY_user": "root"}},
 		{"no programs", "5", "there is no postgres in /nowhere", map[string]string{"OCF_RESKEY_user": "daemon", "OCF_RESKEY_bindir": "/nowhere"}},
 		{"no clone", "6", "promotable=true and notify=true", map[string]string{"OCF_RESKEY_user": "daemon", "OCF_RESKEY_bindir": programs}},
+		{"a remote node", "5", "ban the clone from r1",
+			map[string]string{"OCF_RESKEY_CRM_meta_on_node": "r1", "OCF_RESKEY_CRM_meta_on_node_uuid": "r1"}},
 		{"a port", "6", `the parameter port is "0"`, map[string]string{"OCF_RESKEY_port": "0"}},
 	}
 	for _, c := range cases {
