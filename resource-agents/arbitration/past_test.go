@@ -59,3 +59,19 @@ func TestIsUnacknowledged_NotAfterARestoreByHand(t *testing.T) {
 		t.Error("the replica's WAL after the recovery target may be discarded")
 	}
 }
+
+func TestIsUnacknowledged_NotFromBeforeTheFirstPromotion(t *testing.T) {
+	// The record was cleared after a restore to a point in time, which began term 4.
+	h := History{{Generation: 1, Term: 2, Node: "n1"}, {Generation: 2, Term: 3, Node: "n2"},
+		{Generation: 1, Term: 5, Node: "n1"}}
+	for term, want := range map[uint64]bool{1: false, 3: false, 4: false, 5: true} {
+		if got := h.IsUnacknowledged(Record{Generation: 2, Term: 6, Primary: "n3"}, "n2", term); got != want {
+			t.Errorf("term %d: got %t", term, got)
+		}
+	}
+	// The history is that of an earlier database, whose terms were higher.
+	h = History{{Generation: 1, Term: 7, Node: "n1"}, {Generation: 1, Term: 2, Node: "n1"}}
+	if !h.IsUnacknowledged(Record{Generation: 2, Term: 3, Primary: "n2"}, "n1", 2) {
+		t.Error("the former primary is not rewound")
+	}
+}

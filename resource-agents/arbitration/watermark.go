@@ -101,11 +101,16 @@ func (r Record) QuorumPosition(primary Health) uint64 {
 
 // IsUnacknowledged reports whether the WAL that a node has beyond the end of a term can be discarded. A promotion has
 // every acknowledged commit, so it normally can. But no replica is ever ahead of the server that wrote the term. If
-// that server itself began the next term with less, it has lost data.
+// that server itself began the next term with less, it has lost data. And no quorum has covered the terms before the
+// first promotion.
 func (h History) IsUnacknowledged(r Record, node string, term uint64) bool {
 	turns := append(slices.Clone(h), Turn{Generation: r.Generation, Term: r.Term, Node: r.Primary})
-	for i, t := range slices.Backward(turns[:len(turns)-1]) {
-		if next := turns[i+1]; t.Term == term {
+	for i, t := range slices.Backward(turns) {
+		if t.Generation == 1 && term < t.Term {
+			return false
+		}
+		if t.Term == term && i+1 < len(turns) {
+			next := turns[i+1]
 			// A forced failover uses a generation of its own, so its promotion comes two generations later.
 			isRestoredByHand := next.Generation == t.Generation && next.Term != t.Term
 			return t.Node == node || next.Node != t.Node || next.Generation != t.Generation+1 && !isRestoredByHand
