@@ -46,7 +46,7 @@ func (x peers) checkAbsentData(ctx context.Context, c configuration, present []s
 	if absent == "" {
 		return nil
 	}
-	return fmt.Errorf("%s %w; start the server there, or give that data up: hcs constraint location %s avoids %[1]s",
+	return fmt.Errorf("%s %w; start it, or continue without it: hcs constraint location %s avoids %[1]s",
 		absent, errAbsentData, r.Top().ID)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
@@ -21,7 +22,7 @@ func (c *testCluster) probeStopped(node string) {
 // newStaleCopy gives nodeA a database with a row, and nodeB a copy without it. Nothing runs.
 func newStaleCopy(t *testing.T, nodes ...string) *testCluster {
 	t.Helper()
-	c := newMachines(t, "wal_keep_size=64MB\n", nodes...)
+	c := newMachines(t, "wal_keep_size=64MB\nrestore_command=''\n", nodes...)
 	socket := c.startByHand(c.data(nodeA), "")
 	c.ask(socket, "create table t (n int)")
 	c.run("pg_basebackup", "-h", socket, "-p", c.port, "-U", "postgres", "-D", c.data(nodeB), "-c", "fast", "-N")
@@ -53,6 +54,51 @@ func TestFirstPromotion_WaitsForTheNodeWithTheNewestCommits(t *testing.T) {
 	c.await("the copy is a candidate", func() bool { return c.score(nodeB) != 0 })
 	c.promote(nodeB)
 	c.expect(nodeB, "select count(*) from t", "1")
+}
+
+// A replica was promoted for a trial, while the primary kept committing.
+func TestFirstPromotion_LeavesDivergedDataToTheAdministrator(t *testing.T) {
+	c := newStaleCopy(t, nodeA, nodeB)
+	c.run("touch", c.data(nodeB)+"/standby.signal")
+	c.ask(c.startByHand(c.data(nodeB), ""), "select pg_promote()")
+	c.stop(c.data(nodeB))
+	c.must(nodeA, "start")
+	c.must(nodeB, "start")
+	for _, node := range c.nodes {
+		wantText(t, node, c.must(node, "monitor"), nodeA+" and "+nodeB+" have diverged")
+		if c.score(node) != 0 || c.try(node, "promote") == nil {
+			t.Fatalf("%s is a candidate, or was promoted", node)
+		}
+	}
+
+	c.must(nodeA, "stop")
+	c.constraints = `<rsc_location rsc="c" node="` + nodeA + `" score="-INFINITY"/>`
+	c.promote(nodeB)
+	c.must(nodeA, "start")
+	c.await("the data is kept", func() bool { return c.health(nodeA).Retained })
+	c.expect(nodeA, "select count(*) from t", "1")
+	c.expect(nodeB, "select count(*) from t", "0")
+}
+
+func TestCheckHistories(t *testing.T) {
+	reports := map[string]arbitration.Health{"n2": {Forks: []arbitration.Horizon{
+		{Timeline: 2, Position: 100}, {Timeline: 4, Position: 200}}}}
+	for name, c := range map[string]struct {
+		other      arbitration.Member
+		isDiverged bool
+	}{
+		"at the fork":             {arbitration.Member{Term: 2, Position: 100}, false},
+		"past the fork":           {arbitration.Member{Term: 2, Position: 101}, true},
+		"on a sibling timeline":   {arbitration.Member{Term: 3, Position: 150}, true},
+		"before the known forks":  {arbitration.Member{Term: 1, Position: 150}, false},
+		"on the same timeline":    {arbitration.Member{Term: 5, Position: 900}, false},
+		"a member without a copy": {arbitration.Member{Position: 900}, false},
+	} {
+		all := []arbitration.Member{c.other, {Node: "n2", Term: 5, Position: 300}}
+		if err := checkHistories(all, reports); (err != nil) != c.isDiverged {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }
 
 func TestFirstPromotion_NeedsOnlyNodesThatMayHaveData(t *testing.T) {

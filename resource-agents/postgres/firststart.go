@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -49,6 +50,27 @@ func chooseSystem(all []arbitration.Member, reports map[string]arbitration.Healt
 		"and move the files of the others away", strings.Join(groups, ", "))
 }
 
+// checkHistories returns an error if two members have forked from each other. Either may have the acknowledged
+// commits: the newer timeline is the result of a failover, or of a replica that was promoted for a trial.
+func checkHistories(all []arbitration.Member, reports map[string]arbitration.Health) error {
+	all = slices.DeleteFunc(slices.Clone(all), func(m arbitration.Member) bool { return m.Dead || m.Term == 0 })
+	for _, older := range all {
+		for _, newer := range all {
+			forks := reports[newer.Node].Forks // only the last ones
+			if older.Term >= newer.Term || len(forks) == 0 || older.Term < forks[0].Timeline {
+				continue
+			}
+			if !slices.ContainsFunc(forks, func(f arbitration.Horizon) bool {
+				return f.Timeline == older.Term && f.Position >= older.Position
+			}) {
+				return fmt.Errorf("%s and %s have diverged. Disable the resource, keep the right database, and move "+
+					"the files of the other away", older.Node, newer.Node)
+			}
+		}
+	}
+	return nil
+}
+
 // checkFirstPrimary returns why this node must not be the first primary. It is nil after the first promotion.
 func (x peers) checkFirstPrimary(c configuration, all []arbitration.Member) error {
 	if c.record.Generation > 0 {
@@ -58,7 +80,7 @@ func (x peers) checkFirstPrimary(c configuration, all []arbitration.Member) erro
 	if err == nil && system != "" && system != x.dir().system() {
 		return fmt.Errorf("the database here is unused, and another node has a different database (%s)", system)
 	}
-	return err
+	return cmp.Or(err, checkHistories(x.withoutOtherSystems(all), x.reports))
 }
 
 // withoutOtherSystems makes the members with another database count as having no data.
