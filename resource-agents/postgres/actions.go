@@ -221,7 +221,9 @@ func demote(ctx context.Context, x *instance) error {
 		return err
 	}
 	x.watermarks().storeShutdownMarks(ctx, marks)
-	if err := x.lifecycle().rest(ctx); err != nil {
+	if err := x.lifecycle().rest(ctx); errors.Is(err, errNoRecord) { // it joins the first election like the others
+		return start(ctx, x)
+	} else if err != nil {
 		x.call.Logf("starting the server as a replica at once: %v", err)
 		return x.lifecycle().startServer(ctx)
 	}

@@ -80,6 +80,22 @@ func TestFirstPromotion_LeavesDivergedDataToTheAdministrator(t *testing.T) {
 	c.expect(nodeB, "select count(*) from t", "0")
 }
 
+// The cluster demotes a primary that it finds running, because that has no promotion score.
+func TestFirstPromotion_KeepsTheUnloggedTablesOfARunningPrimary(t *testing.T) {
+	c := newStaleCopy(t, nodeA, nodeB)
+	c.startOnAddress(nodeA)
+	c.ask(nodeA, "create unlogged table u as select 1")
+	c.meta["notify_start_uname"] = nodeB
+	c.must(nodeA, "demote")
+	c.must(nodeB, "start")
+	if c.score(nodeA) <= c.score(nodeB) {
+		t.Errorf("the primary has the score %d, and its copy %d", c.score(nodeA), c.score(nodeB))
+	}
+	c.promote(nodeA)
+	c.expect(nodeA, "select count(*) from u", "1")
+	c.awaitMembers(nodeA, nodeB)
+}
+
 func TestCheckHistories(t *testing.T) {
 	reports := map[string]arbitration.Health{"n2": {Forks: []arbitration.Horizon{
 		{Timeline: 2, Position: 100}, {Timeline: 4, Position: 200}}}}

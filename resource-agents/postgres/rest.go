@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"os"
 
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
@@ -15,7 +16,9 @@ func (x lifecycle) restFile() string { return x.call.StateFile(".resting") }
 // resting reports whether the server is stopped after a demotion.
 func (x lifecycle) resting() bool { return x.process().postmaster() == 0 && exists(x.restFile()) }
 
-// rest publishes what the server has that was just stopped.
+var errNoRecord = errors.New("no primary is recorded yet")
+
+// rest publishes what the server has that was just stopped. It returns errNoRecord before the first promotion.
 func (x lifecycle) rest(ctx context.Context) error {
 	position, err := x.engine.park()
 	if err != nil {
@@ -28,6 +31,9 @@ func (x lifecycle) rest(ctx context.Context) error {
 		func() (err error) { all, err = x.peers().members(ctx); return err })
 	if err != nil {
 		return err
+	}
+	if c.text == "" {
+		return errNoRecord
 	}
 	if err := leave(x.restFile(), ""); err != nil {
 		return err

@@ -20,6 +20,9 @@ func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member,
 		x.checkFirstCandidate(ctx, c, all) != nil || x.outdated(ctx, c.record, m, all)) {
 		score = 0
 	}
+	if score > 0 && c.record.Generation == 0 && x.lifecycle().isParked() { // only this server has the unlogged rows
+		score++
+	}
 	if x.preferred(ctx) == score {
 		return nil
 	}
