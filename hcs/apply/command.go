@@ -265,7 +265,12 @@ func (p *Plan) carryOut(ctx context.Context, s *session.Session, within time.Dur
 	}
 	version, err := removal.Write(ctx, s, p.doc, p.conf, func(base string) (string, error) {
 		p.version = base
-		return change()
+		for attempt := 1; ; attempt++ {
+			version, err := change()
+			if session.Code(err) != api.CodeOld || attempt == maxCommitAttempts || !p.adoptAgentState(ctx, s) {
+				return version, err
+			}
+		}
 	})
 	if err != nil {
 		return err

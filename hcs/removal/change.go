@@ -22,6 +22,13 @@ func missing(before, after *cibxml.Element) []string {
 	return ids
 }
 
+// IsUndisturbed reports whether only agents, and the stops that precede a removal, have changed a configuration. next
+// is the configuration without the resources.
+func IsUndisturbed(before, next, live *cibxml.Element) bool {
+	ids, state := missing(before, next), cib.AgentStateOf(live)
+	return halted(state.Strip(before), ids).Equal(halted(state.Strip(live), ids))
+}
+
 // halted is a configuration in which resources are to be stopped, whatever their sets of meta attributes say.
 func halted(conf *cibxml.Element, ids []string) *cibxml.Element {
 	for _, id := range ids {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/lrm"
+	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/forecast"
 	"github.com/holdfast-ha/holdfast/hcs/session"
@@ -139,6 +140,31 @@ func TestRisks_NameWhatStopsMeanwhile(t *testing.T) {
 		}
 		if got := strings.Join(Risks(s, doc, next), "; "); got != want {
 			t.Errorf("without %s: %q, want %q", id, got, want)
+		}
+	}
+}
+
+func TestIsUndisturbed_OnlyByAgentsAndTheRemoval(t *testing.T) {
+	before := three(t, [2]string{}, "").Child("configuration")
+	next, _, err := edit.Remove(before, "app")
+	if err != nil {
+		t.Fatal(err)
+	}
+	stopped := halted(before, []string{"app"})
+	set := func(name string) *cibxml.Element {
+		return edit.SetProperties(stopped, []build.Pair{{Name: name, Value: "true"}})
+	}
+	for name, c := range map[string]struct {
+		live *cibxml.Element
+		want bool
+	}{
+		"the stop":                   {stopped, true},
+		"the state of a database":    {set("replication-app.shutdown"), true},
+		"a cluster option":           {set("maintenance-mode"), false},
+		"the stop of what will stay": {halted(stopped, []string{"vip"}), false},
+	} {
+		if got := IsUndisturbed(before, next, c.live); got != c.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }
