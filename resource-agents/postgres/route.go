@@ -94,7 +94,7 @@ func selectFallbacks(members []api.Member, links []api.LinkStatus) map[string]st
 // updateConninfo reconnects a replica to its source after a change of the route or a parameter, a restart by hand, or
 // a stall. It returns the fallback address that is then in use.
 //
-// A connection is given up only for a route that works. Its WAL sender keeps the replica in the synchronous quorum,
+// A connection is given up only for one that works. Its WAL sender keeps the replica in the synchronous quorum,
 // and so eligible to replace a primary that has lost its network.
 func (x postgreSQL) updateConninfo(ctx context.Context, f facts) (fallback string, err error) {
 	conninfo := x.programs().primaryConninfo(f.source)
@@ -108,15 +108,27 @@ func (x postgreSQL) updateConninfo(ctx context.Context, f facts) (fallback strin
 			return old, fmt.Errorf("cannot replicate through %s: %s", host, connectionCause(err))
 		}
 		x.call.Logf("switched the replication from %s to the address %s", f.source, host)
+	} else if f.streaming {
+		if err := x.checkReplicationLogin(ctx, f.source); err != nil {
+			return old, fmt.Errorf("keeps its old connection settings, because the new ones fail: %s",
+				connectionCause(err))
+		}
 	}
 	return next, x.receive(ctx, f.source)
+}
+
+func (x postgreSQL) checkReplicationLogin(ctx context.Context, node string) error {
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	_, err := x.programs().remote(ctx, node, replicationConnection, "IDENTIFY_SYSTEM")
+	return err
 }
 
 // releaseSlot terminates this replica's WAL sender on its source, if a new connection could replace it.
 func (x postgreSQL) releaseSlot(ctx context.Context, source string) error {
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
-	if _, err := x.programs().remote(ctx, source, replicationConnection, "IDENTIFY_SYSTEM"); err != nil {
+	if err := x.checkReplicationLogin(ctx, source); err != nil {
 		return err
 	}
 	_, err := x.programs().remote(ctx, source, "dbname=postgres", formatTerminateSender(x.node))

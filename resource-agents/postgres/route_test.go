@@ -75,6 +75,22 @@ func TestReplica_SwitchesOnlyToARouteThatWorks(t *testing.T) {
 	c.await("the score is restored", func() bool { return c.score(nodeB) == score })
 }
 
+// A typo in a parameter reached all replicas at once, and commits waited for them.
+func TestReplica_SwitchesOnlyToALoginThatWorks(t *testing.T) {
+	const sender = "select pid from pg_stat_replication"
+	c := newCluster(t, "", nodeA, nodeB)
+	old := c.ask(nodeA, sender)
+	c.params["replication_user"] = "streamer"
+	c.must(nodeB, "monitor")
+	wantText(t, "the notes", strings.Join(c.health(nodeB).Notes, "; "), `role "streamer" does not exist`)
+	c.await("the primary warns", func() bool { return strings.Contains(c.must(nodeA, "monitor"), "rejects replication") })
+	c.expect(nodeA, sender, old)
+	c.awaitMembers(nodeA, nodeB)
+
+	c.ask(nodeA, "create role streamer login replication")
+	c.awaitAnswer(nodeA, "select usename from pg_stat_replication where state = 'streaming'", "streamer")
+}
+
 func TestPrimary_ProbesAgainBeforeItGivesUpItsRole(t *testing.T) {
 	c := newCluster(t, "", nodeA, nodeB, nodeC)
 	c.await("both replicas report a stream", func() bool {
