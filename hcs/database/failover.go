@@ -231,7 +231,7 @@ func (x *set) silent(ctx context.Context, s *session.Session, missing []string) 
 	for _, name := range missing {
 		n := cluster.Node(name)
 		switch m := x.member(name); {
-		case m != nil && replays(*m):
+		case m != nil && m.IsReplaying():
 			return session.Fail(api.CodeError, "the server on %s is replaying its WAL. It will then have the newest "+
 				"commits, so none has to be lost", name)
 		case n == nil || m != nil: // it is removed, or says itself that it has stopped or has no data

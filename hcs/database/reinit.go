@@ -86,7 +86,7 @@ func (x *set) replica(node string) (arbitration.Member, error) {
 			"reinitialized. See: hcs database switchover %s", node, x.name, x.name)
 	case m == nil || m.Dead:
 		return arbitration.Member{}, session.Fail(api.CodeNoSuchObject, "%s is not running on %s", x.name, node)
-	case replays(*m):
+	case m.IsReplaying():
 		return arbitration.Member{}, session.Fail(api.CodeError,
 			"the server of %s on %s is replaying its WAL; wait until it is done", x.name, node)
 	case m.Actual().Term == 0:

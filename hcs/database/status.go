@@ -232,7 +232,7 @@ func (x *set) servers() (list []Server) {
 			s = Server{Database: x.name, Node: m.Node, Role: "stopped", Site: m.Site}
 		case m.Primary:
 			s.Role = "primary"
-		case replays(m):
+		case m.IsReplaying():
 			s.State = "replaying WAL"
 		case m.IsRestored():
 			s.State = "restored, may lack commits"
@@ -250,11 +250,6 @@ func (x *set) servers() (list []Server) {
 		list = append(list, s)
 	}
 	return list
-}
-
-// replays reports whether a server has started and still replays its log. What is copied or rewound has a source, or nothing yet.
-func replays(m arbitration.Member) bool {
-	return !m.Dead && m.Term == 0 && m.Source == "" && m.Position != 0
 }
 
 // position is where the newest write of a server stands in the log, as PostgreSQL writes it.

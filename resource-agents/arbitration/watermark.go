@@ -61,6 +61,12 @@ func (m Member) AsRestored() Member {
 // IsRestored reports whether the member has data that is not known to be complete.
 func (m Member) IsRestored() bool { return m.Restored != Horizon{} }
 
+// IsReplaying reports whether a server has started, and is still in recovery. One that is being resynced has a source,
+// or no position.
+func (m Member) IsReplaying() bool {
+	return !m.Dead && m.Term == 0 && m.Source == "" && m.Position != 0
+}
+
 // Actual returns the member with the term and position of its data, complete or not.
 func (m Member) Actual() Member {
 	if m.IsRestored() {

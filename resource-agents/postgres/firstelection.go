@@ -28,11 +28,17 @@ func (x peers) publishEmptiness(ctx context.Context) error {
 	return x.stack.publish(ctx, x.node, arbitration.EmptyAttribute(x.rsc), value, true)
 }
 
-// checkAbsentData returns errAbsentData if the first election would lack a node. present are the nodes that run a
-// server, besides this one.
-func (x peers) checkAbsentData(ctx context.Context, c configuration, present []string) error {
-	present = slices.Compact(slices.Sorted(slices.Values(append([]string{x.node}, present...))))
-	if limit, _ := strconv.Atoi(x.call.Meta("clone_max")); c.record.Generation > 0 || limit > 0 && len(present) >= limit {
+// checkAbsentData returns errAbsentData if the first election would lack a node. The starting nodes count as present.
+func (x peers) checkAbsentData(ctx context.Context, all []arbitration.Member, starting []string) error {
+	for _, m := range all {
+		if m.IsReplaying() && m.Node != x.node {
+			return fmt.Errorf("%s %w, and is still replaying its WAL", m.Node, errAbsentData)
+		}
+	}
+	present := slices.Concat(others(all, x.node), starting, []string{x.node})
+	slices.Sort(present)
+	present = slices.Compact(present)
+	if limit, _ := strconv.Atoi(x.call.Meta("clone_max")); limit > 0 && len(present) >= limit {
 		return nil
 	}
 	r, configErr := x.fetchResource(ctx)
@@ -56,8 +62,7 @@ func (x scores) checkFirstCandidate(ctx context.Context, c configuration, all []
 	if c.record.Generation > 0 || isCandidateScore(x.preferred(ctx)) {
 		return nil
 	}
-	return x.peers().checkAbsentData(ctx, c,
-		append(others(all, x.node), strings.Fields(x.call.Meta("notify_start_uname"))...))
+	return x.peers().checkAbsentData(ctx, all, strings.Fields(x.call.Meta("notify_start_uname")))
 }
 
 func (x peers) fetchResource(ctx context.Context) (*effective.Resource, error) {

@@ -121,7 +121,8 @@ func TestFirstPromotion_NeedsOnlyNodesThatMayHaveData(t *testing.T) {
 	c := newMachines(t, "", nodeA, nodeB)
 	isAwaited := func() bool {
 		return errors.Is(c.call(nodeA, "check", func(ctx context.Context, x *instance) error {
-			return x.peers().checkAbsentData(ctx, configuration{}, nil)
+			all, err := x.peers().members(ctx)
+			return errors.Join(err, x.peers().checkAbsentData(ctx, all, nil))
 		}), errAbsentData)
 	}
 	for _, step := range []struct {
@@ -138,6 +139,12 @@ func TestFirstPromotion_NeedsOnlyNodesThatMayHaveData(t *testing.T) {
 		{"clone-max", func() { c.meta["clone_max"] = "1" }, false},
 		{"a higher clone-max", func() { c.meta["clone_max"] = "2" }, true},
 		{"a ban", func() { c.constraints = `<rsc_location rsc="c" node="` + nodeB + `" score="-INFINITY"/>` }, false},
+		{"a start with a long crash recovery", func() {
+			c.constraints = ""
+			_ = c.call(nodeB, "start", func(ctx context.Context, x *instance) error {
+				return x.lifecycle().replay(ctx, arbitration.Member{Node: nodeB})
+			})
+		}, true},
 	} {
 		if step.change(); isAwaited() != step.want {
 			t.Errorf("after %s, the node is awaited: %t", step.name, !step.want)

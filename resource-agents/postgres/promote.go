@@ -190,11 +190,11 @@ func (x election) seen(ctx context.Context) (c configuration, in arbitration.Inp
 		return c, in, err
 	}
 	if c.record.Generation == 0 {
-		running := slices.DeleteFunc(others(all, x.node), func(node string) bool { return !slices.Contains(here, node) })
-		if err := x.peers().checkAbsentData(ctx, c, running); err != nil {
+		all = slices.DeleteFunc(all, func(m arbitration.Member) bool { return !slices.Contains(here, m.Node) })
+		if err := x.peers().checkAbsentData(ctx, all, nil); err != nil {
 			return c, in, err
 		}
-		c.record.Copies, c.record.Members = 1, slices.Sorted(slices.Values(append(running, x.node)))
+		c.record.Copies, c.record.Members = 1, slices.Sorted(slices.Values(append(others(all, x.node), x.node)))
 	}
 	self := x.supervisor().self(ctx, f, all)
 	if x.engine.traits().relays {
