@@ -119,7 +119,8 @@ func (c *testCluster) formatSection(name string) (string, error) {
 	case "configuration":
 		nodes, _ := c.formatSection("nodes")
 		resources, _ := c.formatSection("resources")
-		return "<configuration>" + nodes + resources + "<constraints>" + c.constraints + "</constraints></configuration>", nil
+		constraints := "<constraints>" + c.constraints + "</constraints>"
+		return "<configuration>" + nodes + resources + constraints + "</configuration>", nil
 	case "crm_config":
 		set := cibxml.New("cluster_property_set").Append(slices.Collect(maps.Values(c.properties))...)
 		return cibxml.New("crm_config").Append(set).Compact(), nil

@@ -83,7 +83,7 @@ func TestReplica_SwitchesOnlyToALoginThatWorks(t *testing.T) {
 	c.params["replication_user"] = "streamer"
 	c.must(nodeB, "monitor")
 	wantText(t, "the notes", strings.Join(c.health(nodeB).Notes, "; "), `role "streamer" does not exist`)
-	c.await("the primary warns", func() bool { return strings.Contains(c.must(nodeA, "monitor"), "rejects replication") })
+	c.await("an alarm", func() bool { return strings.Contains(c.must(nodeA, "monitor"), "rejects replication") })
 	c.expect(nodeA, sender, old)
 	c.awaitMembers(nodeA, nodeB)
 
