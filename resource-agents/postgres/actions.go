@@ -238,6 +238,9 @@ func (x lifecycle) promised(ctx context.Context) bool {
 }
 
 func monitor(ctx context.Context, x *instance) error {
+	if x.call.Probe {
+		x.scores().withdrawLeftoverScore(ctx)
+	}
 	if x.lifecycle().resting() {
 		if x.call.Probe {
 			return nil

@@ -28,6 +28,19 @@ func (x peers) publishEmptiness(ctx context.Context) error {
 	return x.stack.publish(ctx, x.node, arbitration.EmptyAttribute(x.rsc), value, true)
 }
 
+// withdrawLeftoverScore runs in a probe. Scores outlast a deleted database of the same name, and with one the cluster
+// would keep any primary that it finds running, without an election.
+func (x scores) withdrawLeftoverScore(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if !isCandidateScore(x.preferred(ctx)) {
+		return
+	}
+	if c, err := x.peers().fetchConfigurationUnchecked(ctx); err == nil && c.text == "" {
+		x.withdraw(ctx)
+	}
+}
+
 // checkAbsentData returns errAbsentData if the first election would lack a node. The starting nodes count as present.
 func (x peers) checkAbsentData(ctx context.Context, all []arbitration.Member, starting []string) error {
 	for _, m := range all {

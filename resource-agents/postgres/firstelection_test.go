@@ -9,12 +9,16 @@ import (
 	"github.com/holdfast-ha/holdfast/resource-agents/ocf"
 )
 
-// probeStopped is the cluster's probe of a node that runs no server.
-func (c *testCluster) probeStopped(node string) {
+func (c *testCluster) probe(node string) error {
 	c.t.Helper()
 	c.meta["interval"] = "0"
 	defer delete(c.meta, "interval")
-	if err := c.try(node, "monitor"); !errors.Is(err, ocf.ErrNotRunning) {
+	return c.try(node, "monitor")
+}
+
+func (c *testCluster) probeStopped(node string) {
+	c.t.Helper()
+	if err := c.probe(node); !errors.Is(err, ocf.ErrNotRunning) {
 		c.t.Fatalf("probe on %s: %v", node, err)
 	}
 }
@@ -94,6 +98,17 @@ func TestFirstPromotion_KeepsTheUnloggedTablesOfARunningPrimary(t *testing.T) {
 	c.promote(nodeA)
 	c.expect(nodeA, "select count(*) from u", "1")
 	c.awaitMembers(nodeA, nodeB)
+}
+
+func TestProbe_WithdrawsTheScoreOfADeletedDatabase(t *testing.T) {
+	c := newCluster(t, "", nodeA)
+	if err := c.probe(nodeA); !isWorking(err) || c.score(nodeA) == 0 {
+		t.Fatalf("the probe of the recorded primary: %v, score %d", err, c.score(nodeA))
+	}
+	clear(c.properties)
+	if err := c.probe(nodeA); !isWorking(err) || c.score(nodeA) != 0 {
+		t.Errorf("the probe without a record: %v, score %d", err, c.score(nodeA))
+	}
 }
 
 func TestCheckHistories(t *testing.T) {
