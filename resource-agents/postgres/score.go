@@ -20,8 +20,8 @@ func (x scores) rank(ctx context.Context, c configuration, m arbitration.Member,
 		x.checkFirstCandidate(ctx, c, all) != nil || x.outdated(ctx, c.record, m, all)) {
 		score = 0
 	}
-	if score > 0 && c.record.Generation == 0 && x.lifecycle().isParked() { // only this server has the unlogged rows
-		score++
+	if score > 0 && c.record.Generation == 0 && x.dir().hasUnloggedTables() && x.lifecycle().isParked() {
+		score++ // only this server has their rows
 	}
 	if x.preferred(ctx) == score {
 		return nil
