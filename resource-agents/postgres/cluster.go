@@ -124,12 +124,15 @@ func (x peers) record(ctx context.Context, was configuration, now arbitration.Re
 	return next, nil
 }
 
+// propertySet is the ID of the set that has the agent's properties.
+const propertySet = "cib-bootstrap-options"
+
 // property writes a property of the cluster. If it is not new, it is replaced where the condition holds.
 func (x peers) property(ctx context.Context, name, condition string, isNew bool, value string) error {
-	id := "cib-bootstrap-options-" + name
+	id := propertySet + "-" + name
 	op, at := "replace", fmt.Sprintf(`//nvpair[@id="%s"]%s`, id, condition)
 	if isNew {
-		op, at = "create", `//cluster_property_set[@id="cib-bootstrap-options"]`
+		op, at = "create", `//cluster_property_set[@id="`+propertySet+`"]`
 	}
 	if err := x.stack.change(ctx, op, at, cibxml.New("nvpair", "id", id, "name", name, "value", value)); err != nil {
 		return fmt.Errorf("cannot write %s to the cluster's configuration: %w", name, err)

@@ -136,6 +136,10 @@ func (c commands) query(ctx context.Context, xpath string) (string, error) {
 }
 
 func (c commands) change(ctx context.Context, op, xpath string, in *cibxml.Element) error {
+	if op == "create" { // Pacemaker would ignore the XPath; this fails too if the property exists
+		op, xpath = "modify", fmt.Sprintf(`%s[not(nvpair[@id="%s"])]`, xpath, in.ID())
+		in = cibxml.New("cluster_property_set", "id", propertySet).Append(in)
+	}
 	_, err := c.run(ctx, "cibadmin", "--"+op, "--xpath", xpath, "--xml-text", in.Compact())
 	return err
 }

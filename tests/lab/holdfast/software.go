@@ -33,6 +33,13 @@ func Software() (*lab.Layer, error) {
 	return layer, errors.Join(err, names(layer, "/usr/sbin/", "/usr/lib/pacemaker/"))
 }
 
+// AddAgent adds one of Holdfast's resource agents, for nodes that run another cluster stack.
+func AddAgent(layer *lab.Layer, name string) error {
+	root, err := room.Root()
+	layer.File("/usr/lib/ocf/resource.d/holdfast/"+name, filepath.Join(root, buildDir, "holdfast-agents"))
+	return err
+}
+
 // built lists the programs in a directory below the repository's root.
 func built(dir string) ([]string, error) {
 	root, err := room.Root()
