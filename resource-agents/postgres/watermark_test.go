@@ -297,6 +297,7 @@ func TestRestore_ReachesTheEndOfTheArchive(t *testing.T) {
 	clear(c.properties) // the cluster is new too, so only the archive can tell where the WAL ends
 	c.putBack(nodeA, c.other)
 	c.run("rm", "-r", c.data(nodeB))
+	c.probeStopped(nodeB)
 	c.run("mv", c.archive()+"/"+gap, c.other+".gap")
 	c.must(nodeA, "start")
 	c.await("the gap is reported", func() bool {
