@@ -154,6 +154,7 @@ func (m *Machine) routeJoin(in *EnlistResult, sameSession bool) {
 	} else if node != m.cluster.Node {
 		m.emit(ShareWith{node, m.attributes.Store.All()})
 	}
+	tell[ophistory.Input](m, m.histories, ophistory.RetryDeletions{Node: node})
 	m.note("joined", node, node+" now follows the DC "+m.cluster.Node)
 }
 

@@ -118,6 +118,8 @@ func (m *Machine) routeActions(o effect.Output) bool {
 		tell[inflight.Input](m, m.flights, o)
 	case inflight.Input: // the actions of fences
 		tell(m, m.flights, o)
+	case ophistory.Delete:
+		tell[ophistory.Input](m, m.histories, o)
 	case ophistory.Recorded:
 		tell[remote.Input](m, m.remotes, remote.Recorded{Node: o.Node, Resource: o.Rsc})
 		if o.Longer != nil {

@@ -111,25 +111,6 @@ func arg(words []string, name, fallback string) string {
 
 func list(s string) []string { return strings.FieldsFunc(s, func(r rune) bool { return r == ',' }) }
 
-func parseDown(words []string) DownReport {
-	index, _ := strconv.ParseUint(arg(words, "index", "1"), 10, 64)
-	return DownReport{Nodes: list(arg(words, "down", "")), Log: api.LogPosition{Epoch: 1, Term: 1, Index: index}}
-}
-
-// parseMet reads met=NODE, a node that was online, and met=NODE:RSC, one that has shut down and left RSC running.
-func parseMet(words []string) []Met {
-	node, rsc, hasLeft := strings.Cut(arg(words, "met", ""), ":")
-	switch {
-	case node == "":
-		return nil
-	case !hasLeft:
-		return []Met{{Node: node, Incarnation: 2}}
-	}
-	return []Met{{Node: node, Incarnation: 1, LeftActive: `<lrm_resources><lrm_resource id="` + rsc + `" class="ocf" ` +
-		`provider="pacemaker" type="Dummy"><lrm_rsc_op id="last" operation="start" interval="0" call-id="1" ` +
-		`rc-code="0" op-status="0"/></lrm_resource></lrm_resources>`}}
-}
-
 func (w *world) verb(f []string) []Output {
 	switch f[0] {
 	case "cluster": // cluster SELF NODE...
@@ -158,17 +139,8 @@ func (w *world) verb(f []string) []Output {
 		return nil
 	case "give-up":
 		return w.m.Step(w.now, GivenUp{f[1:]})
-	case "enlisted": // enlisted NODE... [session=S] [unseen=RSC...] [repeats=NAME:VALUE] [down=NODE,... [index=N]] [met=NODE]
-		var out []Output
-		for _, node := range f[1:] {
-			if !strings.Contains(node, "=") {
-				answer := api.Enlisted{Node: node, Session: arg(f, "session", "s1"), Cores: 2, Mode: "negligible", FeatureSet: cib.FeatureSet,
-					Fresh: arg(f, "fresh", "") != "", Unseen: started(list(arg(f, "unseen", "")))}
-				out = append(out, w.m.Step(w.now, EnlistResult{Node: node, Answer: answer, Met: parseMet(f),
-					Attributes: repeated(f[1], arg(f, "repeats", "")), Down: parseDown(f)})...)
-			}
-		}
-		return out
+	case "enlisted":
+		return w.answerJoins(f)
 	case "mirrored": // mirrored DC [index=N]: it sends its status, and how far the log is committed
 		i, _ := strconv.ParseUint(arg(f, "index", "0"), 10, 64)
 		return w.m.Step(w.now, Mirrored{DC: f[1], Status: w.m.cluster.Status.XML(), Committed: Progress{w.m.cluster.Raft.Epoch, w.m.cluster.Raft.Term, i}})

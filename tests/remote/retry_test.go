@@ -1,6 +1,9 @@
 package remote
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // mountAgent cannot start without a mount.
 const mountAgent = `#!/bin/sh
@@ -46,4 +49,20 @@ func TestFailedStart_IsRetriedWhenAMountAppears(t *testing.T) {
 	w.awaitOutput(member, "ls /run", "state-unique:0")
 	w.awaitOutput(w.remote, "ls /run", "state-pinned")
 	w.expect(w.Idle(), "cibadmin -Q", "fail-count-moved#", "!fail-count-pinned#")
+}
+
+func TestRefresh_IsRepeatedForANodeThatHasMissedIt(t *testing.T) {
+	t.Parallel()
+	w := start(t)
+	check, since := w.watchRemote(), time.Now()
+	w.Must(w.remote.Freeze())
+	w.run(w.member(), "crm_resource --refresh -r db -N n4") // it fails when the host closes the link
+	w.awaitTimeline(since, "holdfast-remote on n4 does not answer")
+	w.run(w.member(), "crm_resource --refresh -r j1")
+	time.Sleep(6 * time.Second) // the call to the host times out
+	w.Must(w.remote.Thaw())
+	w.awaitTimeline(since, "j1_monitor_0 on n4: ok")
+	w.Idle()
+	check("a stall and a refresh")
+	w.proveMonitored()
 }

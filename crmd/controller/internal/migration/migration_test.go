@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/migration"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -60,7 +61,7 @@ func TestLateTarget_IsProbedUnlessTheMigrationCanContinue(t *testing.T) {
 		m.Step(fixture.Now, migration.Landed{Action: &to.Action, OK: true})
 		m.Step(fixture.Now,
 			migration.Joined{Node: "n3", Answer: &api.Enlisted{Node: "n3", Sent: map[string]string{"db": "n3"}}})
-		if out := m.Step(fixture.Now, migration.Reprobe{}); len(effect.Of[effect.Send](out)) > 0 != x.isProbed {
+		if out := m.Step(fixture.Now, migration.Reprobe{}); len(effect.Of[ophistory.Delete](out)) > 0 != x.isProbed {
 			t.Errorf("%s: got %+v", name, out)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
+	"github.com/holdfast-ha/holdfast/crmd/controller/internal/ophistory"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
 
@@ -95,8 +96,8 @@ func (m *Machine) reprobe() {
 			continue
 		}
 		n.DeleteResource(resource)
-		m.out.Add(effect.Send{Node: node, Order: api.Order{Kind: api.OrderDelete, Rsc: resource,
-			Meta: map[string]string{"migrate_target": node}}}) // the node no longer has to expect the resource
+		m.out.Add(ophistory.Delete{Node: node, Resource: resource,
+			Meta: map[string]string{"migrate_target": node}}) // the node no longer has to expect the resource
 		m.out.Notef("sent", resource, "%s may have migrated to %s; probing it there", resource, node)
 	}
 }

@@ -2,7 +2,6 @@ package ophistory
 
 import (
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/attribute"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/configdiff"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/effect"
-	"github.com/holdfast-ha/holdfast/crmd/controller/internal/inflight"
 	"github.com/holdfast-ha/holdfast/crmd/controller/internal/livestatus"
 	"github.com/holdfast-ha/holdfast/sched/graph"
 )
@@ -35,30 +33,20 @@ func (m *Machine) deleteHistories(req api.CleanupRequest, names string) (cleaned
 		if req.Node != "" && !strings.EqualFold(req.Node, node) {
 			continue
 		}
-		first := len(cleaned)
-		for _, r := range slices.Backward(n.Resources()) { // deleting from the end moves nothing
+		var ids []string
+		for _, r := range n.Resources() {
 			if (req.Resource == "" || asked.MatchString(r.ID())) && (req.Refresh || hasFailure(r, req)) &&
 				!m.mustRetain(n, r, req) {
-				// A reload in flight does not show whether the resource is promoted. Its result replaces the history.
-				if !slices.ContainsFunc(m.flights.List(node, r.ID()), isReload) {
-					m.forget(node, r.ID())
-				}
-				cleaned = append(cleaned, r.ID())
+				ids, cleaned = append(ids, r.ID()), append(cleaned, r.ID()+" on "+node)
 			}
 		}
-		slices.Reverse(cleaned[first:])
-		for i := first; i < len(cleaned); i++ {
-			m.out.Add(effect.Send{Node: node, Order: api.Order{Kind: api.OrderDelete, Rsc: cleaned[i]}})
-			cleaned[i] += " on " + node
-		}
+		m.deleteFromNode(node, ids)
 	}
 	if cleaned != nil {
 		m.out.Replan("Resource history deleted")
 	}
 	return cleaned
 }
-
-func isReload(a *inflight.Action) bool { return lrm.Reloads(a.Task) }
 
 // mustRetain reports whether a cleanup has to spare a history. A node that is absent, leaving or pending cannot be
 // probed, so its history is the only record of what it may still be running, and of a shutdown lock. Naming the node
@@ -112,8 +100,8 @@ func (m *Machine) clear(a *graph.Action) {
 	resource := a.Resource.ID
 	if a.Task == graph.TaskDeleteHistory { // its agent has changed: the new one must probe before anything starts
 		m.c.EditStatus(a.Node).DeleteResource(resource)
-		m.out.Add(effect.Send{Node: a.Node, Order: api.Order{Kind: api.OrderDelete, Rsc: resource}},
-			effect.Replan{Reason: "Resource history deleted"}, effect.Abort{})
+		m.requestDeletion(Delete{Node: a.Node, Resource: resource})
+		m.out.Add(effect.Replan{Reason: "Resource history deleted"}, effect.Abort{})
 	} else {
 		task := a.Meta("operation")
 		interval, _ := strconv.ParseInt(a.Meta("interval"), 10, 64)

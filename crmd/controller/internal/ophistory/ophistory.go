@@ -79,6 +79,8 @@ type Machine struct {
 	members  *join.Machine
 	flights  *inflight.Machine
 	unprobed map[string]*unprobed // by node
+	// unconfirmed are the resources whose history a node was told to delete, by node.
+	unconfirmed map[string]map[string]bool
 	// Of the last plan; see Misjudged and HasAssumed.
 	misjudged   []lrm.Place
 	assumed     bool
@@ -88,7 +90,8 @@ type Machine struct {
 
 // New returns a machine that knows of no unprobed resource.
 func New(c *cluster.State, members *join.Machine, flights *inflight.Machine) *Machine {
-	return &Machine{c: c, members: members, flights: flights, unprobed: make(map[string]*unprobed)}
+	return &Machine{c: c, members: members, flights: flights, unprobed: make(map[string]*unprobed),
+		unconfirmed: make(map[string]map[string]bool)}
 }
 
 // Step takes an input and returns what follows from it.
@@ -96,12 +99,19 @@ func (m *Machine) Step(_ time.Time, in Input) []effect.Output {
 	switch in := in.(type) {
 	case Added:
 		delete(m.unprobed, in.Node)
+		delete(m.unconfirmed, in.Node)
 	case Joined:
 		m.replaceHistory(in.Node, in.Answer)
+		m.reconcileDeletions(in.Node, in.Answer.Unsent)
+	case RetryDeletions:
+		m.retryDeletions(in.Node)
 	case Left:
 		m.abandonProbes(in.Node)
 	case Update:
+		m.confirmDeletion(in.Node, in.Event)
 		m.update(in)
+	case Delete:
+		m.requestDeletion(in)
 	case Cleanup:
 		m.out.Add(Cleaned{in.Ticket, m.cleanUp(in.Request)})
 	case Refresh:
