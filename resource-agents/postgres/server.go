@@ -101,9 +101,10 @@ func (x process) launch(ctx context.Context, args []string) error {
 	// the server logs each question that it does not answer
 	for watch := (&recovery{x: x.instance}); ; often = min(often*5/4, time.Second) {
 		select {
-		case err := <-ended:
+		case <-ended:
 			messages, file := x.readStartLog(log.Name(), offset)
-			err = ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), findStartFailure(messages), file, err)
+			err := ocf.Errorf(ocf.ErrGeneric, "%s exited: %s; see %s (%v)", x.name(), findStartFailure(messages), file,
+				cmd.ProcessState)
 			if !x.isOpenGauss() && x.dir().hasFailedBeforeRecovery(messages) {
 				return ocf.MarkRetryable(err)
 			}
