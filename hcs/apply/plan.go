@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
 	"github.com/holdfast-ha/holdfast/clusterfile/watch"
 	"github.com/holdfast-ha/holdfast/hcs/agents"
-	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/removal"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/internal/effective"
@@ -75,7 +74,7 @@ func makePlan(ctx context.Context, s *session.Session, want *wanted) (*Plan, err
 		in.Base = old.Configuration
 	}
 	merged := merge.Merge(in)
-	if err := edit.CheckExclusive(in.Live, merged.Configuration); err != nil {
+	if err := s.CheckSafety(in.Live, merged.Configuration); err != nil {
 		return nil, session.Fail(api.CodeUnsafe, "%s: %v", want.path, err)
 	}
 	p := &Plan{Changes: []outline.Change{}, File: []outline.SettingChange{}, Kept: append([]string{}, merged.Kept...), Advice: []string{},

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/crm"
 	"github.com/holdfast-ha/holdfast/clusterfile/merge"
 	"github.com/holdfast-ha/holdfast/clusterfile/outline"
-	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/removal"
 	"github.com/holdfast-ha/holdfast/hcs/session"
 	"github.com/holdfast-ha/holdfast/hcs/verb"
@@ -183,7 +182,7 @@ func planRestore(ctx context.Context, s *session.Session, target *saved) (*Plan,
 	}
 	live := doc.Child("configuration")
 	conf, notes := merge.Restore(live, earlier)
-	if err := edit.CheckExclusive(live, conf); err != nil {
+	if err := s.CheckSafety(live, conf); err != nil {
 		return nil, session.Fail(api.CodeUnsafe, "cannot restore %s: %v", target.name, err)
 	}
 	if problems := schema.Check(doc, doc.WithChild(live, conf)); len(problems) > 0 {

@@ -243,13 +243,22 @@ func (s *Session) Write(ctx context.Context, doc, conf *cibxml.Element) (*Edited
 	return s.editOnce(ctx, doc, s.partial, func(*cibxml.Element) (*cibxml.Element, error) { return conf, nil })
 }
 
+// CheckSafety refuses a change that endangers data. No database runs in a CIB file, so a script may build one there in
+// any order; the push is checked.
+func (s *Session) CheckSafety(before, after *cibxml.Element) error {
+	if err := edit.CheckExclusive(before, after); err != nil || s.CIBFile != "" {
+		return err
+	}
+	return edit.CheckDatabases(before, after)
+}
+
 func (s *Session) editOnce(ctx context.Context, doc *cibxml.Element, partial bool, change func(*cibxml.Element) (*cibxml.Element, error)) (*Edited, error) {
 	conf := doc.Child("configuration")
 	changed, err := change(conf)
 	if err != nil {
 		return nil, err
 	}
-	if err := edit.CheckExclusive(conf, changed); err != nil {
+	if err := s.CheckSafety(conf, changed); err != nil {
 		return nil, Fail(api.CodeUnsafe, "%v", err)
 	}
 	e := &Edited{Before: doc, After: doc.WithChild(conf, changed), Version: cib.VersionOf(doc).String(), Changes: outline.Diff(conf, changed)}
