@@ -108,7 +108,7 @@ func (x postgreSQL) connectWith(ctx context.Context, settings map[string]string)
 			return nil, errSnapshotPending
 		}
 		if !x.mayEvict || refusal(err) != tooManyClients || victims > maxVictims {
-			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", err)
+			return nil, fmt.Errorf("cannot connect to PostgreSQL: %w", unwrapServerError(err))
 		}
 		x.process().evictClients(victims)
 		if err := pause(ctx, 30*time.Millisecond); err != nil {

@@ -30,6 +30,14 @@ const (
 // lockNotAvailable is the code of a statement that has reached lock_timeout.
 const lockNotAvailable = "55P03"
 
+// unwrapServerError leaves out the driver's preamble, because the cluster shows only the first 128 bytes of a reason.
+func unwrapServerError(err error) error {
+	if refused, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return refused
+	}
+	return err
+}
+
 // refusal is the code with which the server refused something, "" if it did not answer.
 func refusal(err error) string {
 	if refused := (*pgconn.PgError)(nil); errors.As(err, &refused) {

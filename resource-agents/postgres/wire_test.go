@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -40,6 +41,18 @@ func TestSQL_AsTheServersUser(t *testing.T) {
 		if _, err := x.sql(ctx, "select 1"); err == nil || !strings.Contains(err.Error(), "psql: ") || errors.Is(err, errPassword) {
 			t.Errorf("psql is not asked for the password: %v", err)
 		}
-		return nil
+		access("reject")
+		if err := x.process().signalReload(); err != nil {
+			return err
+		}
+		for {
+			_, err := x.sql(ctx, "select 1")
+			if ctx.Err() != nil {
+				return err
+			} else if refusal(err) != "" {
+				wantText(t, "the visible reason", fmt.Sprintf("%.128v", err), "pg_hba.conf rejects connection")
+				return nil
+			}
+		}
 	})
 }
