@@ -41,8 +41,8 @@ func CheckDatabases(before, after *cibxml.Element) error {
 				"resource-discovery=never in the same change", d.pgdata, d.id, owner)
 		case d.primaries > max(1, old.primaries):
 			return fmt.Errorf("cannot set promoted-max=%d for %s: a database has one primary", d.primaries, d.top)
-		case old.isNotified && d.isPromotable && !d.isNotified:
-			return fmt.Errorf("cannot remove notify=true from %s: its servers need it to start and to fail over", d.top)
+		case old.isPromotable && old.lacks == "" && d.lacks != "" && !d.isDisabled:
+			return fmt.Errorf("cannot change %s: the database needs %s to run and to fail over", d.top, d.lacks)
 		}
 	}
 	return nil
@@ -50,9 +50,10 @@ func CheckDatabases(before, after *cibxml.Element) error {
 
 // database is a resource of ocf:holdfast:postgres.
 type database struct {
-	id, top, pgdata                      string
-	primaries                            int
-	isDisabled, isPromotable, isNotified bool
+	id, top, pgdata          string
+	primaries                int
+	lacks                    string // a meta attribute that its clone needs
+	isDisabled, isPromotable bool
 }
 
 func listDatabases(conf *cibxml.Element) (list []database) {
@@ -67,7 +68,15 @@ func listDatabases(conf *cibxml.Element) (list []database) {
 		}
 		if meta := top.Meta(); d.isPromotable {
 			d.primaries, _ = strconv.Atoi(cmp.Or(meta.Get("promoted-max"), meta.Get("master-max")))
-			d.isNotified = scalar.IsTrue(meta.Get("notify"))
+		}
+		switch {
+		case !top.IsClone():
+		case !d.isPromotable:
+			d.lacks = "promotable=true"
+		case !scalar.IsTrue(top.Meta().Get("notify")):
+			d.lacks = "notify=true"
+		case top.IsGloballyUnique():
+			d.lacks = "globally-unique=false"
 		}
 		list = append(list, d)
 	}
