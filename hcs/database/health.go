@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/clusterfile/build"
 	"github.com/holdfast-ha/holdfast/hcs/edit"
 	"github.com/holdfast-ha/holdfast/hcs/session"
+	"github.com/holdfast-ha/holdfast/internal/effective"
 	"github.com/holdfast-ha/holdfast/resource-agents/arbitration"
 )
 
@@ -126,6 +127,9 @@ func (x *set) readiness() arbitration.Readiness {
 func (x *set) canFailOver(s *session.Session) Failover {
 	nodes, why := x.readiness().Candidates()
 	switch outage := x.readiness().ForecastOutage([]string{x.primary()}, x.least); {
+	case x.unmonitoredRole != "":
+		nodes, why = nil, fmt.Sprintf("it has no enabled monitor for the role %s, so failures go unnoticed and this "+
+			"status may be outdated; see: hcs resource config %s", x.unmonitoredRole, x.name)
 	case why != "":
 	case outage != "":
 		nodes, why = nil, outage
@@ -133,6 +137,17 @@ func (x *set) canFailOver(s *session.Session) Failover {
 		nodes, why = nil, "the cluster would promote no other server; see: hcs explain "+x.clone()
 	}
 	return Failover{Possible: why == "", Candidates: nodes, Reason: why}
+}
+
+// findUnmonitoredRole returns a role that has no monitor, "" if both have one.
+func findUnmonitoredRole(monitors []effective.Monitor) string {
+	switch {
+	case !slices.ContainsFunc(monitors, func(m effective.Monitor) bool { return m.IsForPromoted }):
+		return "Promoted"
+	case !slices.ContainsFunc(monitors, func(m effective.Monitor) bool { return !m.IsForPromoted }):
+		return "Unpromoted"
+	}
+	return ""
 }
 
 // schedulerWouldPromote covers maintenance mode, constraints and failure counts. It is true where nothing can be

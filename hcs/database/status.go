@@ -140,6 +140,8 @@ type set struct {
 	patient   string         // how long the site of a lost primary is preferred, as it is written
 	members   []arbitration.Member
 	health    map[string]arbitration.Health // by node
+	// unmonitoredRole has no recurring monitor, so the reports of its servers may be of any age.
+	unmonitoredRole string
 }
 
 // find reads a database that exists.
@@ -162,6 +164,7 @@ func find(ctx context.Context, s *session.Session, name string) (*set, error) {
 		x.limit, _ = strconv.Atoi(r.Param("disk_limit"))
 		x.least, _ = strconv.Atoi(r.Param("min_standbys"))
 		x.patient = r.Param("site_wait")
+		x.unmonitoredRole = findUnmonitoredRole(r.Monitors())
 	}
 	crm := s.CRM()
 	defer crm.Close()

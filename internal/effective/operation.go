@@ -66,14 +66,18 @@ func findFastestMonitor(ops *cibxml.Element) *cibxml.Element {
 }
 
 // Monitor is a recurring monitor.
-type Monitor struct{ Interval, Timeout time.Duration }
+type Monitor struct {
+	Interval, Timeout time.Duration
+	IsForPromoted     bool
+}
 
 // Monitors returns the enabled recurring monitors.
 func (r *Resource) Monitors() (list []Monitor) {
 	for op := range r.findOperations().Tags("op") {
 		if ms := ReadInterval(op); ms > 0 && IsEnabled(op) && strings.EqualFold(op.Get("name"), "monitor") {
 			timeout := r.readTimeout(rule.Operation{Name: "monitor", IntervalMs: ms})
-			list = append(list, Monitor{Interval: time.Duration(ms) * time.Millisecond, Timeout: timeout})
+			list = append(list, Monitor{Interval: time.Duration(ms) * time.Millisecond, Timeout: timeout,
+				IsForPromoted: isForPromotedRole(op)})
 		}
 	}
 	return list
