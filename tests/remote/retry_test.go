@@ -1,9 +1,6 @@
 package remote
 
-import (
-	"testing"
-	"time"
-)
+import "testing"
 
 // mountAgent cannot start without a mount.
 const mountAgent = `#!/bin/sh
@@ -51,18 +48,21 @@ func TestFailedStart_IsRetriedWhenAMountAppears(t *testing.T) {
 	w.expect(w.Idle(), "cibadmin -Q", "fail-count-moved#", "!fail-count-pinned#")
 }
 
-func TestRefresh_IsRepeatedForANodeThatHasMissedIt(t *testing.T) {
+func TestCleanup_IsRepeatedForANodeThatHasMissedIt(t *testing.T) {
 	t.Parallel()
 	w := start(t)
-	check, since := w.watchRemote(), time.Now()
-	w.Must(w.remote.Freeze())
-	w.run(w.member(), "crm_resource --refresh -r db -N n4") // it fails when the host closes the link
-	w.awaitTimeline(since, "holdfast-remote on n4 does not answer")
-	w.run(w.member(), "crm_resource --refresh -r j1")
-	time.Sleep(6 * time.Second) // the call to the host times out
-	w.Must(w.remote.Thaw())
-	w.awaitTimeline(since, "j1_monitor_0 on n4: ok")
-	w.Idle()
-	check("a stall and a refresh")
-	w.proveMonitored()
+	const findFailure = "crm_mon -1 | grep 'broken.*start.* on n4' || echo no failure"
+	w.Must(w.Fault("broken", "start", "n4", "fail 1"))
+	w.Modify("configuration", `<configuration><resources>
+<primitive id="broken" class="ocf" provider="lab" type="journal"/></resources><constraints>
+<rsc_location id="broken-on-n4" rsc="broken" node="n4" score="100"/></constraints></configuration>`)
+	w.awaitOutput(w.member(), findFailure, "on n4")
+	w.run(w.member(), "hcs resource disable broken")
+	host := w.awaitHost()
+
+	w.cutPath(host)
+	w.run(w.member(), "crm_resource --cleanup -r broken") // it is sent over the broken path
+	w.awaitHost(host)
+	w.proveMonitored() // n4 has joined through its new host
+	w.awaitOutput(w.member(), findFailure, "no failure")
 }
