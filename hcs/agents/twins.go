@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/cib/cibxml"
 	"github.com/holdfast-ha/holdfast/cib/metadata"
 	"github.com/holdfast-ha/holdfast/clusterfile/agent"
+	"github.com/holdfast-ha/holdfast/hcs/session"
 )
 
 // Twins are the resources that have, since a change, parameters in which their agent says that they must differ from others, such as an address.
@@ -30,6 +31,16 @@ func (c *Catalogue) Twins(before, after *cibxml.Element) []Remark {
 		known[r] = true
 	}
 	return slices.DeleteFunc(twins(now, groups), func(r Remark) bool { return known[r] })
+}
+
+// WarnOfDuplicates warns of the Twins that a change has made. e may be nil.
+func (c *Catalogue) WarnOfDuplicates(s *session.Session, e *session.Edited) {
+	if e == nil || len(e.Changes) == 0 {
+		return
+	}
+	for _, r := range c.Twins(e.Before.Child("configuration"), e.After.Child("configuration")) {
+		s.Warn("%s", r.Message)
+	}
 }
 
 func subjects(conf *cibxml.Element) (list []Subject) {

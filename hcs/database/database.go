@@ -63,11 +63,7 @@ replica.`,
 			d := agent.Database(catalogue, args[0], params, write, read)
 			e, err := s.Change(ctx, "Created the database "+args[0]+".",
 				func(conf *cibxml.Element) (*cibxml.Element, error) { return edit.AddDatabase(conf, d) })
-			if e != nil {
-				for _, r := range catalogue.Twins(e.Before.Child("configuration"), e.After.Child("configuration")) {
-					s.Warn("%s", r.Message)
-				}
-			}
+			catalogue.WarnOfDuplicates(s, e)
 			return err
 		},
 	})

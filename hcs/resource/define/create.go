@@ -179,7 +179,7 @@ func create(ctx context.Context, s *session.Session, args []string, o createOpti
 		create = s.Verified(ctx, o.force, s.Timely(ctx, o.force, create))
 	}
 	e, err := s.Change(ctx, said, create)
-	warnOfTwins(s, catalogue, e)
+	catalogue.WarnOfDuplicates(s, e)
 	return err
 }
 

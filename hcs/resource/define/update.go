@@ -160,7 +160,7 @@ func update(ctx context.Context, s *session.Session, args []string, force, valid
 		}
 	}
 	if len(u.params) > 0 {
-		warnOfTwins(s, catalogue, e)
+		catalogue.WarnOfDuplicates(s, e)
 	}
 	return err
 }

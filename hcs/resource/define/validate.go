@@ -52,16 +52,6 @@ func askAgent(ctx context.Context, s *session.Session, agent string, params []bu
 	return nil
 }
 
-// warnOfTwins warns of resources that have got what another one has, such as an address.
-func warnOfTwins(s *session.Session, c *agents.Catalogue, e *session.Edited) {
-	if e == nil || len(e.Changes) == 0 {
-		return
-	}
-	for _, r := range c.Twins(e.Before.Child("configuration"), e.After.Child("configuration")) {
-		s.Warn("%s", r.Message)
-	}
-}
-
 func refOf(e *cibxml.Element) agent.Ref {
 	return agent.Ref{Class: e.Get("class"), Provider: e.Get("provider"), Type: e.Get("type")}
 }
